@@ -1,22 +1,43 @@
 /** The prefix of IPv4 addresses on an IPv6 socket. */
-const mappedPrefix = '::ffff:';
+const mappedIpv4Prefix = '::ffff:';
 
-/** The IPv4 address, or the /64 network of an IPv6 address: one customer has a whole /64 network. */
+/** An IPv6 address has eight groups of 16 bits, so the first four are its /64 network. */
+const groupsPerAddress = 8;
+const groupsPerNetwork = 4;
+
+/** Matches the leading zeros of a group, but never its last digit. */
+const leadingZeros = /^0+(?=.)/;
+
+/**
+ * Returns the key under which limits count a client without a token: its IPv4 address, or the /64 network of its IPv6
+ * address. Internet providers give each customer a whole /64 network.
+ */
 export function clientNetworkOf(address: string): string {
-  if (!address.includes(':')) return address;
-  if (address.startsWith(mappedPrefix) && address.includes('.')) return address.slice(mappedPrefix.length);
-  return `${groupsOf(address).slice(0, 4).join(':')}::/64`;
+  const isIpv6 = address.includes(':');
+  if (!isIpv6) return address;
+
+  const isMappedIpv4 = address.startsWith(mappedIpv4Prefix) && address.includes('.');
+  if (isMappedIpv4) return address.slice(mappedIpv4Prefix.length);
+
+  const networkGroups = expandIpv6(address).slice(0, groupsPerNetwork);
+  return `${networkGroups.join(':')}::/64`;
 }
 
-/** The eight groups of an IPv6 address, without leading zeros. */
-function groupsOf(address: string): readonly string[] {
-  const [head = '', tail] = address.split('%', 1).join('').split('::');
-  const first = split(head);
-  if (tail === undefined) return first;
-  const last = split(tail);
-  const gap = Math.max(0, 8 - first.length - last.length);
-  return [...first, ...Array.from({ length: gap }, () => '0'), ...last];
+/** Returns the eight groups of an IPv6 address. Fills the gap `::` with zeros, and drops a zone such as `%eth0`. */
+function expandIpv6(address: string): readonly string[] {
+  const [withoutZone = ''] = address.split('%', 1);
+  const [beforeGap = '', afterGap] = withoutZone.split('::');
+  const leadingGroups = parseGroups(beforeGap);
+  if (afterGap === undefined) return leadingGroups;
+
+  const trailingGroups = parseGroups(afterGap);
+  const gapLength = Math.max(0, groupsPerAddress - leadingGroups.length - trailingGroups.length);
+  const zeroGroups = Array.from({ length: gapLength }, () => '0');
+  return [...leadingGroups, ...zeroGroups, ...trailingGroups];
 }
 
-const split = (groups: string): readonly string[] =>
-  groups === '' ? [] : groups.split(':').map((group) => group.replace(/^0+(?=.)/, '').toLowerCase());
+/** Splits at colons, and normalizes each group to lower case without leading zeros. */
+function parseGroups(text: string): readonly string[] {
+  if (text === '') return [];
+  return text.split(':').map((group) => group.replace(leadingZeros, '').toLowerCase());
+}

@@ -1,24 +1,29 @@
 import { type DevelopmentTokens, isDevelopmentToken } from './development-tokens.js';
 import { InvalidTokenError } from './errors.js';
-import { allowAll, type Authenticator } from './identity.js';
+import { allowAll, type Authenticator, type Credentials, type Identity } from './identity.js';
 import { isLocalRequest } from './loopback.js';
 import { createAddressFinder } from './proxies.js';
-import { checkNoVisitor, visitorAt } from './visitors.js';
+import { checkNotVisitor, createVisitorIdentity } from './visitors.js';
 
-interface Sources {
-  /** For the tokens of the identity provider; null without JWT settings. */
+interface TokenVerifiers {
+  /** Verifies the tokens of the identity provider; null without JWT settings. */
   readonly tokens: Authenticator | null;
-  /** Null unless `start` serves this machine alone. */
+  /** Verifies the tokens that developers sign locally; null unless `employee-gateway start` serves only this machine. */
   readonly development: DevelopmentTokens | null;
 }
 
 interface VisitorSettings {
+  /** The permissions of visitors; null if ANONYMOUS_PERMISSIONS is not set. */
   readonly anonymousPermissions: readonly string[] | null;
+  /** The addresses and networks of proxies whose `X-Forwarded-For` is believed. */
   readonly trustedProxies: readonly string[];
 }
 
 /**
- * The authenticator of a gateway. A development token is verified or refused, whatever the settings are. Otherwise:
+ * Builds the authenticator of a gateway. A client without a token is either unrestricted (it has all permissions), a
+ * visitor (it has ANONYMOUS_PERMISSIONS), or refused.
+ *
+ * A development token is always verified or refused, never ignored. For all other requests, the settings decide:
  *
  * | JWT settings | ANONYMOUS_PERMISSIONS | without `Authorization` | with it                |
  * | ------------ | --------------------- | ----------------------- | ---------------------- |
@@ -28,32 +33,42 @@ interface VisitorSettings {
  * | yes          | yes                   | visitor                 | verified               |
  */
 export function combineAuthenticators(
-  { tokens, development }: Sources,
+  { tokens, development }: TokenVerifiers,
   { anonymousPermissions, trustedProxies }: VisitorSettings,
 ): Authenticator {
-  const addressOf = createAddressFinder(trustedProxies);
-  const ofVisitors = anonymousPermissions && new Set(anonymousPermissions);
-  return {
-    withoutToken: ofVisitors === null ? (tokens ?? allowAll).withoutToken : 'visitor',
-    identify(credentials) {
-      const authorization = credentials.authorization?.trim() ?? '';
-      if (isDevelopmentToken(authorization)) {
-        if (development !== null && isLocalRequest(credentials))
-          return development.identify(authorization, credentials.address);
-        throw new InvalidTokenError(
-          'A development token works only with employee-gateway start, and only from its machine',
-        );
-      }
-      if (ofVisitors === null)
-        return (
-          tokens?.identify(credentials) ??
-          allowAll.identify({ authorization, address: addressOf(credentials) })
-        );
-      if (authorization === '') return visitorAt(addressOf(credentials), ofVisitors);
-      if (tokens === null)
-        throw new InvalidTokenError('This gateway has no key to verify tokens: omit Authorization');
-      const identity = tokens.identify(credentials);
-      return identity instanceof Promise ? identity.then(checkNoVisitor) : checkNoVisitor(identity);
-    },
-  };
+  const findClientAddress = createAddressFinder(trustedProxies);
+  const visitorPermissions = anonymousPermissions === null ? null : new Set(anonymousPermissions);
+
+  function identifyDeveloper(authorization: string, credentials: Credentials): Promise<Identity> {
+    if (development === null || !isLocalRequest(credentials)) {
+      throw new InvalidTokenError(
+        'A development token works only with employee-gateway start, and only from its machine',
+      );
+    }
+    return development.identify(authorization, credentials.address);
+  }
+
+  function identify(credentials: Credentials): Identity | Promise<Identity> {
+    const authorization = credentials.authorization?.trim() ?? '';
+    if (isDevelopmentToken(authorization)) return identifyDeveloper(authorization, credentials);
+
+    if (visitorPermissions === null) {
+      if (tokens !== null) return tokens.identify(credentials);
+      return allowAll.identify({ authorization, address: findClientAddress(credentials) });
+    }
+
+    if (authorization === '')
+      return createVisitorIdentity(findClientAddress(credentials), visitorPermissions);
+    if (tokens === null) {
+      throw new InvalidTokenError('This gateway has no key to verify tokens: omit Authorization');
+    }
+
+    // A token must not have the subject of a visitor. A cached identity is checked without a promise.
+    const identity = tokens.identify(credentials);
+    return identity instanceof Promise ? identity.then(checkNotVisitor) : checkNotVisitor(identity);
+  }
+
+  if (visitorPermissions !== null) return { withoutToken: 'visitor', identify };
+  const { withoutToken } = tokens ?? allowAll;
+  return { withoutToken, identify };
 }

@@ -10,10 +10,10 @@ import { parseStaticKeys, type StaticKeys, UnusableKeyError } from './static-key
 import { createTokenAuthenticator } from './token-authenticator.js';
 import type { TokenKeys } from './verify-token.js';
 
-/** Settings of authentication; off if there is neither a URL nor a file with keys. */
+/** The `JWT_` settings. Tokens are not verified if there is neither a URL nor a file with keys. */
 interface IdentitySettings {
   readonly jwtJwksUrl: string | null;
-  /** An absolute path. */
+  /** The absolute path of the key file. */
   readonly jwtKeyFile: string | null;
   readonly jwtIssuer: readonly string[];
   readonly jwtAudience: readonly string[];
@@ -36,8 +36,8 @@ interface VerificationKeys {
 }
 
 /**
- * Resolves to null if authentication is off. Starts to fetch keys at a URL without waiting for them. Rejects with ConfigError
- * if the key file is invalid.
+ * Creates the authenticator for the JSON Web Tokens of an identity provider, or resolves to null if no keys are
+ * configured. Keys at a URL are fetched in the background. Rejects with ConfigError if the key file is invalid.
  */
 export async function createAuthenticator(
   settings: IdentitySettings,
@@ -47,15 +47,16 @@ export async function createAuthenticator(
   if (jwtJwksUrl !== null) {
     const keys = new RemoteKeys({ url: new URL(jwtJwksUrl), clock, log });
     keys.refreshIfStale();
-    return assemble(settings, { keys, algorithms: jwtAlgorithms }, clock);
+    return createAuthenticatorWithKeys(settings, { keys, algorithms: jwtAlgorithms }, clock);
   }
+
   if (jwtKeyFile === null) return null;
   const file = await readKeyFile(jwtKeyFile, jwtAlgorithms);
   for (const warning of file.warnings) log.warn({}, warning);
-  return assemble(settings, file, clock);
+  return createAuthenticatorWithKeys(settings, file, clock);
 }
 
-function assemble(
+function createAuthenticatorWithKeys(
   settings: IdentitySettings,
   { keys, algorithms }: Omit<VerificationKeys, 'warnings'>,
   clock: Clock,
@@ -74,15 +75,19 @@ function assemble(
   });
 }
 
-/** Resolves to the keys, and the accepted algorithms that they support. Rejects with ConfigError. */
+/**
+ * Resolves to the keys in a file, and to the `accepted` algorithms that these keys support. Rejects with ConfigError if
+ * the file is invalid or supports no accepted algorithm.
+ */
 export async function readKeyFile(path: string, accepted: readonly Algorithm[]): Promise<VerificationKeys> {
   const { keys, algorithms: supported, skipped } = await parseKeyFile(path);
   const algorithms = accepted.filter((algorithm) => supported.has(algorithm));
   const warnings = skipped.map((reason) => `A key in JWT_KEY_FILE ${path} is not used: ${reason}`);
   if (algorithms.length > 0) return { keys, algorithms, warnings };
-  const known = [...supported].join(', ') || 'no known algorithm';
+
+  const supportedNames = [...supported].join(', ') || 'no known algorithm';
   throw new ConfigError('Conflicting settings', [
-    `JWT_ALGORITHMS is ${accepted.join(',')}, but the key in ${path} is for ${known}`,
+    `JWT_ALGORITHMS is ${accepted.join(',')}, but the key in ${path} is for ${supportedNames}`,
   ]);
 }
 
@@ -91,11 +96,11 @@ async function parseKeyFile(path: string): Promise<StaticKeys> {
     return parseStaticKeys(await readTextFile(path, maxKeyBytes));
   } catch (error) {
     if (!(error instanceof TextFileError || error instanceof UnusableKeyError)) throw error;
-    // Windows saves certificates in DER by default.
-    const isBinary = error instanceof TextFileError && error.code === null;
-    const fix = isBinary ? ', or a key in DER as PEM (openssl)' : '';
-    throw new ConfigError(`Invalid JWT_KEY_FILE ${path}`, [`${asError(error).message}${fix}`], {
-      cause: error,
-    });
+
+    // Without a system error code, the content of the file is at fault. Windows saves certificates as binary DER by default.
+    const mayBeBinary = error instanceof TextFileError && error.code === null;
+    const derHint = mayBeBinary ? ', or a key in DER as PEM (openssl)' : '';
+    const problem = `${asError(error).message}${derHint}`;
+    throw new ConfigError(`Invalid JWT_KEY_FILE ${path}`, [problem], { cause: error });
   }
 }

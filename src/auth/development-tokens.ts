@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SignJWT } from 'jose';
+import { SignJWT, type JWTPayload } from 'jose';
 import type { Clock } from '../base/clock.js';
 import { messageOf, OperatorError } from '../base/errors.js';
 import { readOf, writeOf } from '../records/model/permissions.js';
@@ -10,11 +10,11 @@ import { InvalidTokenError } from './errors.js';
 import { permissionsWith } from './field-permissions.js';
 import { allowAll, type Identity } from './identity.js';
 import { permissionsOf, rolesIn, type RolePermissions } from './roles.js';
-import { tokenIn } from './token-authenticator.js';
+import { parseBearerToken } from './token-authenticator.js';
 import { maxTokenLength, verifySignature } from './verify-token.js';
 import { checkUser, InvalidViewerError, parseClaims, viewerClaim, viewerSchema } from './viewer.js';
 import type { User, Viewer, ViewerChoices } from './viewer.js';
-import { visitorAt } from './visitors.js';
+import { createVisitorIdentity } from './visitors.js';
 
 interface DevelopmentOptions {
   readonly settings: {
@@ -23,26 +23,33 @@ interface DevelopmentOptions {
     readonly jwtRolePermissions: RolePermissions;
     readonly anonymousPermissions: readonly string[] | null;
   };
-  /** Those that are declared now. */
+  /** Returns the spaces (tables) that are declared now; a reload can change them. */
   readonly spaces: () => readonly Space[];
   readonly clock: Clock;
 }
 
 const header = { alg: 'HS256', kid: 'employee-gateway-development' };
-const beginning = new RegExp(`^Bearer +${Buffer.from(JSON.stringify(header)).toString('base64url')}\\.`, 'i');
+const encodedHeader = Buffer.from(JSON.stringify(header)).toString('base64url');
+/** Matches a bearer token that begins with the JWT header of development tokens. */
+const developmentTokenPrefix = new RegExp(`^Bearer +${encodedHeader}\\.`, 'i');
 
 /** True if the value of `Authorization` claims to be a development token. Verifies nothing. */
-export const isDevelopmentToken = (authorization: string): boolean => beginning.test(authorization);
+export const isDevelopmentToken = (authorization: string): boolean =>
+  developmentTokenPrefix.test(authorization);
 
-/** Stands for the permissions to read and write all spaces, also those that are declared later. */
+/** Stands for the permissions to read and write all spaces, including spaces that are declared later. */
 const defaultPermission = 'default';
 
-// It stays in a script or an HTTP client for the length of a task.
-const lifetimeS = 30 * 24 * 3_600;
-// The output of HS256.
+/** 30 days: a token that is pasted into a script or an HTTP client should last as long as the task. */
+const lifetimeSeconds = 30 * 24 * 3_600;
+/** The key is as long as the hash of HS256. */
 const keyBytes = 32;
 
-/** Signs and verifies the tokens of `employee-gateway token` and of "View as". */
+/**
+ * Signs and verifies development tokens, with which a developer tries the API as another user, without an identity
+ * provider. `employee-gateway token` and "View as" in the web pages issue them. Each token carries a viewer: a user, a
+ * visitor (a client without a token), or an unrestricted client.
+ */
 export class DevelopmentTokens {
   readonly #options: DevelopmentOptions;
 
@@ -50,6 +57,7 @@ export class DevelopmentTokens {
     this.#options = options;
   }
 
+  /** The roles and permissions that a developer can give to a user. */
   get choices(): ViewerChoices {
     const { settings, spaces } = this.#options;
     return {
@@ -58,67 +66,80 @@ export class DevelopmentTokens {
     };
   }
 
-  /** Rejects with OperatorError. */
+  /** Resolves to a token for the viewer. Rejects with OperatorError if the viewer or the key file is invalid. */
   async sign(viewer: Viewer): Promise<string> {
     const { settings, clock } = this.#options;
-    const exp = Math.floor(clock.date().getTime() / 1_000) + lifetimeS;
-    const claims = viewer.kind === 'user' ? this.#claimsOf(viewer) : {};
-    const token = await new SignJWT({ ...claims, exp, [viewerClaim]: viewer })
+    const nowSeconds = Math.floor(clock.date().getTime() / 1_000);
+    const userClaims = viewer.kind === 'user' ? this.#buildUserClaims(viewer) : {};
+    const payload = { ...userClaims, exp: nowSeconds + lifetimeSeconds, [viewerClaim]: viewer };
+
+    const token = await new SignJWT(payload)
       .setProtectedHeader(header)
-      .sign(readKey(settings.dataDir));
+      .sign(readOrCreateKey(settings.dataDir));
     if (token.length <= maxTokenLength) return token;
     throw new InvalidViewerError(`it would have more than ${maxTokenLength} bytes: give fewer claims`);
   }
 
-  /** Rejects with InvalidTokenError. */
+  /** Verifies the token in `authorization`, and resolves to the identity of its viewer. Rejects with InvalidTokenError. */
   async identify(authorization: string, address: string): Promise<Identity> {
-    const { settings, clock } = this.#options;
-    const keys = { find: () => readKey(settings.dataDir) };
-    const rules = { algorithms: [header.alg], requiredClaims: ['exp'], currentDate: clock.date() };
-    const verified = verifySignature(tokenIn(authorization), keys, rules).catch((cause: unknown) => {
-      throw new InvalidTokenError(`${messageOf(cause)}: run employee-gateway token in this project`, {
-        cause,
-      });
-    });
-    const { [viewerClaim]: given, ...claims } = await verified;
-    const viewer = viewerSchema.parse(given);
+    const payload = await this.#verify(parseBearerToken(authorization));
+    const { [viewerClaim]: unparsedViewer, ...claims } = payload;
+    const viewer = viewerSchema.parse(unparsedViewer);
     const expiresAt = Number(claims.exp) * 1_000;
-    if (viewer.kind === 'user')
-      return { subject: viewer.sub, permissions: this.#permissionsOf(viewer, claims), claims, expiresAt };
-    const identity =
-      viewer.kind === 'visitor'
-        ? visitorAt(address, new Set(settings.anonymousPermissions))
-        : await allowAll.identify({ authorization, address });
-    return { ...identity, expiresAt };
+
+    if (viewer.kind === 'user') {
+      const permissions = this.#resolvePermissions(viewer, claims);
+      return { subject: viewer.sub, permissions, claims, expiresAt };
+    }
+    if (viewer.kind === 'visitor') {
+      const permissions = new Set(this.#options.settings.anonymousPermissions);
+      return { ...createVisitorIdentity(address, permissions), expiresAt };
+    }
+    const unrestrictedIdentity = await allowAll.identify({ authorization, address });
+    return { ...unrestrictedIdentity, expiresAt };
   }
 
-  #claimsOf(user: User): object {
+  #verify(token: string): Promise<JWTPayload> {
+    const { settings, clock } = this.#options;
+    const keys = { find: () => readOrCreateKey(settings.dataDir) };
+    const rules = { algorithms: [header.alg], requiredClaims: ['exp'], currentDate: clock.date() };
+    return verifySignature(token, keys, rules).catch((cause: unknown) => {
+      const message = `${messageOf(cause)}: run employee-gateway token in this project`;
+      throw new InvalidTokenError(message, { cause });
+    });
+  }
+
+  /** @throws InvalidViewerError */
+  #buildUserClaims(user: User): object {
     checkUser(user, this.choices);
-    const { sub, roles, claims } = user;
-    return {
-      ...parseClaims(claims),
-      ...(roles.length > 0 && { [this.#options.settings.jwtRolesClaim]: roles }),
-      sub,
-    };
+
+    const { jwtRolesClaim } = this.#options.settings;
+    const rolesClaim = user.roles.length > 0 ? { [jwtRolesClaim]: user.roles } : {};
+    return { ...parseClaims(user.claims), ...rolesClaim, sub: user.sub };
   }
 
-  #permissionsOf({ permissions }: User, claims: Readonly<Record<string, unknown>>): Identity['permissions'] {
+  /** Returns the permissions of a user and of its roles. A user without any gets `defaultPermission`. */
+  #resolvePermissions(user: User, claims: Readonly<Record<string, unknown>>): Identity['permissions'] {
     const { settings, spaces } = this.#options;
     const roles = rolesIn(claims, settings.jwtRolesClaim);
-    const given = new Set([...permissions, ...permissionsOf(roles, settings.jwtRolePermissions)]);
-    if (given.size > 0 && !given.has(defaultPermission)) return given;
-    return {
-      has: (wanted) =>
-        given.has(wanted) || spaces().some(({ name }) => wanted === readOf(name) || wanted === writeOf(name)),
-    };
+    const rolePermissions = permissionsOf(roles, settings.jwtRolePermissions);
+    const granted = new Set([...user.permissions, ...rolePermissions]);
+
+    const hasDefaultPermission = granted.size === 0 || granted.has(defaultPermission);
+    if (!hasDefaultPermission) return granted;
+
+    const isSpacePermission = (permission: string): boolean =>
+      spaces().some(({ name }) => permission === readOf(name) || permission === writeOf(name));
+    return { has: (permission) => granted.has(permission) || isSpacePermission(permission) };
   }
 }
 
 /**
- * Creates the key at its first use. Reads it for every token, so that deleting the file revokes all of them at once.
+ * Returns the signing key, and creates its file if there is none. The key is not cached, so deleting the file revokes
+ * all tokens at once.
  * @throws OperatorError
  */
-function readKey(dataDir: string): Buffer {
+function readOrCreateKey(dataDir: string): Buffer {
   const path = join(dataDir, 'development.key');
   try {
     if (!existsSync(path)) {

@@ -2,10 +2,16 @@ import { topologiesQueryOf } from '../records/model/names.js';
 import { historyPermission, permissionsOfSpaces } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 
-/** By coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. An input field with an explicit null is `Input.field: null`. */
+/**
+ * The permissions that each member of the GraphQL schema requires, by its schema coordinate: `Type.field`,
+ * `Input.field` or `Enum.VALUE`. The key `Input.field: null` applies when a client sets that input field to null.
+ */
 export type RequiredPermissions = Readonly<Record<string, readonly string[]>>;
 
-/** Of the root fields that belong to no space. */
+/**
+ * Returns the permissions that the root fields about the cluster require. It needs the declared spaces (tables) only
+ * to name the query for all topologies, which must not collide with the queries of a space.
+ */
 export const clusterPermissionsOf = (spaces: readonly Space[]): RequiredPermissions => ({
   'Query.topology': ['cluster:read'],
   [`Query.${topologiesQueryOf(spaces)}`]: ['cluster:read'],
@@ -16,10 +22,10 @@ export const clusterPermissionsOf = (spaces: readonly Space[]): RequiredPermissi
   'Subscription.topologySnapshots': ['cluster:read'],
 });
 
-/** For `_service` of a subgraph, if introspection is off. */
+/** Allows reading the schema through `_service` of Apollo Federation while introspection is off. */
 export const subgraphPermission = 'subgraph:compose';
 
-/** Settings map the roles in a token to these. */
+/** Lists every permission of a gateway that serves these spaces. Settings map the roles in a token to permissions. */
 export const permissionsWith = (spaces: readonly Space[]): readonly string[] => [
   ...permissionsOfSpaces(spaces),
   'cluster:read',

@@ -2,40 +2,48 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../base/clock.js';
 import { clientNetworkOf } from './client-network.js';
 
+/** The result of authentication: which client has sent a request, and what it may do. */
 export interface Identity {
-  /** The subject of the token, or else one made of the network of the client. Limits count per subject. */
+  /** The subject (`sub`) of the token, or a name derived from the client's address. Limits count per subject. */
   readonly subject: string;
-  /** Such as `employees:read`: field-permissions.ts has them all. */
+  /** The granted permissions, such as `employees:read`. field-permissions.ts lists all permissions. */
   readonly permissions: { has(permission: string): boolean };
-  /** Those of the token; a visitor has none. Null if no rules by row apply, because the gateway needs no token. */
+  /**
+   * The claims of the token, which row-level rules compare with rows. Empty for a visitor (a client without a token).
+   * Null for an unrestricted client, to which no row-level rules apply.
+   */
   readonly claims: Readonly<Record<string, unknown>> | null;
-  /** In milliseconds since 1970; null for no expiry. */
+  /** The time of expiry in milliseconds since 1970; null if the identity never expires. */
   readonly expiresAt: number | null;
 }
 
+/** The parts of a request that authentication reads. */
 export interface Credentials {
-  /** The header `Authorization`, or the field of that name in `connection_init`. */
+  /** The header `Authorization`, or the field of that name in a WebSocket's `connection_init`; null if absent. */
   readonly authorization: string | null;
   /** The remote address of the connection. */
   readonly address: string;
-  /** Those of the request, or of the upgrade to a WebSocket. */
+  /** The headers of the request, or of the upgrade to a WebSocket. */
   readonly headers?: IncomingHttpHeaders;
 }
 
-/** The entries of a header to which each proxy appends one. */
-export const forwardedIn = ({ headers }: Credentials, name: `x-forwarded-${'for' | 'host'}`): string[] =>
-  headers?.[name]
-    ?.toString()
-    .split(',')
-    .map((entry) => entry.trim()) ?? [];
+/** Returns the entries of a comma-separated header to which each proxy appends. Empty if the header is missing. */
+export function readForwardedHeader(
+  { headers }: Credentials,
+  name: 'x-forwarded-for' | 'x-forwarded-host',
+): string[] {
+  const value = headers?.[name]?.toString();
+  if (value === undefined) return [];
+  return value.split(',').map((entry) => entry.trim());
+}
 
-/** What a request without a token is. */
+/** How a request without a token is treated: it has all permissions, has ANONYMOUS_PERMISSIONS, or is refused. */
 export type WithoutToken = 'unrestricted' | 'visitor' | 'refused';
 
 export interface Authenticator {
-  /** Default: `unrestricted`. */
+  /** How a request without a token is treated. Undefined means `unrestricted`. */
   readonly withoutToken?: WithoutToken | undefined;
-  /** Rejects, or throws, with UnauthenticatedError or AuthenticationUnavailableError. */
+  /** Returns the client's identity. Rejects, or throws, with UnauthenticatedError or AuthenticationUnavailableError. */
   identify(credentials: Credentials): Identity | Promise<Identity>;
 }
 
@@ -62,17 +70,19 @@ export function onExpiry(
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): void {
   if (expiresAt === null || signal.aborted) return;
+
   let timer: NodeJS.Timeout | undefined;
-  const check = (): void => {
-    const leftMs = expiresAt - clock.date().getTime();
-    if (leftMs > 0) {
-      timer = setTimeout(check, Math.min(leftMs, maxTimerMs));
+  const cancel = (): void => clearTimeout(timer);
+  const expireOrWait = (): void => {
+    const remainingMs = expiresAt - clock.date().getTime();
+    if (remainingMs > 0) {
+      timer = setTimeout(expireOrWait, Math.min(remainingMs, maxTimerMs));
       return;
     }
     signal.removeEventListener('abort', cancel);
     callback();
   };
-  const cancel = (): void => clearTimeout(timer);
+
   signal.addEventListener('abort', cancel, { once: true });
-  check();
+  expireOrWait();
 }

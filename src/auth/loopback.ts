@@ -1,37 +1,44 @@
-import { forwardedIn, type Credentials } from './identity.js';
+import { readForwardedHeader, type Credentials } from './identity.js';
 
+/** Matches `127.x.x.x`, `::1`, and `::ffff:127.x.x.x` (IPv4 on an IPv6 socket). */
 const loopbackAddress = /^(?:127\.\d{1,3}\.\d{1,3}\.\d{1,3}|::1|::ffff:127\.\d{1,3}\.\d{1,3}\.\d{1,3})$/;
 
 export function isLoopbackAddress(address: string): boolean {
   return loopbackAddress.test(address);
 }
 
-/** Accepts a host of a URL or a setting: an address, in brackets or not, or `localhost`. */
+/** True for `localhost` and for a loopback address, which may be in brackets as in a URL: `[::1]`. */
 export function isLoopbackHost(host: string): boolean {
-  const bare = host.replace(/^\[(.*)\]$/, '$1');
-  return bare.toLowerCase() === 'localhost' || isLoopbackAddress(bare);
+  const withoutBrackets = host.replace(/^\[(.*)\]$/, '$1');
+  return withoutBrackets.toLowerCase() === 'localhost' || isLoopbackAddress(withoutBrackets);
 }
 
-/** Nearly all requests to a gateway have the same `Host`. */
-let last = { authority: '', isLoopback: false };
+/** Caches the last result of `isLoopbackAuthority`, because nearly all requests have the same `Host`. */
+let lastResult = { authority: '', isLoopback: false };
 
-/** Accepts the value of the header `Host`: a host with an optional port. */
+/** True if the value of a `Host` header, a host with an optional port, is a loopback host. */
 export function isLoopbackAuthority(authority: string): boolean {
-  if (authority !== last.authority) {
-    last = { authority, isLoopback: isLoopbackHost(authority.replace(/:\d+$/, '')) };
+  if (authority !== lastResult.authority) {
+    const withoutPort = authority.replace(/:\d+$/, '');
+    lastResult = { authority, isLoopback: isLoopbackHost(withoutPort) };
   }
-  return last.isLoopback;
+  return lastResult.isLoopback;
 }
 
 /**
- * True if a request comes from this machine, under one of its own names (DNS rebinding). A proxy on this machine, such as that
- * of Vite, must not report another client or name: a tunnel does.
+ * True if a request comes from this machine and is addressed to a loopback host, which prevents DNS rebinding.
+ *
+ * The clients and hosts that proxies report must be loopback too. So a local development proxy such as Vite passes,
+ * but a tunnel from the internet does not.
  */
 export function isLocalRequest(credentials: Credentials): boolean {
   const { address, headers = {} } = credentials;
-  return (
-    headers.forwarded === undefined &&
-    [address, ...forwardedIn(credentials, 'x-forwarded-for')].every(isLoopbackAddress) &&
-    [headers.host ?? '', ...forwardedIn(credentials, 'x-forwarded-host')].every(isLoopbackAuthority)
-  );
+  // The header `Forwarded` is not parsed, and could name a remote client.
+  if (headers.forwarded !== undefined) return false;
+
+  const clientAddresses = [address, ...readForwardedHeader(credentials, 'x-forwarded-for')];
+  if (!clientAddresses.every(isLoopbackAddress)) return false;
+
+  const hosts = [headers.host ?? '', ...readForwardedHeader(credentials, 'x-forwarded-host')];
+  return hosts.every(isLoopbackAuthority);
 }

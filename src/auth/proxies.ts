@@ -1,36 +1,64 @@
 import { BlockList, isIP, isIPv6 } from 'node:net';
-import { forwardedIn, type Credentials } from './identity.js';
+import { readForwardedHeader, type Credentials } from './identity.js';
 
-/** True for an address, or a network such as `10.0.0.0/8`. Not for `/0`: every client could choose its address. */
-export function isNetwork(text: string): boolean {
-  const [, address = '', prefix = '1'] = /^([^/%]+)(?:\/([1-9]\d*))?$/.exec(text) ?? [];
-  return isIP(address) !== 0 && Number(prefix) <= (isIPv6(address) ? 128 : 32);
-}
-
-const familyOf = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
+/** Matches `address` or `address/prefixLength`, without an IPv6 zone (`%eth0`) and with a prefix length above 0. */
+const networkPattern = /^(?<address>[^/%]+)(?:\/(?<prefixLength>[1-9]\d*))?$/;
 
 /**
- * Returns a function that finds the address of a client behind these proxies. Each proxy appends its peer to `X-Forwarded-For`,
- * so the header is read from its end, up to the first address that is no trusted proxy. The client has written the rest.
+ * True for an IP address, or a network such as `10.0.0.0/8`. False for `/0`: if all addresses were trusted proxies,
+ * every client could forge its address.
+ */
+export function isNetwork(text: string): boolean {
+  const { address, prefixLength } = networkPattern.exec(text)?.groups ?? {};
+  if (address === undefined || !isIP(address)) return false;
+
+  const addressBits = isIPv6(address) ? 128 : 32;
+  return prefixLength === undefined || Number(prefixLength) <= addressBits;
+}
+
+/**
+ * Returns a function that finds the address of a client behind trusted proxies.
+ *
+ * Each proxy appends the address of its peer to `X-Forwarded-For`. So the header is read from its end, up to the first
+ * address that is not a trusted proxy. Earlier entries are ignored, because the client could have forged them.
  */
 export function createAddressFinder(trustedProxies: readonly string[]): (credentials: Credentials) => string {
   if (trustedProxies.length === 0) return ({ address }) => address;
-  const trusted = new BlockList();
-  for (const [address = '', prefix] of trustedProxies.map((network) => network.split('/'))) {
-    if (prefix === undefined) trusted.addAddress(address, familyOf(address));
-    else trusted.addSubnet(address, Number(prefix), familyOf(address));
-  }
+
+  const proxyAddresses = buildAddressSet(trustedProxies);
   return (credentials) => {
+    const forwardedFor = readForwardedHeader(credentials, 'x-forwarded-for');
     let { address } = credentials;
-    const reported = forwardedIn(credentials, 'x-forwarded-for');
-    while (trusted.check(address, familyOf(address))) {
-      const next = withoutPort(reported.pop() ?? '');
-      if (isIP(next) === 0) break;
-      address = next;
+    while (proxyAddresses.check(address, getIpFamily(address))) {
+      const peerAddress = stripPort(forwardedFor.pop() ?? '');
+      if (!isIP(peerAddress)) break;
+      address = peerAddress;
     }
     return address;
   };
 }
 
-/** Azure's proxies report `192.0.2.1:50000` and `[2001:db8::1]:50000`. */
-const withoutPort = (text: string): string => text.replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2');
+/** Returns the set of all addresses in the networks. Node's `BlockList` only matches addresses; it blocks nothing here. */
+function buildAddressSet(networks: readonly string[]): BlockList {
+  const addresses = new BlockList();
+  for (const network of networks) {
+    const [address = '', prefixLength] = network.split('/');
+    const family = getIpFamily(address);
+    if (prefixLength === undefined) addresses.addAddress(address, family);
+    else addresses.addSubnet(address, Number(prefixLength), family);
+  }
+  return addresses;
+}
+
+const getIpFamily = (address: string) => (isIPv6(address) ? 'ipv6' : 'ipv4');
+
+/** Captures the address of `[2001:db8::1]:50000`, where the port is optional. */
+const bracketedIpv6 = /^\[(.*)\](?::\d+)?$/;
+/** Captures the address of `192.0.2.1:50000`. */
+const ipv4WithPort = /^([\d.]+):\d+$/;
+
+/** Returns the bare address of an entry of `X-Forwarded-For`. Azure's proxies add a port. */
+function stripPort(entry: string): string {
+  const match = bracketedIpv6.exec(entry) ?? ipv4WithPort.exec(entry);
+  return match?.[1] ?? entry;
+}

@@ -10,7 +10,7 @@ import type { Clock } from '../base/clock.js';
 import { asObject } from '../base/json.js';
 import type { Log } from '../observability/log.js';
 import { AuthenticationUnavailableError } from './errors.js';
-import { selectKeys } from './static-keys.js';
+import { selectUsableKeys } from './static-keys.js';
 import type { TokenKeys } from './verify-token.js';
 
 interface RemoteKeysOptions {
@@ -19,19 +19,20 @@ interface RemoteKeysOptions {
   readonly log: Log;
 }
 
-// Requests wait for the first fetch.
+// The timeout is short because requests wait for the first fetch.
 const fetchTimeoutMs = 3_000;
-// A removed key stays valid for this long.
+// A key that the identity provider has removed stays valid for this long.
 const refreshAfterMs = 5 * 60_000;
-// Without the provider, its last keys stay valid for this long.
+// While the provider is unreachable, its last keys stay valid for this long.
 const maxAgeMs = 60 * 60_000;
 // Minimum time between two fetches that tokens with unknown keys cause.
 const coolDownMs = 10_000;
-// After a failed fetch.
+// Minimum time between a failed fetch and the next fetch.
 const retryAfterMs = 1_000;
 
 /**
- * The keys at a JWKS URL (RFC 7517). jose fetches them and selects one; this class decides when to fetch.
+ * The public keys that an identity provider publishes at a JWKS URL (RFC 7517). The library jose fetches them and
+ * selects the key for a token; this class decides when to fetch.
  *
  * | age of the keys   | token with a known key                   | token with an unknown key  |
  * | ----------------- | ---------------------------------------- | -------------------------- |
@@ -43,32 +44,37 @@ const retryAfterMs = 1_000;
  * If a fetch fails, waiting requests get AuthenticationUnavailableError, and so do further ones within the next second.
  */
 export class RemoteKeys implements TokenKeys {
-  readonly #set: RemoteJWKSet;
+  readonly #keySet: RemoteJWKSet;
   readonly #options: RemoteKeysOptions;
   /** Keys of the last response that are not used, with the reason. */
   #skipped: readonly string[] = [];
   #version = 0;
-  #contents = '';
+  /** The last fetched keys as JSON, to detect a change. */
+  #keysJson = '';
+  /** The time of the last successful fetch; null before the first. */
   #fetchedAt: number | null = null;
+  /** The time of the last fetch if it failed; otherwise null. */
   #failedAt: number | null = null;
+  /** The fetch in flight, if any. */
   #fetching: Promise<void> | null = null;
 
   constructor(options: RemoteKeysOptions) {
     this.#options = options;
-    this.#set = createRemoteJWKSet(options.url, {
+    this.#keySet = createRemoteJWKSet(options.url, {
       timeoutDuration: fetchTimeoutMs,
-      // Disabled: jose has no pause after a failure, and drops old keys before it has new ones.
+      // jose must not refetch by itself: it has no pause after a failure, and drops old keys before it has new ones.
       cooldownDuration: Infinity,
       cacheMaxAge: Infinity,
       [customFetch]: async (url, request) => {
-        const response = await fetchLimited(url, request);
-        const { text, skipped } = withUsableKeys(await response.text());
+        const response = await fetchWithSizeLimit(url, request);
+        const { text, skipped } = removeUnusableKeys(await response.text());
         this.#skipped = skipped;
         return new Response(text, { status: response.status });
       },
     });
   }
 
+  /** Increases whenever the keys change. Null if no keys were fetched yet, or they are too old to be trusted. */
   get version(): number | null {
     return this.#ageMs > maxAgeMs ? null : this.#version;
   }
@@ -78,14 +84,16 @@ export class RemoteKeys implements TokenKeys {
     if (this.#ageMs > refreshAfterMs) this.#fetch().catch(() => {});
   }
 
+  /** Resolves to the key for a token. An unknown key causes a fetch, because the provider may have rotated its keys. */
   readonly find: JWTVerifyGetKey = async (header, token) => {
     if (this.version === null) await this.#fetch();
     try {
-      return await this.#set(header, token);
+      return await this.#keySet(header, token);
     } catch (error) {
-      if (!(error instanceof errors.JWKSNoMatchingKey) || this.#ageMs < coolDownMs) throw error;
+      const isUnknownKey = error instanceof errors.JWKSNoMatchingKey;
+      if (!isUnknownKey || this.#ageMs < coolDownMs) throw error;
       await this.#fetch();
-      return this.#set(header, token);
+      return this.#keySet(header, token);
     }
   };
 
@@ -93,10 +101,12 @@ export class RemoteKeys implements TokenKeys {
     return this.#fetchedAt === null ? Infinity : this.#options.clock.now() - this.#fetchedAt;
   }
 
-  /** Concurrent callers share one fetch. */
+  /** Fetches the keys, or rejects if a fetch has just failed. Concurrent callers share one fetch. */
   async #fetch(): Promise<void> {
     const { clock } = this.#options;
-    if (this.#failedAt !== null && clock.now() - this.#failedAt < retryAfterMs) throw unavailable();
+    const hasJustFailed = this.#failedAt !== null && clock.now() - this.#failedAt < retryAfterMs;
+    if (hasJustFailed) throw createUnavailableError();
+
     this.#fetching ??= this.#fetchNow().finally(() => {
       this.#fetching = null;
     });
@@ -107,36 +117,44 @@ export class RemoteKeys implements TokenKeys {
     const { clock, log, url } = this.#options;
     const source = url.origin + url.pathname;
     try {
-      await this.#set.reload();
+      await this.#keySet.reload();
     } catch (error) {
       // Log one line per outage.
       if (this.#failedAt === null)
         log.warn({ err: error, url: source }, 'Cannot fetch the keys for token verification');
       this.#failedAt = clock.now();
-      throw unavailable(error);
+      throw createUnavailableError(error);
     }
+
     if (this.#failedAt !== null) log.info({ url: source }, 'Fetched the keys for token verification again');
     this.#failedAt = null;
     this.#fetchedAt = clock.now();
-    const contents = JSON.stringify(this.#set.jwks());
-    if (contents === this.#contents) return;
-    this.#contents = contents;
+    this.#updateVersion(source);
+  }
+
+  /** Increases the version and logs the keys, if the last fetch has changed them. `source` is the URL for the log. */
+  #updateVersion(source: string): void {
+    const { log } = this.#options;
+    const keysJson = JSON.stringify(this.#keySet.jwks());
+    if (keysJson === this.#keysJson) return;
+    this.#keysJson = keysJson;
     this.#version += 1;
-    const keys = this.#set.jwks()?.keys.map(({ kid }) => kid);
-    log.info({ url: source, keys }, 'Updated the keys for token verification');
+
+    const keyIds = this.#keySet.jwks()?.keys.map(({ kid }) => kid);
+    log.info({ url: source, keys: keyIds }, 'Updated the keys for token verification');
     if (this.#skipped.length > 0)
       log.warn({ url: source, keys: this.#skipped }, 'Some keys for token verification are not used');
   }
 }
 
-function unavailable(cause?: unknown): AuthenticationUnavailableError {
+function createUnavailableError(cause?: unknown): AuthenticationUnavailableError {
   return new AuthenticationUnavailableError('Token verification is temporarily unavailable', { cause });
 }
 
-/** About 100 keys. */
+/** The maximum size of a key set or key file: enough for about 100 keys. */
 export const maxKeyBytes = 256 * 1024;
 
-const fetchLimited: FetchImplementation = async (url, options) => {
+const fetchWithSizeLimit: FetchImplementation = async (url, options) => {
   const response = await fetch(url, options);
   const chunks: Uint8Array[] = [];
   let bytes = 0;
@@ -149,16 +167,19 @@ const fetchLimited: FetchImplementation = async (url, options) => {
   return new Response(Buffer.concat(chunks), { status: response.status });
 };
 
-/** Removes keys that cannot be used: jose would reject a set with a malformed one. Returns any other text as it is. */
-function withUsableKeys(text: string): { readonly text: string; readonly skipped: readonly string[] } {
+/**
+ * Removes unusable keys from the JSON of a key set, because jose rejects the whole set if one key is malformed. Text
+ * that is not a key set is returned unchanged.
+ */
+function removeUnusableKeys(text: string): { readonly text: string; readonly skipped: readonly string[] } {
   try {
     const { keys, ...rest } = asObject(JSON.parse(text));
     if (Array.isArray(keys)) {
-      const { usable, skipped } = selectKeys(keys);
+      const { usable, skipped } = selectUsableKeys(keys);
       return { text: JSON.stringify({ ...rest, keys: usable }), skipped };
     }
   } catch {
-    // jose reports it.
+    // jose reports the invalid JSON when it parses the text.
   }
   return { text, skipped: [] };
 }

@@ -1,6 +1,7 @@
 import { claimIn, type Claims } from '../base/claims.js';
 import { deprecatedPermissions } from '../base/deprecated-names.js';
 
+/** Maps each role that a token can have to the permissions that the role grants. */
 export type RolePermissions = ReadonlyMap<string, readonly string[]>;
 
 /** Parses `hr=employees:read,salaries:read; operator=cluster:read`. Returns the map, or all problems. */
@@ -9,47 +10,62 @@ export function parseRolePermissions(
 ): { readonly map: RolePermissions } | { readonly problems: readonly string[] } {
   const map = new Map<string, readonly string[]>();
   const problems: string[] = [];
-  for (const entry of text.split(';').map((part) => part.trim())) {
+
+  for (const entry of splitAndTrim(text, ';')) {
     if (entry === '') continue;
-    const [, role = '', list = ''] = /^([^=]*)=(.*)$/.exec(entry)?.map((part) => part.trim()) ?? [];
-    if (role === '') {
+    const grant = parseGrant(entry);
+    if (grant === null) {
       problems.push(`${JSON.stringify(entry)} is not of the form role=permission,permission`);
       continue;
     }
-    if (map.has(role)) problems.push(`role ${JSON.stringify(role)} is listed twice`);
-    map.set(
-      role,
-      list
-        .split(',')
-        .map((name) => name.trim())
-        .map((name) => deprecatedPermissions[name] ?? name),
-    );
+    if (map.has(grant.role)) problems.push(`role ${JSON.stringify(grant.role)} is listed twice`);
+    map.set(grant.role, grant.permissions);
   }
-  if (map.size === 0 && problems.length === 0) problems.push('it has no role');
-  return problems.length === 0 ? { map } : { problems };
+
+  if (problems.length > 0) return { problems };
+  if (map.size === 0) return { problems: ['it has no role'] };
+  return { map };
 }
 
-/** What is wrong with permissions that are not in `known`. */
+/** Parses `role=permission,permission`, and replaces deprecated permission names. Returns null for any other form. */
+function parseGrant(
+  entry: string,
+): { readonly role: string; readonly permissions: readonly string[] } | null {
+  const match = /^(?<role>[^=]*)=(?<list>.*)$/.exec(entry);
+  const { role = '', list = '' } = match?.groups ?? {};
+  if (role.trim() === '') return null;
+
+  const permissions = splitAndTrim(list, ',').map((name) => deprecatedPermissions[name] ?? name);
+  return { role: role.trim(), permissions };
+}
+
+function splitAndTrim(text: string, separator: string): string[] {
+  return text.split(separator).map((part) => part.trim());
+}
+
+/** Returns a message for each permission of a role that is not in `known`. */
 export function findUnknownPermissions(map: RolePermissions, known: readonly string[]): readonly string[] {
-  return [...map].flatMap(([role, names]) =>
-    describeUnknown(names, known).map((problem) => `role ${JSON.stringify(role)}: ${problem}`),
-  );
+  return [...map].flatMap(([role, permissions]) => {
+    const problems = describeUnknown(permissions, known);
+    return problems.map((problem) => `role ${JSON.stringify(role)}: ${problem}`);
+  });
 }
 
-/** The same for a list. */
-export const describeUnknown = (names: readonly string[], known: readonly string[]): readonly string[] =>
-  names
-    .filter((name) => !known.includes(name))
-    .map((name) => `unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`);
+/** Returns a message for each permission in `names` that is not in `known`. */
+export function describeUnknown(names: readonly string[], known: readonly string[]): readonly string[] {
+  const unknownNames = names.filter((name) => !known.includes(name));
+  return unknownNames.map((name) => `unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`);
+}
 
-/** The roles in a token: an array, or a string with spaces in between. */
-export function rolesIn(claims: Claims, claim: string): readonly string[] {
-  const value = claimIn(claims, claim);
+/** Returns the roles in a token. The claim may be an array or a space-separated string; other values give no roles. */
+export function rolesIn(claims: Claims, claimName: string): readonly string[] {
+  const value = claimIn(claims, claimName);
   if (typeof value === 'string') return value.split(' ').filter((role) => role !== '');
-  return Array.isArray(value) ? value.filter((role) => typeof role === 'string') : [];
+  if (Array.isArray(value)) return value.filter((role) => typeof role === 'string');
+  return [];
 }
 
-/** The union of the permissions of these roles. Unknown roles have none. */
+/** Returns the union of the permissions of the roles. An unknown role grants nothing. */
 export function permissionsOf(roles: readonly string[], map: RolePermissions): ReadonlySet<string> {
   return new Set(roles.flatMap((role) => map.get(role) ?? []));
 }

@@ -1,26 +1,62 @@
-import { createPublicKey, createSecretKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import {
+  createPublicKey,
+  createSecretKey,
+  type JsonWebKey,
+  type JsonWebKeyInput,
+  type KeyObject,
+} from 'node:crypto';
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose';
 import { asError } from '../base/errors.js';
 import { isObject, parseJson } from '../base/json.js';
-import { algorithmsOf, type Algorithm } from './algorithms.js';
+import { listKeyAlgorithms, type Algorithm } from './algorithms.js';
 import type { TokenKeys } from './verify-token.js';
 
+/** The keys for token verification that a file contains. Unlike keys at a URL, they never change. */
 export interface StaticKeys {
   readonly keys: TokenKeys;
+  /** The signature algorithms that at least one key supports. */
   readonly algorithms: ReadonlySet<Algorithm>;
-  /** Keys that are not used, with the reason. */
+  /** For each key that is not used, the reason. */
   readonly skipped: readonly string[];
 }
 
-/** The message contains nothing of the key. */
+/** A key cannot verify tokens. The message never contains key material. */
 export class UnusableKeyError extends Error {
   override readonly name = 'UnusableKeyError';
 }
 
-// The output of HS256: RFC 7518, 3.2.
+/** A JSON Web Key (JWK) that has a key type. The type `oct` is a shared secret. */
+type TypedJwk = JsonWebKey & { readonly kty: string };
+
+interface KeySelection {
+  readonly usable: readonly TypedJwk[];
+  /** For each key that is not used, a reason such as `key 2: its curve is not supported`. */
+  readonly skipped: readonly string[];
+}
+
+interface PemBlock {
+  /** The words after `BEGIN`, such as `PUBLIC KEY`. */
+  readonly label: string;
+  readonly pem: string;
+}
+
+/** A secret must be as long as the hash of HS256: RFC 7518, 3.2. */
 const minSecretBytes = 32;
-// RFC 7518, 3.3.
+/** The minimum size of an RSA key: RFC 7518, 3.3. */
 const minModulusBits = 2_048;
+
+const pemBegin = '-----BEGIN ';
+const pemBlockPattern = /-----BEGIN (?<label>[A-Z0-9 ]+)-----(?<content>[^-]*)-----END \k<label>-----/g;
+/** Matches white space, and the escapes `\r` and `\n` of a key that was copied from a JSON file. */
+const spaceOrEscapedNewline = /\\[rn]|\s/g;
+/** Matches the up to 64 characters that fit on one line of PEM. */
+const pemLinePattern = /.{1,64}/g;
+/** Matches base64 and base64url, with optional padding and trailing white space. */
+const base64Pattern = /^[\w+/-]*=*\s*$/;
+
+const notAKeyMessage = 'it is not a public key, certificate, JWK or JWKS';
+const privateKeyMessage =
+  'it contains a private key, which only the issuer of tokens must have: use the public key';
 
 /**
  * Parses public keys and certificates (PEM), a key (JWK) or a set of public keys (JWKS). A secret must be a JWK
@@ -28,138 +64,15 @@ const minModulusBits = 2_048;
  * @throws UnusableKeyError
  */
 export function parseStaticKeys(text: string): StaticKeys {
-  if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) throw privateKey();
-  if (text.includes('-----BEGIN ')) return parsePem(text);
-  const value = parseJwk(text);
-  if (!isArray(value['keys'])) return single(importJwk(value));
-  const members = value['keys'].filter(isKey);
-  if (members.some(({ kty }) => kty === 'oct'))
-    throw new UnusableKeyError('a set must not contain a secret: use the secret alone');
-  if (members.some(isPrivate)) throw privateKey();
-  const { usable, skipped } = selectKeys(value['keys']);
-  return several(usable, skipped, createLocalJWKSet({ keys: [...usable] }));
+  if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) throw new UnusableKeyError(privateKeyMessage);
+  if (text.includes(pemBegin)) return parsePem(text);
+
+  const json = parseKeyJson(text);
+  if (Array.isArray(json['keys'])) return parseKeySet(json['keys']);
+  return buildFromSingleKey(importJwk(json));
 }
 
-/** With one key, tokens need no `kid`. */
-function single(key: KeyObject, skipped: readonly string[] = []): StaticKeys {
-  return staticKeys([key], skipped, async () => key);
-}
-
-const pemBlock = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \1-----/g;
-
-/** Every key counts: issuers publish the next one beside the current one. */
-function parsePem(text: string): StaticKeys {
-  const blocks = [...text.matchAll(pemBlock)].map(([, label = '', content = '']) => {
-    // Editors and JSON files indent the lines, or write their ends as \n.
-    const lines = content.replace(/\\[rn]|\s/g, '').match(/.{1,64}/g) ?? [];
-    return { label, pem: [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ''].join('\n') };
-  });
-  const [first, ...others] = blocks;
-  if (first === undefined) throw new UnusableKeyError(noKey);
-  const isCut = text.split('-----BEGIN ').length - 1 > blocks.length;
-  const cut = isCut ? ['a key is incomplete: its END line is missing, or differs from its BEGIN line'] : [];
-  if (others.length === 0)
-    return single(
-      orUnusable(() => createPublicKey(first.pem)),
-      cut,
-    );
-  const { usable, skipped } = selectKeys(blocks.map(jwkOf));
-  const find = createLocalJWKSet({ keys: [...usable] });
-  // Keys in PEM have no id, so that of the token tells nothing.
-  return several(usable, [...skipped, ...cut], ({ kid: _kid, ...header }, token) => find(header, token));
-}
-
-/** Parameters of a curve, and keys of types such as RSA-PSS, have no JWK: their label stands for the type. */
-function jwkOf({ label, pem }: { readonly label: string; readonly pem: string }): JsonWebKey {
-  try {
-    return createPublicKey(pem).export({ format: 'jwk' });
-  } catch {
-    return { kty: label };
-  }
-}
-
-function several(usable: readonly Key[], skipped: readonly string[], find: JWTVerifyGetKey): StaticKeys {
-  const [reason] = skipped;
-  if (usable.length > 0) return staticKeys(usable.map(importJwk), skipped, find);
-  throw new UnusableKeyError(
-    reason === undefined ? 'the set has no keys' : `the set has no usable key: ${reason}`,
-  );
-}
-
-function staticKeys(
-  imported: readonly KeyObject[],
-  skipped: readonly string[],
-  find: JWTVerifyGetKey,
-): StaticKeys {
-  return {
-    keys: { version: 0, find, refreshIfStale: () => {} },
-    algorithms: new Set(imported.flatMap(algorithmsOf)),
-    skipped,
-  };
-}
-
-/** The members of a JWKS that can verify tokens, and why others cannot. RFC 7517, 5: keys of an unknown type are ignored. */
-export function selectKeys(members: readonly unknown[]): {
-  readonly usable: readonly Key[];
-  /** Each begins with the number of the key. */
-  readonly skipped: readonly string[];
-} {
-  const usable: Key[] = [];
-  const skipped: string[] = [];
-  for (const [index, member] of members.entries()) {
-    const problem = isKey(member) ? problemWith(member) : 'it has no type (kty)';
-    if (problem === null && isKey(member)) usable.push(member);
-    else skipped.push(`key ${index + 1}: ${problem}`);
-  }
-  return { usable, skipped };
-}
-
-function problemWith(member: Key): string | null {
-  if (!['RSA', 'EC', 'OKP'].includes(member.kty))
-    return `type ${JSON.stringify(member.kty)} is not supported`;
-  // Providers publish keys for encryption beside the others; they are no mistake.
-  if (typeof member['use'] === 'string' && !['sig', 'enc'].includes(member['use']))
-    return `its use must be "sig", not ${JSON.stringify(member['use'])}`;
-  try {
-    return algorithmsOf(importJwk(member)).length > 0 ? null : 'its curve is not supported';
-  } catch (error) {
-    return asError(error).message;
-  }
-}
-
-function importJwk(key: JsonWebKey): KeyObject {
-  if (key.kty === 'oct') return importSecret(key.k);
-  if (isPrivate(key)) throw privateKey();
-  return orUnusable(() => createPublicKey({ key, format: 'jwk' }));
-}
-
-function importSecret(value: unknown): KeyObject {
-  const text = typeof value === 'string' ? value : '';
-  // Node.js drops all other characters, and with them parts of a secret that is written as it is.
-  if (!/^[\w+/-]*=*\s*$/.test(text)) throw new UnusableKeyError('"k" is not base64url: encode the secret');
-  const secret = Buffer.from(text, 'base64url');
-  if (secret.byteLength < minSecretBytes) {
-    throw new UnusableKeyError(`a secret needs ${minSecretBytes} bytes (base64url in "k")`);
-  }
-  return createSecretKey(secret);
-}
-
-const noKey = 'it is not a public key, certificate, JWK or JWKS';
-
-function orUnusable(create: () => KeyObject): KeyObject {
-  let key: KeyObject;
-  try {
-    key = create();
-  } catch {
-    // The original message can contain the key.
-    throw new UnusableKeyError(noKey);
-  }
-  const bits = key.asymmetricKeyDetails?.modulusLength ?? minModulusBits;
-  if (bits >= minModulusBits) return key;
-  throw new UnusableKeyError(`it has ${bits} bits; RSA needs ${minModulusBits}`);
-}
-
-function parseJwk(text: string): JsonWebKey {
+function parseKeyJson(text: string): JsonWebKey {
   const value = parseJson(text);
   if (isObject(value)) return value;
   throw new UnusableKeyError(
@@ -167,15 +80,153 @@ function parseJwk(text: string): JsonWebKey {
   );
 }
 
-const privateKey = () =>
-  new UnusableKeyError(
-    'it contains a private key, which only the issuer of tokens must have: use the public key',
-  );
+function parseKeySet(members: readonly unknown[]): StaticKeys {
+  const keys = members.filter(isTypedJwk);
+  if (keys.some(isSecret))
+    throw new UnusableKeyError('a set must not contain a secret: use the secret alone');
+  if (keys.some(isPrivateKey)) throw new UnusableKeyError(privateKeyMessage);
 
-type Key = JsonWebKey & { readonly kty: string };
+  const selection = selectUsableKeys(members);
+  const find = createLocalJWKSet({ keys: [...selection.usable] });
+  return buildFromKeySet(selection, find);
+}
 
-const isKey = (value: unknown): value is Key => isObject(value) && typeof value['kty'] === 'string';
+/** Parses all keys of a PEM file, not only the first: issuers publish their next key beside the current key. */
+function parsePem(text: string): StaticKeys {
+  const blocks = findPemBlocks(text);
+  const [firstBlock] = blocks;
+  if (firstBlock === undefined) throw new UnusableKeyError(notAKeyMessage);
 
-const isPrivate = ({ d }: JsonWebKey): boolean => d !== undefined;
+  const problems: string[] = [];
+  const beginLineCount = text.split(pemBegin).length - 1;
+  if (beginLineCount > blocks.length) {
+    problems.push('a key is incomplete: its END line is missing, or differs from its BEGIN line');
+  }
+  if (blocks.length === 1) return buildFromSingleKey(importPublicKey(firstBlock.pem), problems);
 
-const isArray = (value: unknown): value is readonly unknown[] => Array.isArray(value);
+  const { usable, skipped } = selectUsableKeys(blocks.map(convertPemToJwk));
+  const find = createLocalJWKSet({ keys: [...usable] });
+  // Keys in PEM have no id, so the key id (`kid`) of a token would match none of them.
+  const findIgnoringKeyId: JWTVerifyGetKey = ({ kid: _kid, ...header }, token) => find(header, token);
+  return buildFromKeySet({ usable, skipped: [...skipped, ...problems] }, findIgnoringKeyId);
+}
+
+/** Returns the complete PEM blocks in a text, with their indentation and line breaks repaired. */
+function findPemBlocks(text: string): PemBlock[] {
+  return Array.from(text.matchAll(pemBlockPattern), (match) => {
+    const { label = '', content = '' } = match.groups ?? {};
+    const base64 = content.replace(spaceOrEscapedNewline, '');
+    const lines = base64.match(pemLinePattern) ?? [];
+    const pem = [`-----BEGIN ${label}-----`, ...lines, `-----END ${label}-----`, ''].join('\n');
+    return { label, pem };
+  });
+}
+
+function convertPemToJwk({ label, pem }: PemBlock): JsonWebKey {
+  try {
+    return createPublicKey(pem).export({ format: 'jwk' });
+  } catch {
+    // Curve parameters and RSA-PSS keys have no JWK form. `selectUsableKeys` reports the label as an unsupported type.
+    return { kty: label };
+  }
+}
+
+/** Returns keys that verify every token with one key, whatever key id (`kid`) the token has. */
+function buildFromSingleKey(key: KeyObject, skipped: readonly string[] = []): StaticKeys {
+  return {
+    keys: createFixedTokenKeys(async () => key),
+    algorithms: new Set(listKeyAlgorithms(key)),
+    skipped,
+  };
+}
+
+/** Returns keys among which `find` chooses for each token. Throws UnusableKeyError if no key is usable. */
+function buildFromKeySet({ usable, skipped }: KeySelection, find: JWTVerifyGetKey): StaticKeys {
+  if (usable.length === 0) {
+    const [firstReason] = skipped;
+    if (firstReason === undefined) throw new UnusableKeyError('the set has no keys');
+    throw new UnusableKeyError(`the set has no usable key: ${firstReason}`);
+  }
+
+  const algorithms = new Set(usable.map(importJwk).flatMap(listKeyAlgorithms));
+  return { keys: createFixedTokenKeys(find), algorithms, skipped };
+}
+
+function createFixedTokenKeys(find: JWTVerifyGetKey): TokenKeys {
+  return { version: 0, find, refreshIfStale: () => {} };
+}
+
+/** Returns the members of a JWKS that can verify tokens. Other members are skipped, as RFC 7517, 5 recommends. */
+export function selectUsableKeys(members: readonly unknown[]): KeySelection {
+  const usable: TypedJwk[] = [];
+  const skipped: string[] = [];
+  for (const [index, member] of members.entries()) {
+    if (!isTypedJwk(member)) {
+      skipped.push(`key ${index + 1}: it has no type (kty)`);
+      continue;
+    }
+    const problem = findKeyProblem(member);
+    if (problem === null) usable.push(member);
+    else skipped.push(`key ${index + 1}: ${problem}`);
+  }
+  return { usable, skipped };
+}
+
+/** Returns the reason why a member of a key set is unusable, or null if it is usable. */
+function findKeyProblem(key: TypedJwk): string | null {
+  const { kty, use } = key;
+  if (!['RSA', 'EC', 'OKP'].includes(kty)) return `type ${JSON.stringify(kty)} is not supported`;
+  // Providers publish encryption keys (`enc`) beside their signing keys, so `enc` deserves no warning.
+  if (typeof use === 'string' && !['sig', 'enc'].includes(use)) {
+    return `its use must be "sig", not ${JSON.stringify(use)}`;
+  }
+
+  try {
+    const algorithms = listKeyAlgorithms(importJwk(key));
+    return algorithms.length > 0 ? null : 'its curve is not supported';
+  } catch (error) {
+    return asError(error).message;
+  }
+}
+
+function importJwk(key: JsonWebKey): KeyObject {
+  if (isSecret(key)) return importSecret(key.k);
+  if (isPrivateKey(key)) throw new UnusableKeyError(privateKeyMessage);
+  return importPublicKey({ key, format: 'jwk' });
+}
+
+function importSecret(value: unknown): KeyObject {
+  const text = typeof value === 'string' ? value : '';
+  // Node.js silently drops characters that are not base64, so a secret that is not encoded would lose parts.
+  if (!base64Pattern.test(text)) throw new UnusableKeyError('"k" is not base64url: encode the secret');
+
+  const secret = Buffer.from(text, 'base64url');
+  if (secret.byteLength < minSecretBytes) {
+    throw new UnusableKeyError(`a secret needs ${minSecretBytes} bytes (base64url in "k")`);
+  }
+  return createSecretKey(secret);
+}
+
+/** Imports PEM or a JWK. Throws UnusableKeyError if the key is malformed, or is an RSA key that is too short. */
+function importPublicKey(source: string | JsonWebKeyInput): KeyObject {
+  let key: KeyObject;
+  try {
+    key = createPublicKey(source);
+  } catch {
+    // The original message can contain the key.
+    throw new UnusableKeyError(notAKeyMessage);
+  }
+
+  const bits = key.asymmetricKeyDetails?.modulusLength;
+  if (bits !== undefined && bits < minModulusBits) {
+    throw new UnusableKeyError(`it has ${bits} bits; RSA needs ${minModulusBits}`);
+  }
+  return key;
+}
+
+const isTypedJwk = (value: unknown): value is TypedJwk => isObject(value) && typeof value['kty'] === 'string';
+
+const isSecret = (key: JsonWebKey): boolean => key.kty === 'oct';
+
+/** True if a JWK has the parameter `d`, which holds the private part of a key pair. */
+const isPrivateKey = (key: JsonWebKey): boolean => key.d !== undefined;

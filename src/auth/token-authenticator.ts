@@ -9,6 +9,7 @@ import { verifyToken, type TokenKeys, type TokenRules } from './verify-token.js'
 interface TokenAuthenticatorOptions {
   readonly keys: TokenKeys;
   readonly rules: TokenRules;
+  /** The name of the claim that lists the roles of the user. */
   readonly rolesClaim: string;
   readonly rolePermissions: RolePermissions;
   readonly clock: Clock;
@@ -21,8 +22,8 @@ interface VerifiedIdentity {
   readonly version: number;
 }
 
-// Concurrent users; about 400 bytes each.
-const maxCached = 10_000;
+/** The cache needs one entry of about 400 bytes for each concurrent user. */
+const maxCachedIdentities = 10_000;
 
 /**
  * Authenticates by bearer token: `Authorization: Bearer <JWT>`. Verifying a signature takes longer than most steps of an
@@ -30,47 +31,55 @@ const maxCached = 10_000;
  */
 export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Authenticator {
   const { keys, rules, rolesClaim, rolePermissions, clock } = options;
-  const cache = new LRUCache<string, VerifiedIdentity>({ max: maxCached });
+  const cache = new LRUCache<string, VerifiedIdentity>({ max: maxCachedIdentities });
 
-  function findCached(digest: string): Identity | null {
-    const found = cache.get(digest);
-    if (found === undefined) return null;
-    if (found.version === keys.version && found.expiresAt > clock.date().getTime()) return found.identity;
-    cache.delete(digest);
+  /** Returns the cached identity, or null if there is none that is still valid. Deletes an outdated entry. */
+  function findCached(tokenHash: string): Identity | null {
+    const entry = cache.get(tokenHash);
+    if (entry === undefined) return null;
+
+    const isValid = entry.version === keys.version && entry.expiresAt > clock.date().getTime();
+    if (isValid) return entry.identity;
+    cache.delete(tokenHash);
     return null;
   }
 
-  async function verify(token: string, digest: string): Promise<Identity> {
-    // Read before the verification: the keys can change meanwhile.
+  async function verifyAndCache(token: string, tokenHash: string): Promise<Identity> {
+    // The version is read first: if the keys change during the verification, the entry must count as outdated.
     const { version } = keys;
     const { subject, expiresAt, claims } = await verifyToken(token, { keys, rules, now: clock.date() });
-    const identity: Identity = {
-      subject,
-      permissions: permissionsOf(rolesIn(claims, rolesClaim), rolePermissions),
-      claims,
-      expiresAt,
-    };
-    if (version !== null) cache.set(digest, { identity, expiresAt, version });
+    const roles = rolesIn(claims, rolesClaim);
+    const permissions = permissionsOf(roles, rolePermissions);
+    const identity: Identity = { subject, permissions, claims, expiresAt };
+
+    // A null version means that the keys had yet to be fetched.
+    if (version !== null) cache.set(tokenHash, { identity, expiresAt, version });
     return identity;
   }
 
   return {
     withoutToken: 'refused',
     identify({ authorization }) {
-      const token = tokenIn(authorization);
+      const token = parseBearerToken(authorization);
       keys.refreshIfStale();
-      const digest = hash('sha256', token, 'base64');
-      return findCached(digest) ?? verify(token, digest);
+      const tokenHash = hash('sha256', token, 'base64');
+      return findCached(tokenHash) ?? verifyAndCache(token, tokenHash);
     },
   };
 }
 
-/** @throws UnauthenticatedError */
-export function tokenIn(authorization: string | null): string {
+/** Captures the token of `Bearer <token>`, with the characters that RFC 6750 allows. */
+const bearerPattern = /^Bearer +([\w.~+/=-]+)$/i;
+
+/**
+ * Returns the token in the value of an `Authorization` header.
+ * @throws UnauthenticatedError if the header is missing or malformed
+ */
+export function parseBearerToken(authorization: string | null): string {
   if (authorization === null || authorization.trim() === '') {
     throw new UnauthenticatedError('Send a token: Authorization: Bearer <token>');
   }
-  const token = /^Bearer +([\w.~+/=-]+)$/i.exec(authorization.trim())?.[1];
+  const token = bearerPattern.exec(authorization.trim())?.[1];
   if (token === undefined) throw new InvalidTokenError('Authorization must have the form: Bearer <token>');
   return token;
 }

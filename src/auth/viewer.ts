@@ -4,24 +4,33 @@ import { parseJson } from '../base/json.js';
 import { maxSubjectLength } from './verify-token.js';
 import { isVisitorSubject } from './visitors.js';
 
-const texts = z.array(z.string()).readonly();
+const stringList = z.array(z.string()).readonly();
 
-/** The identity that a development token stands for, as the developer has given it. A claim is `name=value`. */
+/**
+ * A viewer is the identity that a developer chooses for a development token (a token that is signed locally, for
+ * testing): a client with all permissions, a visitor without a token, or a user. Each entry of `claims` is `name=value`.
+ */
 export const viewerSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['unrestricted', 'visitor']) }),
-  z.object({ kind: z.literal('user'), sub: z.string(), roles: texts, permissions: texts, claims: texts }),
+  z.object({
+    kind: z.literal('user'),
+    sub: z.string(),
+    roles: stringList,
+    permissions: stringList,
+    claims: stringList,
+  }),
 ]);
 
 export type Viewer = z.output<typeof viewerSchema>;
 export type User = Extract<Viewer, { kind: 'user' }>;
 
-/** What a project has for a user. */
+/** The roles and permissions of a project, from which a developer chooses for a user. */
 export interface ViewerChoices {
   readonly roles: readonly string[];
   readonly permissions: readonly string[];
 }
 
-/** The claim of a development token that has its viewer. */
+/** The name of the claim in which a development token carries its viewer. */
 export const viewerClaim = 'view_as';
 
 export class InvalidViewerError extends OperatorError {
@@ -32,43 +41,67 @@ export class InvalidViewerError extends OperatorError {
   }
 }
 
-/** A project without roles accepts any: rules can still read them as a claim. @throws InvalidViewerError */
+/**
+ * Checks that a user has a valid subject, and only known roles and permissions.
+ * @throws InvalidViewerError
+ */
 export function checkUser({ sub, roles, permissions }: User, choices: ViewerChoices): void {
   if (sub.trim() === '' || sub.length > maxSubjectLength || isVisitorSubject(sub)) {
     throw new InvalidViewerError(
       `the subject needs 1 to ${maxSubjectLength} characters, and must not begin with visitor:`,
     );
   }
-  if (choices.roles.length > 0) checkKnown('role', roles, choices.roles);
-  checkKnown('permission', permissions, choices.permissions);
+
+  // A project that defines no roles accepts any role, because row-level rules can still read roles as a claim.
+  if (choices.roles.length > 0) checkNamesAreKnown('role', roles, choices.roles);
+  checkNamesAreKnown('permission', permissions, choices.permissions);
 }
 
-function checkKnown(kind: string, names: readonly string[], known: readonly string[]): void {
+function checkNamesAreKnown(kind: string, names: readonly string[], known: readonly string[]): void {
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new InvalidViewerError(`unknown ${kind} ${JSON.stringify(unknown)}: use ${known.join(', ')}`);
 }
 
-/** Parses entries such as `tenant=acme`. A repeated name makes a list. @throws InvalidViewerError */
+/**
+ * Parses entries such as `tenant=acme`. The values of a repeated name are merged into one list.
+ * @throws InvalidViewerError
+ */
 export function parseClaims(entries: readonly string[]): Readonly<Record<string, unknown>> {
   const claims = new Map<string, unknown>();
   for (const entry of entries) {
-    const [, name, text = ''] = /^([^=]+)=(.*)$/s.exec(entry)?.map((part) => part.trim()) ?? [];
-    if (!name) throw new InvalidViewerError(`write the claim ${JSON.stringify(entry)} as name=value`);
-    if (['sub', 'exp', viewerClaim].includes(name))
-      throw new InvalidViewerError(`the token sets the claim ${name} itself: omit it`);
-    const value = parseValue(name, text);
-    claims.set(name, claims.has(name) ? [claims.get(name), value].flat() : value);
+    const { name, value } = parseClaim(entry);
+    const mergedValue = claims.has(name) ? [claims.get(name), value].flat() : value;
+    claims.set(name, mergedValue);
   }
   return Object.fromEntries(claims);
 }
 
-/** JSON, or else a text. Digits that a number would change, such as those of a large id, stay a text. */
-function parseValue(name: string, text: string): unknown {
+const reservedClaims = ['sub', 'exp', viewerClaim];
+
+function parseClaim(entry: string): { readonly name: string; readonly value: unknown } {
+  const equalsIndex = entry.indexOf('=');
+  const name = equalsIndex === -1 ? '' : entry.slice(0, equalsIndex).trim();
+  if (name === '') throw new InvalidViewerError(`write the claim ${JSON.stringify(entry)} as name=value`);
+  if (reservedClaims.includes(name)) {
+    throw new InvalidViewerError(`the token sets the claim ${name} itself: omit it`);
+  }
+
+  const valueText = entry.slice(equalsIndex + 1).trim();
+  return { name, value: parseClaimValue(name, valueText) };
+}
+
+/** Parses a value as JSON. Plain text, and digits that a number would change (a large id), are returned as a string. */
+function parseClaimValue(name: string, text: string): unknown {
   const value = parseJson(text);
-  if (value === undefined && /^["[{]/.test(text))
+  if (value === undefined) {
+    const looksLikeJson = ['"', '[', '{'].includes(text.charAt(0));
+    if (!looksLikeJson) return text;
     throw new InvalidViewerError(
       `the claim ${name} is not valid JSON: write a list as ["a","b"], or repeat it`,
     );
-  return value === undefined || (typeof value === 'number' && String(value) !== text) ? text : value;
+  }
+
+  const changesAsNumber = typeof value === 'number' && String(value) !== text;
+  return changesAsNumber ? text : value;
 }

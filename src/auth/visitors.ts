@@ -6,8 +6,11 @@ const subjectPrefix = 'visitor:';
 
 const noClaims = Object.freeze({});
 
-/** The identity of a client without a token. Rules by row apply to it. */
-export const visitorAt = (address: string, permissions: Identity['permissions']): Identity => ({
+/**
+ * Returns the identity of a visitor: a client without a token, which is known only by its network address. Its claims
+ * are empty rather than null, so that row-level rules apply.
+ */
+export const createVisitorIdentity = (address: string, permissions: Identity['permissions']): Identity => ({
   subject: subjectPrefix + clientNetworkOf(address),
   permissions,
   claims: noClaims,
@@ -17,10 +20,11 @@ export const visitorAt = (address: string, permissions: Identity['permissions'])
 export const isVisitorSubject = (subject: string): boolean => subject.startsWith(subjectPrefix);
 
 /**
- * Limits, replays of writes and reserved streams go by subject, so no token may have that of a visitor.
+ * Returns the identity of a token, unless its subject looks like the subject of a visitor. Limits, idempotency keys and
+ * event streams belong to a subject, so the token would share them with that visitor.
  * @throws InvalidTokenError
  */
-export function checkNoVisitor(identity: Identity): Identity {
+export function checkNotVisitor(identity: Identity): Identity {
   if (!isVisitorSubject(identity.subject)) return identity;
   throw new InvalidTokenError(`The subject (sub) of a token must not begin with ${subjectPrefix}`);
 }
