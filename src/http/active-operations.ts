@@ -1,64 +1,74 @@
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 
-/** The operations in progress of one WebSocket or shared event stream. Each has a signal that is aborted when its client cancels it. */
+/**
+ * The GraphQL operations in progress on one WebSocket or event stream, by operation id. Each operation has a signal
+ * that is aborted when its client cancels it.
+ */
 export class ActiveOperations {
-  readonly #open = new Map<string, AbortController>();
+  readonly #controllers = new Map<string, AbortController>();
   readonly #trackers = new Map<string, Pick<OperationTracker, 'end'>>();
   readonly #subscriptions = new Set<string>();
+  /** Resolves the promise of `drain`; null until `drain` is called. */
   #onDrained: (() => void) | null = null;
 
-  /** True if no further operation may start. */
+  /** True once `drain` was called. Callers must then start no further operation. */
   get isDraining(): boolean {
     return this.#onDrained !== null;
   }
 
   get size(): number {
-    return this.#open.size;
+    return this.#controllers.size;
+  }
+
+  get #hasOnlySubscriptions(): boolean {
+    return this.#controllers.size === this.#subscriptions.size;
   }
 
   has(id: string): boolean {
-    return this.#open.has(id);
+    return this.#controllers.has(id);
   }
 
+  /** Registers an operation, and returns its cancellation signal. */
   open(id: string): AbortSignal {
     const controller = new AbortController();
-    this.#open.set(id, controller);
+    this.#controllers.set(id, controller);
     return controller.signal;
   }
 
-  /** The tracker ends with the operation. */
-  keep(id: string, tracker: Pick<OperationTracker, 'end'>): void {
+  /** Attaches the tracker that measures an operation, so that the tracker is ended with the operation. */
+  attachTracker(id: string, tracker: Pick<OperationTracker, 'end'>): void {
     this.#trackers.set(id, tracker);
   }
 
-  /** `drain` does not wait for subscriptions. */
+  /** Marks an operation as a subscription, for which `drain` does not wait. */
   markSubscription(id: string): void {
     this.#subscriptions.add(id);
   }
 
+  /** Removes an operation and ends its tracker, without aborting its signal. */
   end(id: string): void {
-    this.#open.delete(id);
+    this.#controllers.delete(id);
     this.#subscriptions.delete(id);
     this.#trackers.get(id)?.end();
     this.#trackers.delete(id);
-    if (this.#open.size === this.#subscriptions.size) this.#onDrained?.();
+    if (this.#hasOnlySubscriptions) this.#onDrained?.();
   }
 
   /** Resolves when every query and mutation has ended. */
   drain(): Promise<void> {
     return new Promise((resolve) => {
       this.#onDrained = resolve;
-      if (this.#open.size === this.#subscriptions.size) resolve();
+      if (this.#hasOnlySubscriptions) resolve();
     });
   }
 
   cancel(id: string): void {
-    this.#open.get(id)?.abort();
+    this.#controllers.get(id)?.abort();
     this.end(id);
   }
 
-  /** For a closed socket. */
+  /** Cancels all operations. Call it when the connection has closed. */
   abortAll(): void {
-    for (const id of this.#open.keys()) this.cancel(id);
+    for (const id of this.#controllers.keys()) this.cancel(id);
   }
 }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
+import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
 import {
   ForbiddenError,
@@ -11,9 +11,9 @@ import type { ErrorCode } from '../graphql/errors/error-codes.js';
 import { formatError } from '../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { joinWave } from '../base/waves.js';
-import { errorBody, HttpRequestError, pathOf, requestIdOf } from './operation-request.js';
-import { closeLingering, endWithError } from './raw-response.js';
-import { readJsonBodies, tooLarge, unsupported } from './request-body.js';
+import { buildErrorBody, HttpRequestError, getRoutePath, chooseRequestId } from './operation-request.js';
+import { enableLingeringClose, endWithError } from './raw-response.js';
+import { addJsonBodyParser, createBodyTooLargeError, createUnsupportedMediaError } from './request-body.js';
 
 interface AppOptions {
   readonly logger: Logger;
@@ -29,132 +29,170 @@ interface AppOptions {
 // Enough for 4 MiB at 0.6 Mbit/s; it ends requests that are sent byte by byte.
 const receiveTimeoutMs = 60_000;
 
-// For queries by GET. Longer URLs are refused by most proxies, and by some browsers.
+// The URL and the headers together, with room for a query that is sent by GET.
+// Longer URLs are refused by most proxies, and by some browsers.
 const maxHeadBytes = 64 * 1024;
 
-/** No route has a schema, and the schema compilers are 20 % of the modules that a start loads. */
-const noCompiler = () => () => {
+/** Replaces Fastify's schema compilers, which no route needs. They would be 20 % of the modules loaded at startup. */
+const buildDisabledCompiler = () => () => {
   throw new Error('Routes must not have a schema');
 };
 
-/** What all routes share: request ids, limits, and errors in the format of GraphQL. */
+/** Creates the Fastify app with what all routes share: request ids, limits, and errors in the format of GraphQL. */
 export function createApp(options: AppOptions): FastifyInstance {
-  const { logger, methods, maxRequestBytes, keepAliveTimeoutMs, isStopping, onRejection } = options;
+  const { methods, maxRequestBytes, keepAliveTimeoutMs, isStopping } = options;
   const app = Fastify({
-    // Only errors are logged, below.
+    // Only errors are logged, by `addErrorHandler`.
     logger: false,
-    schemaController: { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } },
+    schemaController: {
+      compilersFactory: { buildValidator: buildDisabledCompiler, buildSerializer: buildDisabledCompiler },
+    },
     bodyLimit: maxRequestBytes,
     requestTimeout: receiveTimeoutMs,
     keepAliveTimeout: keepAliveTimeoutMs,
     requestIdHeader: false,
-    genReqId: ({ headers }) => requestIdOf(headers),
-    // During a stop, requests on open connections are still served.
+    genReqId: ({ headers }) => chooseRequestId(headers),
+    // During a shutdown, requests on open connections are still served.
     return503OnClosing: false,
     http: { maxHeaderSize: maxHeadBytes },
     clientErrorHandler: endInvalidRequest,
     // Clients join paths to a base URL with or without a slash at its end.
     routerOptions: { ignoreTrailingSlash: true, ignoreDuplicateSlashes: true },
   });
-  readJsonBodies(app, { maxBytes: maxRequestBytes });
+  addJsonBodyParser(app, { maxBytes: maxRequestBytes });
 
   // Hooks use callbacks, because a promise for each request costs more than their work.
   app.addHook('onRequest', (request, reply, done) => {
     void reply.header('x-request-id', request.id);
+    // Requests that arrive together continue as one batch (a wave), which takes less CPU time.
     joinWave(done);
   });
-  // A kept connection would delay the stop.
+  // A keep-alive connection would delay the shutdown.
   app.addHook('onSend', (_request, reply, _payload, done) => {
     if (isStopping()) void reply.header('connection', 'close');
     done();
   });
 
-  function reject(reply: FastifyReply, status: number, code: ErrorCode, message: string): FastifyReply {
-    onRejection(code);
-    return reply.code(status).send(errorBody(code, message));
-  }
-  const rejectWith = (reply: FastifyReply, { status, code, message }: HttpRequestError): FastifyReply =>
-    reject(reply, status, code, message);
-
-  app.setErrorHandler((error: FastifyError, request, reply) => {
-    if (!request.raw.complete) closeLingering(request.raw.socket);
-    if (error instanceof UnauthenticatedError) {
-      void reply.header('www-authenticate', challengeOf(error));
-      return reject(reply, 401, 'UNAUTHENTICATED', error.message);
-    }
-    if (error instanceof AuthenticationUnavailableError) {
-      void reply.header('retry-after', '1');
-      return reject(reply, 503, 'AUTHENTICATION_UNAVAILABLE', error.message);
-    }
-    if (error instanceof HttpRequestError) return rejectWith(reply, error);
-    if (error instanceof GraphQLHttpError) {
-      const { status, headers } = error.head;
-      onRejection(error.code);
-      return reply
-        .code(status)
-        .headers(headers)
-        .send({ errors: [formatError(error.toJSON(), error)] });
-    }
-    if (error instanceof ForbiddenError) return reject(reply, 403, 'FORBIDDEN', error.message);
-    const status = error.statusCode ?? 500;
-    // Of Fastify, before it calls our parser.
-    if (status === 413) return rejectWith(reply, tooLarge(maxRequestBytes));
-    if (status === 415) return rejectWith(reply, unsupported(notJson));
-    const code = codes.get(status) ?? (status < 500 ? 'BAD_REQUEST' : 'INTERNAL_SERVER_ERROR');
-    if (code !== 'INTERNAL_SERVER_ERROR') return reject(reply, status, code, error.message);
-    logger.error({ err: error, requestId: request.id }, 'Internal error in request');
-    return reply.code(500).send(errorBody(code, 'Internal server error', { requestId: request.id }));
-  });
-
-  app.setNotFoundHandler((request, reply) => {
-    const path = pathOf(request.url);
-    const allowed = methods.get(path) ?? methods.get(path.replace(/[^/]+$/, ':file'));
-    if (allowed === undefined) return reply.code(404).send(errorBody('NOT_FOUND', 'Not found'));
-    const message = `Method ${request.method} not allowed; use ${allowed}`;
-    return reply.code(405).header('allow', allowed).send(errorBody('METHOD_NOT_ALLOWED', message));
-  });
-
+  addErrorHandler(app, options);
+  addNotFoundHandler(app, methods);
   closeUnusedConnections(app);
   return app;
 }
 
-const codes: ReadonlyMap<number, ErrorCode> = new Map([
-  [404, 'NOT_FOUND'],
-  [405, 'METHOD_NOT_ALLOWED'],
-]);
+/** Responds to each error of a hook or route with a GraphQL error. Unexpected errors are logged and get status 500. */
+function addErrorHandler(app: FastifyInstance, { logger, maxRequestBytes, onRejection }: AppOptions): void {
+  app.setErrorHandler((error: FastifyError, request, reply) => {
+    // The client is still sending its body, and would lose the response if the connection were reset.
+    if (!request.raw.complete) enableLingeringClose(request.raw.socket);
 
-const notJson = 'The body must be JSON: send the header content-type: application/json';
+    if (error instanceof GraphQLHttpError) {
+      const { status, headers } = error.head;
+      onRejection(error.code);
+      const errors = [formatError(error.toJSON(), error)];
+      return reply.code(status).headers(headers).send({ errors });
+    }
 
-/** The response to what Node cannot parse, or has not received in time. */
-function endInvalidRequest({ code: cause }: { readonly code: string }, socket: Socket): void {
-  if (cause === 'ECONNRESET' || socket.destroyed) return;
-  const [status, code, message] = invalidRequests[cause] ?? notHttp;
-  endWithError(socket, new HttpRequestError(status, code, message));
+    const rejection = classifyError(error, maxRequestBytes);
+    if (rejection === null) {
+      logger.error({ err: error, requestId: request.id }, 'Internal error in request');
+      const body = buildErrorBody('INTERNAL_SERVER_ERROR', 'Internal server error', {
+        requestId: request.id,
+      });
+      return reply.code(500).send(body);
+    }
+
+    const { status, code, message, headers = {} } = rejection;
+    onRejection(code);
+    return reply.code(status).headers(headers).send(buildErrorBody(code, message));
+  });
 }
 
-const notHttp = [
-  400,
-  'BAD_REQUEST',
-  'This is not valid HTTP: encode the parameters of the URL with encodeURIComponent',
-] as const;
+/** The response to a request that has failed for an expected reason. */
+interface Rejection {
+  readonly status: number;
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
 
-const invalidRequests: Readonly<Record<string, readonly [number, ErrorCode, string]>> = {
-  ERR_HTTP_REQUEST_TIMEOUT: [408, 'BAD_REQUEST', 'The request was not received in time'],
-  HPE_HEADER_OVERFLOW: [
-    431,
-    'PAYLOAD_TOO_LARGE',
-    `The URL and the headers may have ${maxHeadBytes} bytes together: send the query by POST`,
-  ],
-};
+/** Returns the response to an expected error, or null for an internal error. */
+function classifyError(error: FastifyError, maxRequestBytes: number): Rejection | null {
+  const { message } = error;
+  if (error instanceof UnauthenticatedError) {
+    const headers = { 'www-authenticate': formatBearerChallenge(error) };
+    return { status: 401, code: 'UNAUTHENTICATED', message, headers };
+  }
+  if (error instanceof AuthenticationUnavailableError) {
+    return { status: 503, code: 'AUTHENTICATION_UNAVAILABLE', message, headers: { 'retry-after': '1' } };
+  }
+  if (error instanceof HttpRequestError) return error;
+  if (error instanceof ForbiddenError) return { status: 403, code: 'FORBIDDEN', message };
 
-/** RFC 6750, 3: no error for a request without a token. The messages are ASCII without quotation marks. */
-function challengeOf(error: UnauthenticatedError): string {
+  // Errors of Fastify and its plugins have a status. Fastify raises 413 and 415 before it calls our body parser.
+  const status = error.statusCode ?? 500;
+  if (status === 413) return createBodyTooLargeError(maxRequestBytes);
+  if (status === 415) {
+    return createUnsupportedMediaError(
+      'The body must be JSON: send the header content-type: application/json',
+    );
+  }
+  if (status === 404) return { status, code: 'NOT_FOUND', message };
+  if (status === 405) return { status, code: 'METHOD_NOT_ALLOWED', message };
+  if (status < 500) return { status, code: 'BAD_REQUEST', message };
+  return null;
+}
+
+const lastPathSegment = /[^/]+$/;
+
+/** Responds with 405 if the path exists for other methods, and otherwise with 404. */
+function addNotFoundHandler(app: FastifyInstance, methods: AppOptions['methods']): void {
+  app.setNotFoundHandler((request, reply) => {
+    const path = getRoutePath(request.url);
+    // A path such as `/export/employees.csv` is listed as `/export/:file`.
+    const fileRoute = path.replace(lastPathSegment, ':file');
+    const allowedMethods = methods.get(path) ?? methods.get(fileRoute);
+    if (allowedMethods === undefined) return reply.code(404).send(buildErrorBody('NOT_FOUND', 'Not found'));
+
+    const message = `Method ${request.method} not allowed; use ${allowedMethods}`;
+    return reply
+      .code(405)
+      .header('allow', allowedMethods)
+      .send(buildErrorBody('METHOD_NOT_ALLOWED', message));
+  });
+}
+
+/** Responds to a request that Node cannot parse or has not received in time, and ends its connection. */
+function endInvalidRequest(error: { readonly code: string }, socket: Socket): void {
+  if (error.code === 'ECONNRESET' || socket.destroyed) return;
+  endWithError(socket, createInvalidRequestError(error.code));
+}
+
+function createInvalidRequestError(nodeErrorCode: string): HttpRequestError {
+  if (nodeErrorCode === 'ERR_HTTP_REQUEST_TIMEOUT') {
+    return new HttpRequestError(408, 'BAD_REQUEST', 'The request was not received in time');
+  }
+  if (nodeErrorCode === 'HPE_HEADER_OVERFLOW') {
+    const message = `The URL and the headers may have ${maxHeadBytes} bytes together: send the query by POST`;
+    return new HttpRequestError(431, 'PAYLOAD_TOO_LARGE', message);
+  }
+  const message = 'This is not valid HTTP: encode the parameters of the URL with encodeURIComponent';
+  return new HttpRequestError(400, 'BAD_REQUEST', message);
+}
+
+/**
+ * Returns the value of `WWW-Authenticate`, which names no error if the request had no token (RFC 6750, 3). Our messages
+ * are ASCII without quotation marks, so they need no escaping.
+ */
+function formatBearerChallenge(error: UnauthenticatedError): string {
   return error instanceof InvalidTokenError
     ? `Bearer error="invalid_token", error_description="${error.message}"`
     : 'Bearer';
 }
 
-/** Browsers open connections in advance. Node's stop closes idle connections, but waits for those without any request yet. */
+/**
+ * Makes the shutdown close connections that have never sent a request, which browsers open in advance. Node closes
+ * connections that are idle between requests, but would wait for unused connections.
+ */
 function closeUnusedConnections(app: FastifyInstance): void {
   const connections = new Set<Socket>();
   app.server.on('connection', (connection: Socket) => {
@@ -162,6 +200,8 @@ function closeUnusedConnections(app: FastifyInstance): void {
     connection.once('close', () => connections.delete(connection));
   });
   app.addHook('preClose', async () => {
-    for (const connection of connections) if (connection.bytesRead === 0) connection.destroy();
+    for (const connection of connections) {
+      if (connection.bytesRead === 0) connection.destroy();
+    }
   });
 }

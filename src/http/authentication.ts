@@ -6,7 +6,7 @@ import { rateLimited, type RateLimiter } from '../graphql/limits/rate-limiter.js
 
 declare module 'fastify' {
   interface FastifyRequest {
-    /** Without permissions on paths that need no authentication. */
+    /** The client's identity. On a path that needs no authentication, it is a placeholder without permissions. */
     identity: Identity;
   }
 }
@@ -16,53 +16,60 @@ export function addAuthentication(
   app: FastifyInstance,
   { paths, authenticator }: { readonly paths: readonly string[]; readonly authenticator: Authenticator },
 ): void {
-  const authenticated = new Set<string | undefined>(paths);
+  const protectedPaths = new Set<string | undefined>(paths);
   app.decorateRequest('identity');
   app.addHook('onRequest', (request, _reply, proceed) => {
     request.identity = unauthenticated;
-    if (!authenticated.has(request.routeOptions.url)) return proceed();
+    if (!protectedPaths.has(request.routeOptions.url)) return proceed();
+
     let identity: Identity | Promise<Identity>;
     try {
-      identity = authenticator.identify(credentialsOf(request));
+      identity = authenticator.identify(readCredentials(request));
     } catch (error) {
       return proceed(asError(error));
     }
-    // Nearly always available at once: a promise for each request would cost more than the hook.
+
+    // The identity is nearly always available at once. A promise for each request would cost more than the whole hook.
     if (!(identity instanceof Promise)) {
       request.identity = identity;
       return proceed();
     }
-    const identified = async (): Promise<void> => {
+
+    const storeIdentity = async (): Promise<void> => {
       request.identity = await identity;
     };
-    identified().then(() => proceed(), proceed);
+    storeIdentity().then(() => proceed(), proceed);
   });
 }
 
 /**
- * Rejects POST requests to these paths from subjects over the rate limit. It runs before the body is read, because parsing is
+ * Rejects POST requests to these paths from clients over the rate limit. The check runs before the body is read, because parsing is
  * most of the work of a rejected request. Must be called after `addAuthentication`.
  */
 export function addRateLimit(
   app: FastifyInstance,
   { paths, rateLimiter }: { readonly paths: readonly string[]; readonly rateLimiter: RateLimiter },
 ): void {
-  const limited = new Set<string | undefined>(paths);
+  const limitedPaths = new Set<string | undefined>(paths);
   app.addHook('onRequest', ({ method, routeOptions, identity }, _reply, done) => {
-    if (method !== 'POST' || !limited.has(routeOptions.url)) return done();
+    if (method !== 'POST' || !limitedPaths.has(routeOptions.url)) return done();
     const waitMs = rateLimiter.waitMsOf(identity.subject);
     return waitMs > 0 ? done(rateLimited(waitMs)) : done();
   });
 }
 
-/** For paths that need no authentication. False also while tokens cannot be verified. */
+/**
+ * True if the client has a permission, on a path where authentication is optional. False if authentication fails, or if
+ * tokens cannot be verified at the moment.
+ */
 export async function hasPermission(
   request: FastifyRequest,
   permission: string,
   authenticator: Authenticator,
 ): Promise<boolean> {
   try {
-    return (await authenticator.identify(credentialsOf(request))).permissions.has(permission);
+    const identity = await authenticator.identify(readCredentials(request));
+    return identity.permissions.has(permission);
   } catch (error) {
     if (error instanceof UnauthenticatedError || error instanceof AuthenticationUnavailableError)
       return false;
@@ -70,11 +77,13 @@ export async function hasPermission(
   }
 }
 
-export const credentialsOf = ({
+export function readCredentials({
   headers,
   socket,
-}: Pick<FastifyRequest, 'headers' | 'socket'>): Credentials => ({
-  authorization: headers.authorization ?? null,
-  address: socket.remoteAddress ?? '',
-  headers,
-});
+}: Pick<FastifyRequest, 'headers' | 'socket'>): Credentials {
+  return {
+    authorization: headers.authorization ?? null,
+    address: socket.remoteAddress ?? '',
+    headers,
+  };
+}

@@ -1,6 +1,9 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
-/** Aborted when the client of an HTTP request disconnects. Creating an AbortController would take 5 % of a read. */
+/**
+ * A lightweight AbortSignal, which is aborted when the client of an HTTP request disconnects. Creating a real
+ * AbortController would take 5 % of the time of a read request.
+ */
 export class ClientAbortSignal implements CancelSignal {
   readonly #listeners = new Set<() => void>();
   #aborted = false;

@@ -4,18 +4,22 @@ import { constants, createGzip, gzip } from 'node:zlib';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import Negotiator from 'negotiator';
 
-// The reasons for both: docs/performance.md#compression.
-const minLength = 8 * 1024;
-const level = 3;
+// docs/performance.md#compression has the measurements behind the threshold and the level.
+const minLengthToCompress = 8 * 1024;
+const gzipLevel = 3;
 
-/** Compresses large responses for clients that accept gzip, in the thread pool. Event streams and files are no texts, and pass. */
+/**
+ * Compresses large responses for clients that accept gzip, in the thread pool. Only string payloads are compressed, so
+ * event streams and files pass unchanged.
+ */
 export function addCompression(app: FastifyInstance): void {
   app.addHook('onSend', ({ headers }, reply, payload, done) => {
-    if (typeof payload !== 'string' || payload.length < minLength) return done();
+    if (typeof payload !== 'string' || payload.length < minLengthToCompress) return done();
     addVary(reply, 'accept-encoding');
     if (!acceptsGzip(headers)) return done();
-    gzip(payload, { level }, (error, compressed) => {
-      // The text is as good a response, and that of a mutation must not be lost.
+
+    gzip(payload, { level: gzipLevel }, (error, compressed) => {
+      // If compression fails, send the uncompressed payload: the result of a mutation must not be lost.
       if (error !== null) return done();
       void reply.header('content-encoding', 'gzip');
       done(null, compressed);
@@ -28,33 +32,43 @@ export const acceptsGzip = (headers: IncomingHttpHeaders): boolean =>
 
 /** Compresses a response part by part. A client can decompress each part when it arrives, also if the response is cut after it. */
 export class GzipEncoder {
-  readonly #stream = createGzip({ level, flush: constants.Z_SYNC_FLUSH });
+  readonly #stream = createGzip({ level: gzipLevel, flush: constants.Z_SYNC_FLUSH });
   readonly #output: Buffer[] = [];
 
   constructor() {
     this.#stream.on('data', (bytes: Buffer) => this.#output.push(bytes));
-    // The callback of `write` gets the error, too.
+    // An error without a listener would crash the process. `encode` gets the error through the callback of `write`.
     this.#stream.on('error', () => {});
   }
 
+  /** Resolves to the compressed bytes of the next part. */
   async encode(part: string | Uint8Array): Promise<Buffer> {
     await new Promise<void>((resolve, reject) => {
       this.#stream.write(part, (error) => (error == null ? resolve() : reject(error)));
     });
-    return Buffer.concat(this.#output.splice(0));
+    return this.#takeOutput();
   }
 
   /** Resolves to the last bytes, which tell the client that the response is complete. */
   async finish(): Promise<Buffer> {
-    await once(this.#stream.end(), 'end');
-    return Buffer.concat(this.#output.splice(0));
+    this.#stream.end();
+    await once(this.#stream, 'end');
+    return this.#takeOutput();
   }
 
   close(): void {
     this.#stream.destroy();
   }
+
+  /** Removes and returns the compressed bytes that have accumulated. */
+  #takeOutput(): Buffer {
+    return Buffer.concat(this.#output.splice(0));
+  }
 }
 
+/** Appends a header name to the `Vary` header of a response. */
 export function addVary(reply: FastifyReply, name: string): void {
-  void reply.header('vary', [reply.getHeader('vary') ?? [], name].flat().join(', '));
+  const currentNames = reply.getHeader('vary') ?? [];
+  const allNames = [currentNames, name].flat();
+  void reply.header('vary', allNames.join(', '));
 }

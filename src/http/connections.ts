@@ -10,68 +10,86 @@ interface HttpConnectionsOptions {
   readonly limiter: ConnectionLimiter;
 }
 
-/** For a subject with too many connections: TCP repeats a lost packet within this time. */
-const crowdedTimeoutMs = 2_000;
+interface CountedConnection {
+  readonly subject: string;
+  /** Removes the connection from the subject's count. Null if it was not counted, because the subject had too many. */
+  readonly release: (() => void) | null;
+}
 
-const largeLength = 256 * 1024;
+/** The shorter unread timeout for a connection over the limit. It still lets TCP retransmit a lost packet. */
+const overLimitTimeoutMs = 2_000;
+
+/** Longer responses are converted to a Buffer before they are sent. */
+const maxStringPayloadLength = 256 * 1024;
 
 /**
- * Limits the memory that clients hold by not reading: one response for each connection, and a connection is closed when its
- * client reads nothing for `unreadTimeoutMs`. Slow clients, and requests that wait for a leader, are not affected.
+ * Limits the memory that clients can hold by not reading their responses. Each connection has one response at a time,
+ * and is closed when its client reads nothing for `unreadTimeoutMs`. Slow readers and slow requests are not affected.
  *
- * A connection counts for the subject of its last request. Beyond the limit requests are still served, because a client can
- * have many in flight while there is no leader; but the connection closes after the response.
+ * A connection counts for the subject (the user or client network) of its last request. Requests over the limit are
+ * still served, because they can pile up while the database elects a leader. But their connections close afterwards.
  */
 export function limitHttpConnections(app: FastifyInstance, options: HttpConnectionsOptions): void {
   const { unreadTimeoutMs, limiter } = options;
   const lastResponses = new WeakMap<Socket, ServerResponse>();
-  const counted = new WeakMap<Socket, CountedConnection>();
+  const connections = new WeakMap<Socket, CountedConnection>();
 
-  function isWithinLimit(socket: Socket, subject: string): boolean {
-    const last = counted.get(socket);
-    if (last?.subject === subject) return last.close !== null;
-    last?.close?.();
-    const close = limiter.open(subject);
-    counted.set(socket, { subject, close });
-    if (last === undefined) socket.once('close', () => counted.get(socket)?.close?.());
-    return close !== null;
+  function releaseConnection(socket: Socket): void {
+    connections.get(socket)?.release?.();
+  }
+
+  /** Counts a connection for this subject instead of its previous subject. Returns false if it is over the limit. */
+  function tryCountConnection(socket: Socket, subject: string): boolean {
+    const previous = connections.get(socket);
+    if (previous?.subject === subject) return previous.release !== null;
+
+    releaseConnection(socket);
+    const release = limiter.open(subject);
+    connections.set(socket, { subject, release });
+    if (previous === undefined) socket.once('close', () => releaseConnection(socket));
+    return release !== null;
   }
 
   app.addHook('onRequest', ({ socket }, { raw: response }, done) => {
-    const previous = lastResponses.get(socket);
+    const previousResponse = lastResponses.get(socket);
     lastResponses.set(socket, response);
+
     // Node restarts the timer whenever the client has read something.
     socket.setTimeout(unreadTimeoutMs);
     response.on('timeout', closeIfUnread);
-    if (previous === undefined || response.socket !== null) return done();
-    // Pipelined: it starts when the previous response has been read, and never if the connection breaks.
-    previous.once('close', () => {
+
+    // Node gives a response no socket while an earlier response on the connection is unfinished.
+    const isPipelined = previousResponse !== undefined && response.socket === null;
+    if (!isPipelined) return done();
+
+    // A pipelined request starts when the previous response has been read, and never if the connection breaks.
+    previousResponse.once('close', () => {
       if (!socket.destroyed) done();
     });
   });
 
   app.addHook('onSend', (request, reply, payload, done) => {
     const { socket } = request;
-    if (!socket.destroyed && !isWithinLimit(socket, subjectOf(request))) {
-      void reply.header('connection', 'close');
-      socket.setTimeout(Math.min(crowdedTimeoutMs, unreadTimeoutMs));
+    if (!socket.destroyed) {
+      const isWithinLimit = tryCountConnection(socket, getSubject(request));
+      if (!isWithinLimit) {
+        void reply.header('connection', 'close');
+        socket.setTimeout(Math.min(overLimitTimeoutMs, unreadTimeoutMs));
+      }
     }
+
     // A string would stay in the V8 heap, beside its copy in the socket buffer, until it is sent.
-    if (typeof payload === 'string' && payload.length > largeLength) done(null, Buffer.from(payload));
+    const isLargeString = typeof payload === 'string' && payload.length > maxStringPayloadLength;
+    if (isLargeString) done(null, Buffer.from(payload));
     else done();
   });
-}
-
-interface CountedConnection {
-  readonly subject: string;
-  /** Null if the subject had too many connections. */
-  readonly close: (() => void) | null;
 }
 
 function closeIfUnread(socket: Socket): void {
   if (socket.writableLength > 0) socket.destroy();
 }
 
-/** Unauthenticated requests, and paths without authentication, count by client network. */
-const subjectOf = ({ identity, socket }: Partial<FastifyRequest> & Pick<FastifyRequest, 'socket'>): string =>
-  identity?.subject || clientNetworkOf(socket.remoteAddress ?? '');
+/** Returns the authenticated subject. If a request has no identity or an empty subject, returns the client's network. */
+function getSubject({ identity, socket }: Partial<FastifyRequest> & Pick<FastifyRequest, 'socket'>): string {
+  return identity?.subject || clientNetworkOf(socket.remoteAddress ?? '');
+}

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import type { Logger } from 'pino';
 import { ForbiddenError } from '../auth/errors.js';
 import { isLoopbackAuthority, isLoopbackHost } from '../auth/loopback.js';
-import { headerOf, HttpRequestError } from './operation-request.js';
+import { joinHeaderValues, HttpRequestError } from './operation-request.js';
 
 /*
  * Protection against pages of other origins. CORS covers a POST, because its JSON body needs a preflight. Browsers let any
@@ -13,29 +13,32 @@ import { headerOf, HttpRequestError } from './operation-request.js';
 interface PageOriginsOptions {
   /** Origins of other sites whose pages may use the API. */
   readonly corsOrigins: readonly string[];
-  /** `loopback` if only this machine is served, without tokens: its pages can do no more than its other programs. */
+  /**
+   * `loopback` if the gateway serves only this machine and needs no tokens. Pages of any local server are then allowed,
+   * because every local program has full access anyway.
+   */
   readonly hostNames: 'loopback' | 'any';
   readonly logger: Pick<Logger, 'warn'>;
 }
 
-// More are those of an attacker, and the log has enough examples.
-const maxLogged = 100;
+/** Bounds the log and the memory if an attacker sends many different origins. */
+const maxLoggedOrigins = 100;
 
 /** Decides which pages may use the API. */
 export class PageOrigins {
-  readonly #listed: ReadonlySet<string>;
+  readonly #corsOrigins: ReadonlySet<string>;
   readonly #options: PageOriginsOptions;
-  readonly #logged = new Set<string>();
+  readonly #loggedOrigins = new Set<string>();
 
   constructor(options: PageOriginsOptions) {
     this.#options = options;
-    this.#listed = new Set(options.corsOrigins);
+    this.#corsOrigins = new Set(options.corsOrigins);
   }
 
-  /** True for pages of the gateway itself, of CORS_ORIGINS and, if only this machine is served, of any server on it. */
+  /** True for pages of the gateway itself, of CORS_ORIGINS and, if only this machine is served, of any local server. */
   allows(headers: IncomingHttpHeaders): boolean {
     const { origin } = headers;
-    if (isSameOrigin(headers) || origin === undefined || this.#listed.has(origin)) return true;
+    if (isSameOrigin(headers) || origin === undefined || this.#corsOrigins.has(origin)) return true;
     return this.#options.hostNames === 'loopback' && isLoopbackOrigin(origin);
   }
 
@@ -49,22 +52,25 @@ export class PageOrigins {
   refuses(headers: IncomingHttpHeaders): boolean {
     const { origin, 'sec-fetch-site': site } = headers;
     if (site === 'same-origin' || site === 'none') return false;
-    return origin === undefined ? site !== undefined : !this.allows(headers);
+    if (origin !== undefined) return !this.allows(headers);
+
+    // The origin is unknown: refuse a browser, and accept any other program.
+    return site !== undefined;
   }
 
-  /** The error for a refused page. Browsers hide it from the page, so the log has it too, once for each origin. */
-  errorFor({ origin = 'another site' }: IncomingHttpHeaders): HttpRequestError {
-    const message = refusalOf(origin);
-    if (!this.#logged.has(origin) && this.#logged.size < maxLogged) {
-      this.#logged.add(origin);
+  /** Returns the error for a refused page. Also logs it once for each origin, because browsers hide it from the page. */
+  reportRefusal({ origin = 'another site' }: IncomingHttpHeaders): HttpRequestError {
+    const message = describeRefusal(origin);
+    if (!this.#loggedOrigins.has(origin) && this.#loggedOrigins.size < maxLoggedOrigins) {
+      this.#loggedOrigins.add(origin);
       this.#options.logger.warn({ origin }, message);
     }
     return new HttpRequestError(403, 'FORBIDDEN', message);
   }
 }
 
-/** `null` is the origin of a page without a server. */
-const refusalOf = (origin: string): string =>
+/** Returns the message for a refused origin. Browsers send the string `null` for a page that has no server. */
+const describeRefusal = (origin: string): string =>
   origin === 'null'
     ? 'Pages that are opened as files, or in sandboxed frames, cannot use this gateway: serve the page by HTTP'
     : `Pages of ${origin} cannot use this gateway: add their origin to CORS_ORIGINS`;
@@ -72,7 +78,8 @@ const refusalOf = (origin: string): string =>
 function isLoopbackOrigin(origin: string): boolean {
   if (!URL.canParse(origin)) return false;
   const { protocol, hostname } = new URL(origin);
-  return /^https?:$/.test(protocol) && isLoopbackHost(hostname);
+  const isHttp = protocol === 'http:' || protocol === 'https:';
+  return isHttp && isLoopbackHost(hostname);
 }
 
 /**
@@ -83,15 +90,20 @@ export function isSameOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, host } = headers;
   if (origin === undefined) return true;
   if (!URL.canParse(origin)) return false;
-  const own = new URL(origin).host;
-  return own === host || own === headerOf(headers['x-forwarded-host'])?.split(',', 1)[0]?.trim();
+
+  const originHost = new URL(origin).host;
+  if (originHost === host) return true;
+
+  const forwardedHosts = joinHeaderValues(headers['x-forwarded-host']);
+  const firstForwardedHost = forwardedHosts?.split(',', 1)[0];
+  return originHost === firstForwardedHost?.trim();
 }
 
 const exposedHeaders = 'www-authenticate, retry-after, x-request-id';
-// The maximum of Chromium.
-const preflightMaxAgeS = 7_200;
-/** Pages of other origins must not stop nodes or get tokens: see local-nodes.ts. */
-const ownHeader = 'x-local-control';
+/** The longest time for which Chromium caches a preflight response. */
+const preflightMaxAgeSeconds = 7_200;
+/** The header that the routes for stopping nodes and signing tokens require. CORS must never allow it. */
+const localControlHeader = 'x-local-control';
 
 /** Adds CORS for pages of allowed origins. Without credentials: the gateway uses no cookies. */
 export function addCors(app: FastifyInstance, origins: PageOrigins): void {
@@ -100,27 +112,37 @@ export function addCors(app: FastifyInstance, origins: PageOrigins): void {
     if (origin === undefined) return done();
     const isPreflight = method === 'OPTIONS' && headers['access-control-request-method'] !== undefined;
     void reply.header('vary', 'origin');
-    if (!origins.allows(headers)) return isPreflight ? done(origins.errorFor(headers)) : done();
+
+    if (!origins.allows(headers)) {
+      if (isPreflight) return done(origins.reportRefusal(headers));
+      // Without CORS headers, the browser hides the response from the page.
+      return done();
+    }
+
     void reply.header('access-control-allow-origin', origin);
     void reply.header('access-control-expose-headers', exposedHeaders);
     if (!isPreflight) return done();
-    const requested = headerOf(headers['access-control-request-headers'])?.split(',') ?? [];
-    void reply
-      .code(204)
-      .headers({
-        'access-control-allow-methods': 'GET, POST, PUT, DELETE',
-        'access-control-allow-headers': requested
-          .map((name) => name.trim())
-          .filter((name) => name.toLowerCase() !== ownHeader)
-          .join(', '),
-        'access-control-max-age': preflightMaxAgeS,
-      })
-      .send();
+    void reply.code(204).headers(buildPreflightHeaders(headers)).send();
   });
 }
 
+/** Returns the headers of a preflight response, which allow every requested header except `localControlHeader`. */
+function buildPreflightHeaders(requestHeaders: IncomingHttpHeaders): Record<string, string | number> {
+  const requestedNames = joinHeaderValues(requestHeaders['access-control-request-headers'])?.split(',') ?? [];
+  const allowedNames = requestedNames
+    .map((name) => name.trim())
+    .filter((name) => name.toLowerCase() !== localControlHeader);
+  return {
+    'access-control-allow-methods': 'GET, POST, PUT, DELETE',
+    'access-control-allow-headers': allowedNames.join(', '),
+    'access-control-max-age': preflightMaxAgeSeconds,
+  };
+}
+
 /**
- * Protection against DNS rebinding: a page can have its own host name resolve to this machine. Then the browser treats the
+ * True if the `Host` of a request is `localhost` or a loopback address.
+ *
+ * This protects against DNS rebinding: a page can have its own host name resolve to this machine. Then the browser treats the
  * gateway as part of the page's origin, and without tokens the page has all permissions.
  */
 export function hasLoopbackHost({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
@@ -130,7 +152,7 @@ export function hasLoopbackHost({ headers }: Pick<IncomingMessage, 'headers'>): 
 export const foreignHostMessage =
   'This gateway serves this machine only, under names such as localhost and 127.0.0.1';
 
-/** Rejects requests with any other host name with 403. */
+/** Rejects with 403 every request whose `Host` is not a loopback host. */
 export function addHostCheck(app: FastifyInstance): void {
   app.addHook('onRequest', (request, _reply, done) => {
     if (hasLoopbackHost(request)) return done();

@@ -5,16 +5,19 @@ import type { ExpensiveOperations } from '../observability/expensive-operations.
 
 export const operationsPath = '/operations.json';
 
-/** Not `cluster:read`, which visitors can have: the list shows what other users do, and how many rows they read. */
-const permission = 'cluster:manage';
+/**
+ * The permission to list operations. `cluster:read` is not enough, because clients without a token can have it, and the
+ * list shows what other users do and how many rows they read.
+ */
+const requiredPermission = 'cluster:manage';
 
-export const seesOperations = ({ permissions }: Identity): boolean => permissions.has(permission);
+export const canListOperations = ({ permissions }: Identity): boolean => permissions.has(requiredPermission);
 
-/** The most expensive operations of this gateway: docs/slow-requests.md. */
+/** Adds the route that lists the most expensive GraphQL operations of this gateway. See docs/slow-requests.md. */
 export function addOperationsRoute(app: FastifyInstance, operations: ExpensiveOperations): void {
   app.get(operationsPath, async ({ identity }, reply) => {
-    if (!seesOperations(identity))
-      throw new ForbiddenError(`The list of operations needs the permission ${permission}`);
+    if (!canListOperations(identity))
+      throw new ForbiddenError(`The list of operations needs the permission ${requiredPermission}`);
     return reply.header('cache-control', 'no-store').send({ operations: operations.list() });
   });
 }

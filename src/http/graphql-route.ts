@@ -6,15 +6,23 @@ import type { ServedApi } from '../graphql/served-api.js';
 import { ClientAbortSignal } from './client-abort-signal.js';
 import { addVary } from './compression.js';
 import type { PageOrigins } from './cross-origin.js';
-import { headerOf, sourceOf, HttpRequestError, parseOperation } from './operation-request.js';
-import { isVisit, sendApiNotice } from './pages/api-notice.js';
+import {
+  getQueryString,
+  joinHeaderValues,
+  buildOperationSource,
+  HttpRequestError,
+  parseOperationRequest,
+} from './operation-request.js';
+import { isBrowserVisit, sendApiNotice } from './pages/api-notice.js';
 import type { PageName } from './pages/page-names.js';
 import type { EventStreams } from './streams/event-streams.js';
 
 export interface GraphQLRouteOptions {
   readonly api: ServedApi;
   readonly streams: EventStreams;
+  /** Decides which web pages may use the API. */
   readonly origins: PageOrigins;
+  /** The browser UIs that are served. */
   readonly pages: readonly PageName[];
 }
 
@@ -24,54 +32,84 @@ export function serveGraphQL(
   reply: FastifyReply,
   { api, streams, origins, pages }: GraphQLRouteOptions,
 ): unknown {
-  if (isVisit(request)) return sendApiNotice(reply, pages);
+  if (isBrowserVisit(request)) return sendApiNotice(reply, pages);
+
   const mediaType = negotiateMediaType(request.headers.accept);
   if (mediaType === eventStream) return streams.serve(request, reply);
-  if (mediaType === null) throw notAcceptable();
+  if (mediaType === null) {
+    const message = 'Send the header accept: application/json or text/event-stream';
+    throw new HttpRequestError(406, 'BAD_REQUEST', message);
+  }
+
   if (request.method === 'GET') {
-    if (origins.refuses(request.headers)) throw origins.errorFor(request.headers);
+    // Unlike a POST of JSON, a GET from another origin needs no CORS preflight.
+    if (origins.refuses(request.headers)) throw origins.reportRefusal(request.headers);
     void reply.header('cache-control', 'no-store');
   }
-  // Also for errors.
+
+  // The content type is set first, so that error responses have it too.
   void reply.header('content-type', mediaType);
-  const operation = parseOperation(request);
-  const signal = new ClientAbortSignal();
-  const { pipeline, apollo } = api.current;
-  const context = pipeline.createContext(sourceOf(request, 'http', signal));
-  reply.raw.once('close', () => {
-    if (!reply.raw.writableFinished) signal.abort();
-    endUncounted(context.tracker, reply.statusCode);
+  return executeRequest(request, reply, api).then((result) => {
+    setStatusAndHeaders(reply, result, mediaType);
+    return serializeResult(result);
   });
-  const executing =
-    apollo?.execute(operation, context, () => httpRequestOf(request)) ??
-    pipeline.execute(pipeline.prepare(operation, context), context);
-  return executing.then((result) => respond(reply, result, mediaType));
 }
 
-function respond(reply: FastifyReply, { status, headers, result }: HttpResult, mediaType: string): string {
-  const { errors, data, extensions } = result;
-  if (status !== 200) void reply.code(statusForMediaType(status, { mediaType, errors: errors ?? [] }));
+/** Executes the operation in a request, and cancels it if the client disconnects. */
+function executeRequest(request: FastifyRequest, reply: FastifyReply, api: ServedApi): Promise<HttpResult> {
+  const operation = parseOperationRequest(request);
+  const signal = new ClientAbortSignal();
+  const { pipeline, apollo } = api.current;
+  const context = pipeline.createContext(buildOperationSource(request, 'http', signal));
+
+  reply.raw.once('close', () => {
+    if (!reply.raw.writableFinished) signal.abort();
+    ensureTrackerEnded(context.tracker, reply.statusCode);
+  });
+
+  // Apollo Server is absent if the gateway is configured to execute operations directly.
+  if (apollo !== null) return apollo.execute(operation, context, () => toApolloHttpRequest(request));
+  const prepared = pipeline.prepare(operation, context);
+  return pipeline.execute(prepared, context);
+}
+
+function setStatusAndHeaders(
+  reply: FastifyReply,
+  { status, headers, result }: HttpResult,
+  mediaType: string,
+): void {
+  if (status !== 200) {
+    const errors = result.errors ?? [];
+    void reply.code(statusForMediaType(status, { mediaType, errors }));
+  }
+
   for (const [name, value] of headers) {
     if (name === 'vary') addVary(reply, value);
     else void reply.header(name, value);
-    // A plugin can allow shared caches, which would give the response to other callers.
+    // An Apollo plugin can allow shared caches, which must not give the response to other users.
     if (name === 'cache-control') addVary(reply, 'authorization');
   }
+}
+
+function serializeResult({ result }: HttpResult): string {
+  const { errors, data, extensions } = result;
   return `${JSON.stringify({ errors, data, extensions })}\n`;
 }
 
-const httpRequestOf = ({ method, url, headers, body }: FastifyRequest) => ({
-  method,
-  search: /\?.*/s.exec(url)?.[0] ?? '',
-  headers: Object.entries(headers).map(([name, value]): [string, string] => [name, headerOf(value) ?? '']),
-  body,
-});
+function toApolloHttpRequest({ method, url, headers, body }: FastifyRequest) {
+  const headerEntries = Object.entries(headers).map(([name, value]): [string, string] => [
+    name,
+    joinHeaderValues(value) ?? '',
+  ]);
+  return { method, search: getQueryString(url), headers: headerEntries, body };
+}
 
-const notAcceptable = (): HttpRequestError =>
-  new HttpRequestError(406, 'BAD_REQUEST', 'Send the header accept: application/json or text/event-stream');
-
-/** Ends the tracker of a request whose client has left, or that failed by a defect. */
-function endUncounted(tracker: OperationTracker, status: number): void {
+/**
+ * Ends the tracker that reports an operation to logs and metrics. Normally the execution has ended it, and this has no
+ * effect. It matters if the client has disconnected, or if the execution has thrown.
+ */
+function ensureTrackerEnded(tracker: OperationTracker, status: number): void {
   if (status < 400) tracker.end();
-  else tracker.endWith([status < 500 ? 'BAD_REQUEST' : 'INTERNAL_SERVER_ERROR']);
+  else if (status < 500) tracker.endWith(['BAD_REQUEST']);
+  else tracker.endWith(['INTERNAL_SERVER_ERROR']);
 }

@@ -12,12 +12,13 @@ interface HealthOptions {
   readonly isStopping: () => boolean;
   /** How long a request waits for a leader. */
   readonly requestTimeoutMs: number;
-  /** True if the response may have the leader and the term. */
+  /** True if the client may see details of the cluster, such as the leader and the election term. */
   readonly seesCluster: (request: FastifyRequest) => Promise<boolean>;
 }
 
 /**
- * Health checks. They read memory only: no probe waits for a node.
+ * Adds the health checks. They read memory only: no probe waits for a database node. A shard is a replica set with one
+ * elected leader, and a bucket is a portion of the rows that belongs to one shard.
  *
  * | path | 200 when |
  * | --- | --- |
@@ -26,71 +27,88 @@ interface HealthOptions {
  * | `/readyz` | there is a writable leader, in every shard that has buckets |
  * | `/readyz/accepting` | the gateway is not starting or stopping, and has not been cut off from all shards for as long as a request waits |
  *
- * Load balancers must use the last one. Without a leader no gateway is ready, and a balancer that checks `/readyz` would reject
- * requests that a gateway would have queued, read from a replica, or failed with a typed error. Problems of the declared spaces
- * stop nothing else, so they are only listed. A shard that is down is down for all gateways, which still serve the others.
+ * Load balancers must use `/readyz/accepting`. Without a leader no gateway is ready, so a balancer that checks `/readyz`
+ * would reject requests that a gateway would have queued, read from a replica, or failed with a typed error.
  */
 export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): void {
   const { shards, isStopping, seesCluster } = options;
 
   app.get('/livez', async () => ({ status: 'alive' }));
 
-  app.get('/startupz', async (_request, reply) =>
-    nodesOf(shards).every(isKnown) ? { status: 'started' } : reply.code(503).send({ status: 'starting' }),
-  );
+  app.get('/startupz', async (_request, reply) => {
+    if (nodesOf(shards).every(hasKnownState)) return { status: 'started' };
+    return reply.code(503).send({ status: 'starting' });
+  });
 
   app.get('/readyz', async (request, reply) => {
     if (isStopping()) return reply.code(503).send({ status: 'stopping' });
-    const hasDetails = await seesCluster(request);
-    const status = readinessOf(shards);
-    return reply.code(status === 'ready' ? 200 : 503).send({ status, ...(hasDetails && detailsOf(shards)) });
+
+    const maySeeDetails = await seesCluster(request);
+    const status = decideReadiness(shards);
+    const details = maySeeDetails ? describeCluster(shards) : {};
+    return reply.code(status === 'ready' ? 200 : 503).send({ status, ...details });
   });
 
   app.get('/readyz/accepting', async (_request, reply) => {
-    const status = isStopping() ? 'stopping' : acceptanceOf(options);
+    const status = isStopping() ? 'stopping' : decideAcceptance(options);
     return reply.code(status === 'accepting' ? 200 : 503).send({ status });
   });
 }
 
-function readinessOf(shards: ObservedShards): 'ready' | LeadershipState {
-  const leaderless = viewsOf(shards).find(({ leader }) => leader === null);
-  return leaderless === undefined || countServedBuckets(shards) === shards.bucketCount
-    ? 'ready'
-    : leaderless.state;
+/** Returns `ready`, or the state of the first shard without a leader. */
+function decideReadiness(shards: ObservedShards): 'ready' | LeadershipState {
+  const leaderlessShard = viewsOf(shards).find(({ leader }) => leader === null);
+  if (leaderlessShard === undefined) return 'ready';
+
+  // A shard without buckets needs no leader.
+  const servesAllBuckets = countServedBuckets(shards) === shards.bucketCount;
+  return servesAllBuckets ? 'ready' : leaderlessShard.state;
 }
 
-function detailsOf(shards: ObservedShards): object {
-  if (shards.bucketCount === null) return leadershipIn(firstShard(shards).replicaSet.view);
-  return {
-    shards: shards.all.map(({ name, replicaSet: { view } }) => ({
-      name,
-      state: view.state,
-      ...leadershipIn(view),
-    })),
-  };
+function describeCluster(shards: ObservedShards): object {
+  const isSharded = shards.bucketCount !== null;
+  if (!isSharded) return describeLeadership(firstShard(shards).replicaSet.view);
+
+  const descriptions = shards.all.map(({ name, replicaSet }) => {
+    const { view } = replicaSet;
+    return { name, state: view.state, ...describeLeadership(view) };
+  });
+  return { shards: descriptions };
 }
 
-const leadershipIn = ({ leader, term, declarationProblems }: ReplicaSetView): object =>
-  leader === null ? { term } : { leader, term, declarationProblems };
+function describeLeadership({ leader, term, declarationProblems }: ReplicaSetView): object {
+  if (leader === null) return { term };
+  // A problem with one declared space (table) does not affect other spaces, so it is listed but fails no check.
+  return { leader, term, declarationProblems };
+}
 
-function acceptanceOf({
-  shards,
-  clock,
-  requestTimeoutMs,
-}: HealthOptions): 'accepting' | 'starting' | LeadershipState {
+/** Returns `accepting`, or the reason why a load balancer should prefer another gateway. */
+function decideAcceptance(options: HealthOptions): 'accepting' | 'starting' | LeadershipState {
+  const { shards, clock, requestTimeoutMs } = options;
+  if (isStarting(shards)) return 'starting';
+
+  // A single shard that is down is down for all gateways, which must go on serving the other shards.
+  const isCutOffFromAllShards = shards.all.every(({ replicaSet }) => {
+    const { cutOffSince } = replicaSet;
+    return cutOffSince !== null && clock.now() - cutOffSince >= requestTimeoutMs;
+  });
+  return isCutOffFromAllShards ? firstShard(shards).replicaSet.view.state : 'accepting';
+}
+
+function isStarting(shards: ObservedShards): boolean {
+  // After the first leader, a node of unknown state is a new member. All gateways learn of it at the same time, and
+  // must not all stop accepting requests.
+  const hasSeenLeader = viewsOf(shards).some((view) => view.leader !== null || view.previousLeader !== null);
+  if (hasSeenLeader) return false;
+
   const nodes = nodesOf(shards);
-  // After the first leader, an unknown node is a new member, which all gateways get at the same time.
-  const hadLeader = viewsOf(shards).some((view) => (view.leader ?? view.previousLeader) !== null);
-  if (!hadLeader && (!nodes.every(isKnown) || isLockedOut(nodes))) return 'starting';
-  const isCutOff = shards.all.every(
-    ({ replicaSet: { cutOffSince } }) =>
-      cutOffSince !== null && clock.now() - cutOffSince >= requestTimeoutMs,
-  );
-  return isCutOff ? firstShard(shards).replicaSet.view.state : 'accepting';
+  return !nodes.every(hasKnownState) || isLockedOut(nodes);
 }
 
-const isKnown = ({ reach }: NodeView): boolean => reach !== 'unknown';
+const hasKnownState = ({ reach }: NodeView): boolean => reach !== 'unknown';
 
-/** A gateway that starts with a wrong password exits after some seconds. */
-const isLockedOut = (nodes: readonly NodeView[]): boolean =>
-  nodes.every(({ reach }) => reach === 'unreachable') && nodes.some(({ refusesPassword }) => refusesPassword);
+/** True if no node is reachable and a node refuses the password. A gateway that starts like this exits within seconds. */
+function isLockedOut(nodes: readonly NodeView[]): boolean {
+  const reachesNoNode = nodes.every(({ reach }) => reach === 'unreachable');
+  return reachesNoNode && nodes.some(({ refusesPassword }) => refusesPassword);
+}

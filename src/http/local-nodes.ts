@@ -11,48 +11,51 @@ export interface LocalNode {
   readonly state: 'running' | 'frozen' | 'ended';
 }
 
-/** The processes of the nodes under `npm start`. `act` resolves when the process has the new state, or to the reason why not. */
+/** Controls the processes of the database nodes that `npm start` runs on this machine. */
 export interface LocalNodeControl {
   list(): Promise<readonly LocalNode[]>;
+  /** Resolves to `done` when the process has its new state, or to the reason why the action was refused. */
   act(name: string, action: LocalAction): Promise<'done' | { readonly refusal: string }>;
 }
 
-const path = '/local/nodes';
-const actionPath = `${path}/:name/:action`;
-/** As Fastify routes. */
-export const localNodePaths = [path, actionPath];
+const listPath = '/local/nodes';
+const actionPath = `${listPath}/:name/:action`;
+/** The Fastify route patterns for local nodes. */
+export const localNodePaths = [listPath, actionPath];
 
 interface ActionRoute {
   readonly Params: { readonly name: string; readonly action: string };
 }
 
 /**
- * `GET /local/nodes`, `POST /local/nodes/<name>/<action>`: for the console under `npm start`, whose page has the header
- * `x-local-nodes` then. A gateway without local nodes has no such routes.
+ * Adds `GET /local/nodes` and `POST /local/nodes/<name>/<action>`, with which the web console lists, kills and starts
+ * local nodes to try out failover. The response header `x-local-nodes` tells the console that these routes exist.
  *
- * Only users of this machine may kill a node: requests must come from loopback, under a host name of loopback (DNS rebinding),
- * and an action needs a header that pages of other origins cannot send.
+ * Only users of this machine may kill a node. Requests must come from a loopback address and, against DNS rebinding,
+ * have a loopback `Host`. An action also needs a header that pages of other origins cannot send.
  */
-export function addLocalNodes(app: FastifyInstance, control: LocalNodeControl): void {
+export function addLocalNodeRoutes(app: FastifyInstance, control: LocalNodeControl): void {
   app.addHook('onRequest', async (request, reply) => {
     if (request.routeOptions.url === '/' && isLocal(request)) void reply.header('x-local-nodes', '1');
   });
 
-  app.get(path, async (request, reply) => {
-    if (!isLocal(request)) return reject(reply, 403, 'Only this machine may do this');
-    if (!canManage(request)) return reject(reply, 403, missingPermission);
+  app.get(listPath, async (request, reply) => {
+    if (!isLocal(request)) return sendProblem(reply, 403, 'Only this machine may do this');
+    if (!canManage(request)) return sendProblem(reply, 403, missingPermissionMessage);
     return sendNodes(reply, control);
   });
 
   app.post<ActionRoute>(actionPath, async (request, reply) => {
-    if (!isLocal(request) || !isOwnPage(request.headers)) {
-      return reject(reply, 403, 'Only the console of this machine may do this');
+    if (!isLocal(request) || !isFromGatewayPage(request.headers)) {
+      return sendProblem(reply, 403, 'Only the console of this machine may do this');
     }
-    if (!canManage(request)) return reject(reply, 403, missingPermission);
+    if (!canManage(request)) return sendProblem(reply, 403, missingPermissionMessage);
+
     const action = localActions.find((known) => known === request.params.action);
-    if (action === undefined) return reject(reply, 404, `The actions are ${localActions.join(', ')}`);
+    if (action === undefined) return sendProblem(reply, 404, `The actions are ${localActions.join(', ')}`);
+
     const result = await control.act(request.params.name, action);
-    return result === 'done' ? sendNodes(reply, control) : reject(reply, 409, result.refusal);
+    return result === 'done' ? sendNodes(reply, control) : sendProblem(reply, 409, result.refusal);
   });
 }
 
@@ -60,23 +63,24 @@ async function sendNodes(reply: FastifyReply, control: LocalNodeControl): Promis
   return reply.header('cache-control', 'no-store').send({ nodes: await control.list() });
 }
 
-const missingPermission = 'It needs the permission cluster:manage';
+const missingPermissionMessage = 'It needs the permission cluster:manage';
 
 const canManage = ({ identity }: FastifyRequest): boolean => identity.permissions.has('cluster:manage');
 
-const reject = (reply: FastifyReply, status: number, problem: string): FastifyReply =>
+const sendProblem = (reply: FastifyReply, status: number, problem: string): FastifyReply =>
   reply.code(status).header('cache-control', 'no-store').send({ problem });
 
 function isLocal({ socket, headers }: FastifyRequest): boolean {
   return isLoopbackAddress(socket.remoteAddress ?? '') && isLoopbackAuthority(headers.host ?? '');
 }
 
-/** Browsers send `x-local-control` to another origin only after a CORS preflight, which fails. */
-export function isOwnPage(headers: IncomingHttpHeaders): boolean {
+/**
+ * True if a request has the header that the gateway's pages send, and no sign of another origin. A page of another
+ * origin could send `x-local-control` only after a CORS preflight, which never allows this header.
+ */
+export function isFromGatewayPage(headers: IncomingHttpHeaders): boolean {
+  if (headers['x-local-control'] !== '1' || !isSameOrigin(headers)) return false;
+
   const site = headers['sec-fetch-site'];
-  return (
-    headers['x-local-control'] === '1' &&
-    isSameOrigin(headers) &&
-    (site === undefined || site === 'same-origin')
-  );
+  return site === undefined || site === 'same-origin';
 }

@@ -5,48 +5,55 @@ import type { Authenticator } from '../auth/identity.js';
 import { isLocalRequest } from '../auth/loopback.js';
 import { viewerSchema } from '../auth/viewer.js';
 import { OperatorError } from '../base/errors.js';
-import { credentialsOf } from './authentication.js';
-import { isOwnPage } from './local-nodes.js';
-import { badRequest } from './operation-request.js';
+import { readCredentials } from './authentication.js';
+import { isFromGatewayPage } from './local-nodes.js';
+import { createBadRequestError } from './operation-request.js';
 
-const path = '/local/token';
+const tokenPath = '/local/token';
 
 /**
- * For "View as" of the pages under `start`, which have the header `x-view-as` then. GET lists the roles and permissions of the
- * project; POST signs a token for a viewer. They are guarded like the actions of local-nodes.ts. Only an unrestricted client can use
- * them, because the clients of a proxy on this machine can look like its own programs.
+ * Adds the routes behind "View as", with which a developer uses the web pages as another identity (a viewer). GET lists
+ * the roles and permissions of the project; POST signs a token for a viewer. The response header `x-view-as` tells a
+ * page that these routes exist.
+ *
+ * Only the gateway's pages on this machine may call them. The client must also have all permissions already, because
+ * remote clients behind a proxy on this machine can look like local programs.
  */
-export function addLocalTokens(
+export function addLocalTokenRoutes(
   app: FastifyInstance,
   tokens: DevelopmentTokens,
   authenticator: Authenticator,
 ): void {
-  async function preHandler(request: FastifyRequest): Promise<void> {
-    const { claims } = await authenticator.identify(credentialsOf(request));
-    if (claims !== null)
+  async function requireUnrestrictedClient(request: FastifyRequest): Promise<void> {
+    const { claims } = await authenticator.identify(readCredentials(request));
+    const isUnrestricted = claims === null;
+    if (!isUnrestricted)
       throw new UnauthenticatedError('Send a token of employee-gateway token --unrestricted');
   }
 
   app.addHook('onRequest', (request, reply, done) => {
     const { url } = request.routeOptions;
-    if ((url === '/' || url === '/graphiql') && isLocal(request)) void reply.header('x-view-as', '1');
-    if (url !== path) return done();
+    const isPageWithViewAs = url === '/' || url === '/graphiql';
+    if (isPageWithViewAs && isLocal(request)) void reply.header('x-view-as', '1');
+    if (url !== tokenPath) return done();
+
     void reply.header('cache-control', 'no-store');
-    if (isLocal(request) && isOwnPage(request.headers)) return done();
+    if (isLocal(request) && isFromGatewayPage(request.headers)) return done();
     done(new ForbiddenError('Only the pages of this gateway on this machine may do this'));
   });
 
-  app.get(path, { preHandler }, async () => tokens.choices);
+  app.get(tokenPath, { preHandler: requireUnrestrictedClient }, async () => tokens.choices);
 
-  app.post(path, { preHandler }, async ({ body }) => {
+  app.post(tokenPath, { preHandler: requireUnrestrictedClient }, async ({ body }) => {
     const { data: viewer } = viewerSchema.safeParse(body);
-    if (viewer === undefined) throw badRequest('The body is no viewer: reload the page');
+    if (viewer === undefined) throw createBadRequestError('The body is no viewer: reload the page');
+
     try {
       return { token: await tokens.sign(viewer) };
     } catch (error) {
-      throw error instanceof OperatorError ? badRequest(error.message) : error;
+      throw error instanceof OperatorError ? createBadRequestError(error.message) : error;
     }
   });
 }
 
-const isLocal = (request: FastifyRequest): boolean => isLocalRequest(credentialsOf(request));
+const isLocal = (request: FastifyRequest): boolean => isLocalRequest(readCredentials(request));

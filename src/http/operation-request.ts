@@ -8,7 +8,7 @@ import type { Transport } from '../graphql/transport.js';
 import { isObject, parseJson } from '../base/json.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
-/** A request that has no operation which could be executed. The response has this status, and a GraphQL error. */
+/** Rejects an HTTP request before any GraphQL operation runs. The response has `status`, and a GraphQL error. */
 export class HttpRequestError extends Error {
   override readonly name = 'HttpRequestError';
   readonly status: number;
@@ -21,114 +21,141 @@ export class HttpRequestError extends Error {
   }
 }
 
-/** The body of a response to a request without an operation. */
-export function errorBody(code: ErrorCode, message: string, details: object = {}): object {
-  const extensions = { code, ...(errorCodes[code].retryable && { retryable: true }), ...details };
+/** Builds a response body with one GraphQL error. `details` are added to the extensions of the error. */
+export function buildErrorBody(code: ErrorCode, message: string, details: object = {}): object {
+  const retryHint = errorCodes[code].retryable ? { retryable: true } : {};
+  const extensions = { code, ...retryHint, ...details };
   return { errors: [{ message, extensions }] };
 }
 
-type Parameters = Readonly<Record<keyof OperationRequest, unknown>>;
+/** The parameters of a GraphQL request, before their types are checked. */
+type RawParameters = Readonly<Record<keyof OperationRequest, unknown>>;
 
-/** The parameters of an operation. Many clients send those that they do not use as null or as an empty text: both count as absent. */
-export function presentParameters(given: Partial<Parameters>): Parameters {
+/** Replaces null and the empty string with undefined, because many clients send them for unused parameters. */
+export function dropEmptyParameters(parameters: Partial<RawParameters>): RawParameters {
   return {
-    query: presentOrUndefined(given.query),
-    operationName: presentOrUndefined(given.operationName),
-    variables: presentOrUndefined(given.variables),
-    extensions: presentOrUndefined(given.extensions),
+    query: emptyToUndefined(parameters.query),
+    operationName: emptyToUndefined(parameters.operationName),
+    variables: emptyToUndefined(parameters.variables),
+    extensions: emptyToUndefined(parameters.extensions),
   };
 }
 
-const presentOrUndefined = (value: unknown): unknown => (value === null || value === '' ? undefined : value);
+const emptyToUndefined = (value: unknown): unknown => (value === null || value === '' ? undefined : value);
 
 /**
  * Parses the operation in the body of a POST or the URL of a GET.
  * @throws HttpRequestError
  */
-export function parseOperation({ method, url, body }: FastifyRequest): OperationRequest {
-  const given = method === 'GET' ? parseSearch(url) : body;
-  if (Array.isArray(given)) {
+export function parseOperationRequest({ method, url, body }: FastifyRequest): OperationRequest {
+  const parameters = method === 'GET' ? parseUrlParameters(url) : body;
+  if (Array.isArray(parameters)) {
     // A batch would count as one operation in the rate limit.
-    throw badRequest('Batched operations are not supported: the body must be a JSON object');
+    throw createBadRequestError('Batched operations are not supported: the body must be a JSON object');
   }
-  if (!isObject(given)) throw badRequest('The body must be a JSON object');
-  const { query, operationName, variables, extensions } = presentParameters(given);
-  if (query === undefined && extensions === undefined) throw badRequest(noQuery);
-  if (query !== undefined && typeof query !== 'string') throw badRequest('query must be a string');
+  if (!isObject(parameters)) throw createBadRequestError('The body must be a JSON object');
+
+  const { query, operationName, variables, extensions } = dropEmptyParameters(parameters);
+  if (query === undefined && extensions === undefined) throw createBadRequestError(missingQueryMessage);
+  if (query !== undefined && typeof query !== 'string') throw createBadRequestError('query must be a string');
   if (operationName !== undefined && typeof operationName !== 'string') {
-    throw badRequest('operationName must be a string');
+    throw createBadRequestError('operationName must be a string');
   }
-  if (variables !== undefined && !isObject(variables)) throw badRequest('variables must be an object');
-  if (extensions !== undefined && !isObject(extensions)) throw badRequest('extensions must be an object');
+  if (variables !== undefined && !isObject(variables))
+    throw createBadRequestError('variables must be an object');
+  if (extensions !== undefined && !isObject(extensions))
+    throw createBadRequestError('extensions must be an object');
   return { query, operationName, variables, extensions };
 }
 
-const noQuery = 'The request has no query: send a JSON object such as {"query": "{ __typename }"} by POST';
+const missingQueryMessage =
+  'The request has no query: send a JSON object such as {"query": "{ __typename }"} by POST';
 
-export function sourceOf(
+/** Collects the facts about an HTTP request from which the context of its operation is created. */
+export function buildOperationSource(
   request: FastifyRequest,
   transport: Transport,
   signal: CancelSignal,
 ): OperationSource {
   const { id: requestId, method, headers, identity } = request;
-  const idempotencyKey = headerOf(headers['idempotency-key']);
+  const idempotencyKey = joinHeaderValues(headers['idempotency-key']);
   const byGet = method === 'GET';
   return { transport, byGet, requestId, traceContext: headers, idempotencyKey, identity, signal };
 }
 
-/** The path of a URL as the router reads it: without a slash at the end, and without empty parts. */
-export function pathOf(url = ''): string {
-  const path = (url.split('?', 1)[0] ?? '').replaceAll(/\/{2,}/g, '/');
-  return path.length > 1 && path.endsWith('/') ? path.slice(0, -1) : path;
+/** Returns the path of a URL as the router reads it: without repeated slashes, and without a trailing slash. */
+export function getRoutePath(url = ''): string {
+  const [rawPath = ''] = url.split('?', 1);
+  const path = rawPath.replaceAll(/\/{2,}/g, '/');
+  const hasTrailingSlash = path.length > 1 && path.endsWith('/');
+  return hasTrailingSlash ? path.slice(0, -1) : path;
 }
 
-function parseSearch(url: string): Partial<Parameters> {
-  checkEncoding(url);
-  const parameters = new URLSearchParams(/\?.*/s.exec(url)?.[0]);
-  const parameterOf = (name: string): string | undefined => {
-    const [value, another] = parameters.getAll(name);
-    if (another !== undefined) throw badRequest(`${name} must not be repeated`);
-    return value;
-  };
-  const objectOf = (name: string): unknown => {
-    const text = parameterOf(name);
-    return text === undefined || text === '' ? undefined : parseObject(name, text);
-  };
+/** Returns the query string of a URL with its leading `?`, or an empty string if the URL has none. */
+export function getQueryString(url: string): string {
+  const start = url.indexOf('?');
+  return start === -1 ? '' : url.slice(start);
+}
+
+function parseUrlParameters(url: string): Partial<RawParameters> {
+  checkUrlEncoding(url);
+  const parameters = new URLSearchParams(getQueryString(url));
   return {
-    query: parameterOf('query'),
-    operationName: parameterOf('operationName'),
-    variables: objectOf('variables'),
-    extensions: objectOf('extensions'),
+    query: readSingleParameter(parameters, 'query'),
+    operationName: readSingleParameter(parameters, 'operationName'),
+    variables: readJsonParameter(parameters, 'variables'),
+    extensions: readJsonParameter(parameters, 'extensions'),
   };
 }
+
+/** Returns undefined if the parameter is missing. Throws if it is repeated. */
+function readSingleParameter(parameters: URLSearchParams, name: string): string | undefined {
+  const values = parameters.getAll(name);
+  if (values.length > 1) throw createBadRequestError(`${name} must not be repeated`);
+  return values[0];
+}
+
+/** Parses a parameter that must be a JSON object or `null`. Returns undefined if it is missing or empty. */
+function readJsonParameter(parameters: URLSearchParams, name: string): unknown {
+  const text = readSingleParameter(parameters, name);
+  if (text === undefined || text === '') return undefined;
+
+  const value = parseJson(text);
+  if (value === null || isObject(value)) return value;
+  throw createBadRequestError(`${name} must be a JSON object`);
+}
+
+/** Matches each run of percent-encoded bytes outside ASCII: `%80` to `%ff`. */
+const nonAsciiEscapes = /(?:%[89a-f][\da-f])+/gi;
 
 /**
- * `URLSearchParams` replaces bytes that are not UTF-8, and the operation would run with another text.
+ * Checks that the percent-encoded bytes of a URL are valid UTF-8. `URLSearchParams` would silently replace invalid
+ * bytes, and the operation would run with altered strings.
  * @throws HttpRequestError
  */
-export function checkEncoding(url: string): void {
+export function checkUrlEncoding(url: string): void {
   try {
-    for (const [escaped] of url.matchAll(/(?:%[89a-f][\da-f])+/gi)) decodeURIComponent(escaped);
+    for (const [escapes] of url.matchAll(nonAsciiEscapes)) decodeURIComponent(escapes);
   } catch {
-    throw badRequest('The URL is not UTF-8: encode its parameters with encodeURIComponent');
+    throw createBadRequestError('The URL is not UTF-8: encode its parameters with encodeURIComponent');
   }
 }
 
-function parseObject(name: string, text: string): unknown {
-  const value = parseJson(text);
-  if (value === null || isObject(value)) return value;
-  throw badRequest(`${name} must be a JSON object`);
-}
-
-export const badRequest = (message: string): HttpRequestError =>
+export const createBadRequestError = (message: string): HttpRequestError =>
   new HttpRequestError(400, 'BAD_REQUEST', message);
 
-/** The value of a header that may be repeated; null if it is missing. */
-export function headerOf(value: string | readonly string[] | undefined): string | null {
-  return typeof value === 'string' ? value : (value?.join(', ') ?? null);
+/** Returns the value of a header as one string, even if the header is repeated. Returns null if it is missing. */
+export function joinHeaderValues(value: string | readonly string[] | undefined): string | null {
+  if (value === undefined) return null;
+  return typeof value === 'string' ? value : value.join(', ');
 }
 
-/** The client's `x-request-id` if it is safe in logs and headers; else a new one. */
-export function requestIdOf({ 'x-request-id': given }: IncomingHttpHeaders): string {
-  return typeof given === 'string' && /^[\w.:-]{1,64}$/.test(given) ? given : randomUUID();
+/** Matches an id of up to 64 characters that are harmless in logs and headers. */
+const safeRequestId = /^[\w.:-]{1,64}$/;
+
+/** Returns the client's `x-request-id` if it is safe, and otherwise a random id. */
+export function chooseRequestId(headers: IncomingHttpHeaders): string {
+  const proposedId = headers['x-request-id'];
+  const isSafe = typeof proposedId === 'string' && safeRequestId.test(proposedId);
+  return isSafe ? proposedId : randomUUID();
 }

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { brotliDecompress, gunzip, inflate, inflateRaw, type ZlibOptions } from 'node:zlib';
 import type { FastifyBodyParser, FastifyInstance } from 'fastify';
 import { decodeText } from './decode-text.js';
-import { HttpRequestError, badRequest } from './operation-request.js';
+import { HttpRequestError, createBadRequestError } from './operation-request.js';
 
 type Decompress = (
   bytes: Buffer,
@@ -10,72 +10,98 @@ type Decompress = (
   done: (error: Error | null, result: Buffer) => void,
 ) => void;
 
-const decompressors: ReadonlyMap<string, Decompress> = new Map<string, Decompress>([
+/** The low four bits of the first byte of a zlib header name the compression method; 8 is deflate (RFC 1950). */
+const zlibMethodMask = 0x0f;
+const zlibDeflateMethod = 8;
+
+/** Decompresses `deflate` with or without the zlib header, which some clients omit. */
+const inflateWithOptionalHeader: Decompress = (bytes, options, done) => {
+  const firstByte = bytes[0] ?? 0;
+  const hasZlibHeader = (firstByte & zlibMethodMask) === zlibDeflateMethod;
+  if (hasZlibHeader) inflate(bytes, options, done);
+  else inflateRaw(bytes, options, done);
+};
+
+const decompressorsByEncoding: ReadonlyMap<string, Decompress> = new Map<string, Decompress>([
   ['gzip', gunzip],
   ['x-gzip', gunzip],
-  // Some clients omit the header of zlib, whose first byte ends with 8.
-  [
-    'deflate',
-    (bytes, options, done) => (((bytes[0] ?? 0) & 0x0f) === 8 ? inflate : inflateRaw)(bytes, options, done),
-  ],
+  ['deflate', inflateWithOptionalHeader],
   ['br', brotliDecompress],
 ]);
 
+/** Matches media types such as `application/graphql+json`. */
+const jsonSuffixMediaType = /^application\/[\w.-]+\+json/;
+
 /**
- * Reads bodies of JSON, compressed or not, in any character set that is named. Other types get 415. The protection against CSRF
- * relies on it: browsers ask with a CORS preflight before a page of another origin may send JSON.
+ * Makes the app accept only JSON bodies; other content types get 415. The protection against CSRF relies on this,
+ * because a page of another origin may send JSON only after a CORS preflight.
  */
-export function readJsonBodies(app: FastifyInstance, { maxBytes }: { readonly maxBytes: number }): void {
-  // `__proto__` and `constructor` are valid keys of a JSON value, and JSON.parse makes ordinary properties of them.
-  const parseJson = app.getDefaultJsonParser('ignore', 'ignore');
+export function addJsonBodyParser(app: FastifyInstance, { maxBytes }: { readonly maxBytes: number }): void {
+  const parseBody = createBodyParser(app, maxBytes);
   app.removeAllContentTypeParsers();
-  const parse: FastifyBodyParser<Buffer> = (request, body, done) => {
-    const { 'content-type': type = '', 'content-encoding': encoding = 'identity' } = request.headers;
-    const parseBytes = (bytes: Buffer): void => {
-      const text = decodeText(bytes, type);
-      if (typeof text === 'string') void parseJson(request, text, done);
-      else done((text.isUnknownCharset ? unsupported : badRequest)(`The body ${text.problem}`));
-    };
-    if (encoding === 'identity') return parseBytes(body);
-    const decompress = decompressors.get(encoding.trim().toLowerCase());
-    if (decompress === undefined) {
-      return done(unsupported('The body has an unknown content-encoding: use gzip, deflate, br or none'));
-    }
-    decompress(body, { maxOutputLength: maxBytes }, (error, bytes) => {
-      if (error === null) return parseBytes(bytes);
-      const isTooLarge = 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
-      done(isTooLarge ? tooLarge(maxBytes) : badRequest(`The body cannot be decompressed as ${encoding}`));
-    });
-  };
-  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, parse);
-  app.addContentTypeParser(/^application\/[\w.-]+\+json/, { parseAs: 'buffer' }, parse);
+  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, parseBody);
+  app.addContentTypeParser(jsonSuffixMediaType, { parseAs: 'buffer' }, parseBody);
+
+  // A body without a content type counts as JSON, except from a browser: any page can send it without a preflight.
   app.addHook('onRequest', ({ headers }, _reply, done) => {
-    if (headers['content-type'] === undefined && hasBody(headers) && !isOfBrowser(headers)) {
-      headers['content-type'] = 'application/json';
-    }
+    const hasUntypedBody = headers['content-type'] === undefined && hasBody(headers);
+    if (hasUntypedBody && !isFromBrowser(headers)) headers['content-type'] = 'application/json';
     done();
   });
+}
+
+/** Returns a parser that decompresses a body to at most `maxBytes`, decodes its charset, and parses it as JSON. */
+function createBodyParser(app: FastifyInstance, maxBytes: number): FastifyBodyParser<Buffer> {
+  // The arguments allow the keys `__proto__` and `constructor`: JSON.parse makes ordinary properties of them.
+  const parseJson = app.getDefaultJsonParser('ignore', 'ignore');
+
+  return (request, body, done) => {
+    const contentType = request.headers['content-type'] ?? '';
+    const encoding = request.headers['content-encoding'] ?? 'identity';
+
+    function decodeAndParse(bytes: Buffer): void {
+      const decoded = decodeText(bytes, contentType);
+      if (typeof decoded === 'string') {
+        void parseJson(request, decoded, done);
+        return;
+      }
+      const message = `The body ${decoded.problem}`;
+      done(decoded.isUnknownCharset ? createUnsupportedMediaError(message) : createBadRequestError(message));
+    }
+
+    if (encoding === 'identity') return decodeAndParse(body);
+
+    const decompress = decompressorsByEncoding.get(encoding.trim().toLowerCase());
+    if (decompress === undefined) {
+      const message = 'The body has an unknown content-encoding: use gzip, deflate, br or none';
+      return done(createUnsupportedMediaError(message));
+    }
+    decompress(body, { maxOutputLength: maxBytes }, (error, bytes) => {
+      if (error === null) return decodeAndParse(bytes);
+      const isTooLarge = 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE';
+      if (isTooLarge) return done(createBodyTooLargeError(maxBytes));
+      done(createBadRequestError(`The body cannot be decompressed as ${encoding}`));
+    });
+  };
 }
 
 const hasBody = (headers: IncomingHttpHeaders): boolean =>
   headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 
-/**
- * Pages of other origins can send a body without a content type, and there is no preflight. So it is read as JSON only for programs.
- * Browsers send at least one of these headers, and no page can remove them all.
- */
-const isOfBrowser = (headers: IncomingHttpHeaders): boolean =>
-  headers.origin !== undefined ||
-  headers['sec-fetch-site'] !== undefined ||
-  headers.referer !== undefined ||
-  headers['user-agent']?.startsWith('Mozilla/') === true;
+const browserHeaders = ['origin', 'sec-fetch-site', 'referer'];
 
-export const tooLarge = (maxBytes: number): HttpRequestError =>
+/** True if a request has a header or user agent that is typical of browsers. No page can remove all of these signs. */
+function isFromBrowser(headers: IncomingHttpHeaders): boolean {
+  if (browserHeaders.some((name) => headers[name] !== undefined)) return true;
+  return headers['user-agent']?.startsWith('Mozilla/') === true;
+}
+
+export const createBodyTooLargeError = (maxBytes: number): HttpRequestError =>
   new HttpRequestError(
     413,
     'PAYLOAD_TOO_LARGE',
     `The body may have ${maxBytes} bytes at most (MAX_REQUEST_BYTES)`,
   );
 
-export const unsupported = (message: string): HttpRequestError =>
+export const createUnsupportedMediaError = (message: string): HttpRequestError =>
   new HttpRequestError(415, 'UNSUPPORTED_MEDIA_TYPE', message);

@@ -13,10 +13,10 @@ import { exportPath, importPath } from './import-export/guards.js';
 import { addImportRoute } from './import-export/import-route.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';
-import { type LocalNodeControl, addLocalNodes, localNodePaths } from './local-nodes.js';
-import { addLocalTokens } from './local-tokens.js';
+import { type LocalNodeControl, addLocalNodeRoutes, localNodePaths } from './local-nodes.js';
+import { addLocalTokenRoutes } from './local-tokens.js';
 import { addOperationsRoute, operationsPath } from './expensive-operations-route.js';
-import { addPages, schemaPath, spacesPath } from './pages/pages.js';
+import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 
@@ -26,7 +26,7 @@ const authenticatedPaths = [
   graphqlPath,
   streamPath,
   schemaPath,
-  spacesPath,
+  spaceDescriptionsPath,
   operationsPath,
   exportPath,
   importPath,
@@ -40,13 +40,15 @@ interface RoutesOptions
     Pick<ExportRouteOptions, 'connections' | 'isStopping'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly expensiveOperations: ExpensiveOperations;
+  /** Controls the processes of the database nodes; null if this process has not started them. */
   readonly localNodes: LocalNodeControl | null;
+  /** Signs tokens for local development; null or absent on any other gateway. */
   readonly developmentTokens?: DevelopmentTokens | null;
 }
 
-/** All HTTP routes, and their hooks in the order in which a request passes them. */
+/** Creates the app with all HTTP routes. Hooks are added in the order in which a request passes them. */
 export function createRoutes(options: RoutesOptions): FastifyInstance {
-  const { api, authenticator, streams, origins, rateLimiter, localNodes, unreadTimeoutMs } = options;
+  const { api, authenticator, origins, rateLimiter, localNodes, unreadTimeoutMs } = options;
   const app = createApp({
     ...options,
     methods: new Map([
@@ -57,32 +59,40 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     ]),
     onRejection: (code) => api.current.pipeline.rejectRequest(code),
   });
+
   if (options.compression) addCompression(app);
-  // A limiter of its own, so that HTTP connections leave room for subscriptions.
+  // HTTP connections have a separate limiter, so that they cannot use up the limit of WebSockets and event streams.
   const limiter = new ConnectionLimiter(options.maxConnectionsPerSubject);
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
   addHealthRoutes(app, {
     ...options,
     seesCluster: (request) => hasPermission(request, 'cluster:read', authenticator),
   });
+
   addSecurityHeaders(app);
   if (options.hostNames === 'loopback') addHostCheck(app);
-  // Before the authentication, so that pages of other origins can read a 401.
+  // CORS comes before the authentication, so that pages of other origins can read a 401.
   addCors(app, origins);
   addAuthentication(app, { paths: authenticatedPaths, authenticator });
   if (rateLimiter !== null) addRateLimit(app, { paths: [graphqlPath, streamPath], rateLimiter });
+
   addPages(app, {
     ...options,
     withoutToken: authenticator.withoutToken ?? 'unrestricted',
     directory: options.pagesDirectory,
     isReloadable: localNodes !== null,
   });
-  if (localNodes !== null) addLocalNodes(app, localNodes);
+  if (localNodes !== null) addLocalNodeRoutes(app, localNodes);
   if (options.developmentTokens && options.pages.length > 0)
-    addLocalTokens(app, options.developmentTokens, authenticator);
+    addLocalTokenRoutes(app, options.developmentTokens, authenticator);
   addOperationsRoute(app, options.expensiveOperations);
   addExportRoute(app, options);
   addImportRoute(app, options);
+  addGraphQLRoutes(app, options);
+  return app;
+}
+
+function addGraphQLRoutes(app: FastifyInstance, options: GraphQLRouteOptions): void {
   app.route({
     method: ['GET', 'POST'],
     url: graphqlPath,
@@ -92,7 +102,6 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     method: ['GET', 'POST', 'PUT', 'DELETE'],
     url: streamPath,
     exposeHeadRoute: false,
-    handler: (request, reply) => streams.serve(request, reply),
+    handler: (request, reply) => options.streams.serve(request, reply),
   });
-  return app;
 }

@@ -1,20 +1,21 @@
 import type { FastifyInstance } from 'fastify';
 
 /**
- * For responses that are not pages: browsers must not render, frame, sniff or embed them. Only what data needs: each header takes
- * about one percent of the time of a small request.
+ * The headers that keep browsers from rendering, framing, sniffing or embedding a response that is not a page. The list
+ * is minimal, because each header takes about one percent of the time of a small request.
  */
-const headers = {
+const dataHeaders = {
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
   'x-content-type-options': 'nosniff',
   'cross-origin-resource-policy': 'same-origin',
 };
 
-/** Must be called before all other hooks, so that rejected requests have the headers too. */
+/** Adds `dataHeaders` to responses. Call it before adding hooks that reject requests, so that rejections have them too. */
 export function addSecurityHeaders(app: FastifyInstance): void {
   app.addHook('onRequest', ({ routeOptions }, reply, done) => {
     // The files of the pages have headers of their own.
-    if (routeOptions.url?.startsWith('/pages/') !== true) void reply.headers(headers);
+    const isPageAsset = routeOptions.url?.startsWith('/pages/') === true;
+    if (!isPageAsset) void reply.headers(dataHeaders);
     done();
   });
 }
@@ -25,25 +26,31 @@ export function addSecurityHeaders(app: FastifyInstance): void {
  */
 export type CspPolicy = 'strict' | 'inline-styles';
 
+/** The SHA-256 hashes, in base64, of a page's inline style and script. Null or absent if the page has none. */
 interface InlineHashes {
   readonly styleHash?: string | null;
   readonly scriptHash?: string | null;
 }
 
-/** The security headers of a page. The hashes allow one inline style and one inline script. */
-export function cspHeaders(
+/** Returns the security headers of a page. The hashes allow one inline style and one inline script. */
+export function buildPageSecurityHeaders(
   policy: CspPolicy,
   { styleHash = null, scriptHash = null }: InlineHashes = {},
-): readonly (readonly [string, string])[] {
-  const styles =
-    policy === 'inline-styles' ? " 'unsafe-inline'" : styleHash === null ? '' : ` 'sha256-${styleHash}'`;
-  const rules = [
+): Readonly<Record<string, string>> {
+  const scriptSources = ["'self'"];
+  if (scriptHash !== null) scriptSources.push(`'sha256-${scriptHash}'`);
+
+  const styleSources = ["'self'"];
+  if (policy === 'inline-styles') styleSources.push("'unsafe-inline'");
+  else if (styleHash !== null) styleSources.push(`'sha256-${styleHash}'`);
+
+  const directives = [
     "default-src 'none'",
-    `script-src 'self'${scriptHash === null ? '' : ` 'sha256-${scriptHash}'`}`,
-    `style-src 'self'${styles}`,
+    `script-src ${scriptSources.join(' ')}`,
+    `style-src ${styleSources.join(' ')}`,
     "img-src 'self' data:",
     "font-src 'self' data:",
-    // Includes WebSockets.
+    // This directive also covers WebSockets.
     "connect-src 'self'",
     "worker-src 'self'",
     "manifest-src 'self'",
@@ -51,11 +58,11 @@ export function cspHeaders(
     "base-uri 'none'",
     "form-action 'none'",
   ];
-  return [
-    ['content-security-policy', rules.join('; ')],
-    ['x-content-type-options', 'nosniff'],
-    ['referrer-policy', 'same-origin'],
-    ['cross-origin-opener-policy', 'same-origin'],
-    ['cross-origin-resource-policy', 'same-origin'],
-  ];
+  return {
+    'content-security-policy': directives.join('; '),
+    'x-content-type-options': 'nosniff',
+    'referrer-policy': 'same-origin',
+    'cross-origin-opener-policy': 'same-origin',
+    'cross-origin-resource-policy': 'same-origin',
+  };
 }

@@ -22,17 +22,18 @@ import { EventStreams } from './streams/event-streams.js';
 export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'>, ApiSource {
   readonly logger: Logger;
   readonly settings: HttpSettings;
-  /** Default: all clients have all permissions. */
+  /** Identifies clients. By default, all clients have all permissions. */
   readonly authenticator?: Authenticator;
-  /** Default: those of graphql/resolvers.ts. */
+  /** The resolver classes. The default is the list in graphql/resolvers.ts. */
   readonly resolvers?: PipelineOptions['resolvers'];
-  /** Only under `npm start`. */
+  /** Controls the processes of the database nodes; null or absent unless `npm start` runs them. */
   readonly localNodes?: LocalNodeControl | null;
-  /** For "View as": only while `npm start` serves this machine alone. */
+  /** Signs tokens for local development; null or absent unless `npm start` serves only this machine. */
   readonly developmentTokens?: DevelopmentTokens | null;
 }
 
 export interface HttpServer {
+  /** The GraphQL API that is served, which can be replaced without a restart. */
   readonly api: Pick<ServedApi, 'current' | 'replace'>;
   /** Resolves when the server accepts connections. Rejects with ListenError, and needs no stop then. */
   start(): Promise<{ readonly url: string }>;
@@ -49,15 +50,14 @@ export class ListenError extends OperatorError {
   override readonly name = 'ListenError';
 }
 
-/** GraphQL over HTTP and WebSocket, browser UIs and health checks on one port. Opens nothing before `start`. */
+/** Creates the server for GraphQL, browser UIs and health checks on one port. Opens nothing before `start`. */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const settings = { ...defaultSettings, ...options.settings };
   const { host, port, stopDelayMs, stopTimeoutMs } = settings;
-  const { app, api, sockets, streams } = createTransports(
-    { ...options, ...settings },
-    () => stopping !== null,
-  );
+  /** The shutdown in progress or finished; null until `stop` is called. */
   let stopping: Promise<void> | null = null;
+  const isStopping = (): boolean => stopping !== null;
+  const { app, api, sockets, streams } = createTransports({ ...options, ...settings }, isStopping);
 
   async function start(): Promise<{ readonly url: string }> {
     await api.start();
@@ -66,14 +66,16 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       await app.listen({ host, port });
     } catch (error) {
       await stop();
-      throw listenError(error, { host, port });
+      throw createListenError(error, { host, port });
     }
     return { url: urlOf(app.server, host) };
   }
 
-  async function close(): Promise<void> {
+  async function shutDown(): Promise<void> {
+    // The delay lets load balancers notice the failing health check while requests are still served.
     if (app.server.listening && stopDelayMs > 0) await delay(stopDelayMs);
-    const limit = setTimeout(() => {
+
+    const forceCloseTimer = setTimeout(() => {
       sockets.terminate();
       app.server.closeAllConnections();
     }, stopTimeoutMs);
@@ -82,19 +84,19 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       await Promise.all([sockets.stop(), app.close()]);
       await api.stop();
     } finally {
-      clearTimeout(limit);
+      clearTimeout(forceCloseTimer);
     }
   }
 
   function stop(): Promise<void> {
-    stopping ??= close();
+    stopping ??= shutDown();
     return stopping;
   }
 
   return { api, start, stop };
 }
 
-/** HTTP, WebSockets and event streams, in front of one pipeline. */
+/** Creates the GraphQL API, and the three transports that share it: HTTP, WebSockets and server-sent events. */
 function createTransports(options: HttpServerOptions & Required<HttpSettings>, isStopping: () => boolean) {
   const { clock, logger, rateLimit, trustedManifest } = options;
   const { authenticator = allowAll, localNodes = null } = options;
@@ -108,22 +110,32 @@ function createTransports(options: HttpServerOptions & Required<HttpSettings>, i
     limits: { ...defaultLimits, ...options.limits },
     trustedDocuments: trustedManifest === null ? null : new TrustedDocuments(trustedManifest, logger),
   });
+
+  const origins = new PageOrigins(options);
   const connections = new ConnectionLimiter(options.maxConnectionsPerSubject);
-  const shared = { ...options, api, connections, expensiveOperations, origins: new PageOrigins(options) };
-  const sockets = new SocketServer({ ...shared, path: graphqlPath });
-  const streams = new EventStreams(shared);
-  const app = createRoutes({ ...shared, authenticator, streams, rateLimiter, localNodes, isStopping });
+  const transportOptions = { ...options, api, connections, expensiveOperations, origins };
+  const sockets = new SocketServer({ ...transportOptions, path: graphqlPath });
+  const streams = new EventStreams(transportOptions);
+  const app = createRoutes({
+    ...transportOptions,
+    authenticator,
+    streams,
+    rateLimiter,
+    localNodes,
+    isStopping,
+  });
   return { app, api, sockets, streams };
 }
 
-const fixes: Readonly<Record<string, string>> = {
+const adviceByErrorCode: Readonly<Record<string, string>> = {
   EADDRINUSE: 'the port is in use: stop the process that uses it, or set PORT to another',
   EACCES: 'permission denied: ports below 1024 need more privileges; set PORT to another',
   EADDRNOTAVAIL: 'this machine does not have the address: set HOST to one of its own',
   ENOTFOUND: 'unknown host: set HOST to an address of this machine',
 };
 
-function listenError(cause: unknown, address: Address): ListenError {
+function createListenError(cause: unknown, address: Address): ListenError {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown error';
-  return new ListenError(`Cannot listen on ${formatAddress(address)}`, [fixes[code] ?? code], { cause });
+  const problem = adviceByErrorCode[code] ?? code;
+  return new ListenError(`Cannot listen on ${formatAddress(address)}`, [problem], { cause });
 }

@@ -4,9 +4,13 @@ import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { packageRoot } from '../base/package-root.js';
 import { pageNames, type PageName } from './pages/page-names.js';
 
+/**
+ * The settings of the HTTP server. Optional settings default to `defaultSettings`. Limits count per subject: the user
+ * of a token, or the network of a client without a token.
+ */
 export interface HttpSettings {
   readonly host: string;
-  /** 0 for any free port. */
+  /** The port to listen on; 0 for any free port. */
   readonly port: number;
   /** The deadline of an operation, from the receipt of the request. */
   readonly requestTimeoutMs: number;
@@ -20,32 +24,36 @@ export interface HttpSettings {
   readonly compression?: boolean;
   /** The host names that requests may have. With `loopback`, pages of all servers on this machine can use the API. */
   readonly hostNames?: 'loopback' | 'any';
-  /** Operations per second of each subject; 0 for no limit. */
+  /** The number of operations that each subject may start per second; 0 for no limit. */
   readonly rateLimit?: number;
-  /** Open WebSockets and event streams of each subject, and apart from them HTTP connections; 0 for no limit. */
+  /**
+   * The number of WebSockets and event streams that each subject may have open; 0 for no limit. HTTP connections are
+   * counted separately, against the same number.
+   */
   readonly maxConnectionsPerSubject?: number;
-  /** How long a client may read nothing of a response. */
+  /** How long a client may read nothing of a response before its connection is closed. */
   readonly unreadTimeoutMs?: number;
-  /** Size of a body, and of a WebSocket message. */
+  /** The maximum size of a request body, and of a WebSocket message. */
   readonly maxRequestBytes?: number;
   /** How long an idle HTTP connection stays open. */
   readonly keepAliveTimeoutMs?: number;
-  /** The only documents that may be executed; null for all. */
+  /** The only GraphQL documents that may be executed; null allows every document. */
   readonly trustedManifest?: TrustedManifest | null;
-  /** Browser UIs. */
+  /** The browser UIs to serve. */
   readonly pages?: readonly PageName[];
   /** The name that the pages show. */
   readonly projectName?: string;
-  /** True for a cluster without the role, which refuses all mutations. */
+  /** True if the database nodes do not run our Lua role, so that all mutations are refused. */
   readonly isReadOnly?: boolean;
   /** Other origins whose pages may use the API. */
   readonly corsOrigins?: readonly string[];
   /** Limits of an operation that differ from `defaultLimits`. */
   readonly limits?: Partial<Limits>;
-  /** How long a stop only reports that the gateway is not ready, so that load balancers notice. */
+  /** How long a shutdown only reports that the gateway is not ready, so that load balancers notice. */
   readonly stopDelayMs?: number;
-  /** How long a stop then waits for requests in flight. */
+  /** How long a shutdown waits for requests in flight, after `stopDelayMs`. */
   readonly stopTimeoutMs?: number;
+  /** The directory with the built browser UIs. */
   readonly pagesDirectory?: string;
 }
 
@@ -57,7 +65,7 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   hostNames: 'loopback',
   rateLimit: 0,
   maxConnectionsPerSubject: 0,
-  // As for WebSockets, which are closed when there is no pong before the next ping.
+  // Equal to the ping interval of WebSockets, which are closed when there is no pong before the next ping.
   unreadTimeoutMs: 12_000,
   maxRequestBytes: 4 * 2 ** 20,
   keepAliveTimeoutMs: 72_000,
@@ -68,7 +76,7 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   corsOrigins: [],
   limits: {},
   stopDelayMs: 0,
-  // Two elections, and less than process managers wait before they kill.
+  // Enough for two leader elections, and less than process managers wait before they kill a process.
   stopTimeoutMs: 10_000,
   pagesDirectory: join(packageRoot, 'dist/pages'),
 };

@@ -5,11 +5,11 @@ import { exportOptionNames } from '../../import-export/export/request.js';
 import type { Format } from '../../import-export/file-job.js';
 import { acceptsGzip, addVary, GzipEncoder } from '../compression.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
-import { beginStream, exportPath, openTransfer, reportFailure, statusOf } from './guards.js';
-import type { FileRequest, FileRouteOptions } from './guards.js';
+import { beginStream, exportPath, openTransfer, reportFailure, getFailureStatus } from './guards.js';
+import type { FileRouteRequest, FileRouteOptions } from './guards.js';
 
 export interface ExportRouteOptions extends FileRouteOptions {
-  /** An export counts as an event stream: it holds memory for as long as its client reads. */
+  /** The limiter of long-lived connections. An export counts, because it holds memory while its client reads. */
   readonly connections: ConnectionLimiter;
   readonly compression: boolean;
 }
@@ -19,44 +19,67 @@ const mediaTypes: Readonly<Record<Format, string>> = {
   jsonl: 'application/x-ndjson',
 };
 
-/** `GET /export/employees.csv` */
+/** Adds the route that streams the rows of a space (table) as a file, such as `GET /export/employees.csv`. */
 export function addExportRoute(app: FastifyInstance, options: ExportRouteOptions): void {
-  app.get(exportPath, { exposeHeadRoute: false }, (request: FileRequest, reply) =>
+  app.get(exportPath, { exposeHeadRoute: false }, (request: FileRouteRequest, reply) =>
     serveExport(request, reply, options),
   );
 }
 
-async function serveExport(request: FileRequest, reply: FastifyReply, options: ExportRouteOptions) {
-  const { transfer, format } = openTransfer(request, reply, { ...options, names: exportOptionNames });
-  const [{ signal, space }, { subject }] = [transfer, request.identity];
-  const release = options.connections.open(subject);
-  if (release === null) throw options.connections.error();
-  if (options.compression) addVary(reply, 'accept-encoding');
-  const gzip = options.compression && acceptsGzip(request.headers) ? new GzipEncoder() : null;
-  const headers = { ...headersOf(request.params.file, format), ...(gzip && { 'content-encoding': 'gzip' }) };
+async function serveExport(request: FileRouteRequest, reply: FastifyReply, options: ExportRouteOptions) {
+  const { connections, compression, logger } = options;
+  const { transfer, format } = openTransfer(request, reply, {
+    ...options,
+    parameterNames: exportOptionNames,
+  });
+  const { signal: disconnected, space } = transfer;
+  const { subject } = request.identity;
+
+  const releaseConnection = connections.open(subject);
+  if (releaseConnection === null) throw connections.createLimitError();
+
+  if (compression) addVary(reply, 'accept-encoding');
+  const shouldCompress = compression && acceptsGzip(request.headers);
+  const gzip = shouldCompress ? new GzipEncoder() : null;
+  const headers = buildDownloadHeaders(request.params.file, format);
+  if (shouldCompress) headers['content-encoding'] = 'gzip';
+
   try {
     const file = new Export(transfer, format);
     for await (const text of file.text()) {
+      // The response begins only with the first chunk, so that an earlier failure can still get an error status.
       if (!reply.sent) beginStream(reply, headers);
-      const part = gzip === null ? text : await gzip.encode(text);
-      if (!reply.raw.write(part)) await once(reply.raw, 'drain', { signal });
+      const chunk = gzip === null ? text : await gzip.encode(text);
+      const canWriteMore = reply.raw.write(chunk);
+      if (!canWriteMore) await once(reply.raw, 'drain', { signal: disconnected });
     }
-    const facts = { requestId: request.id, subject, space: space.name, rows: file.rows };
-    options.logger.info(facts, 'Exported a list');
-    return void reply.raw.end(await gzip?.finish());
+
+    logger.info({ requestId: request.id, subject, space: space.name, rows: file.rows }, 'Exported a list');
+    const gzipTrailer = await gzip?.finish();
+    reply.raw.end(gzipTrailer);
   } catch (error) {
-    if (signal.aborted) return void reply.hijack();
-    const failure = reportFailure(error, request, options.logger);
-    if (!reply.sent) return await reply.code(statusOf(failure)).send({ errors: [failure] });
-    // Without the last chunk, HTTP clients report an error too. The marker is sent first.
-    return request.socket.destroySoon();
+    if (disconnected.aborted) {
+      // The client is gone, so Fastify must not send a response.
+      reply.hijack();
+      return undefined;
+    }
+
+    const failure = reportFailure(error, request, logger);
+    if (!reply.sent) return await reply.code(getFailureStatus(failure)).send({ errors: [failure] });
+
+    // Status 200 is sent already, and the export has written a last line about the failure. Flush that line, then close
+    // without the final HTTP chunk, so that HTTP clients report an error too.
+    request.socket.destroySoon();
   } finally {
     gzip?.close();
-    release();
+    releaseConnection();
   }
+  return undefined;
 }
 
-const headersOf = (file: string, format: Format) => ({
-  'content-type': mediaTypes[format],
-  'content-disposition': `attachment; filename="${encodeURIComponent(file)}"`,
-});
+function buildDownloadHeaders(fileName: string, format: Format): Record<string, string> {
+  return {
+    'content-type': mediaTypes[format],
+    'content-disposition': `attachment; filename="${encodeURIComponent(fileName)}"`,
+  };
+}

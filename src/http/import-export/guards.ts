@@ -3,6 +3,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { GraphQLFormattedError } from 'graphql';
 import type { Logger } from 'pino';
 import { InvalidTokenError } from '../../auth/errors.js';
+import type { Identity } from '../../auth/identity.js';
 import type { Clock } from '../../base/clock.js';
 import { formatFailure } from '../../import-export/failure.js';
 import { formats, Transfer, type Format } from '../../import-export/file-job.js';
@@ -14,14 +15,25 @@ import { OperationTracker } from '../../graphql/operation-tracker.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { lookUpSpace, type Space } from '../../records/model/space.js';
 import type { PageOrigins } from '../cross-origin.js';
-import { badRequest, checkEncoding, HttpRequestError, sourceOf } from '../operation-request.js';
+import {
+  createBadRequestError,
+  checkUrlEncoding,
+  getQueryString,
+  HttpRequestError,
+  buildOperationSource,
+} from '../operation-request.js';
 import type { HttpSettings } from '../settings.js';
 
-/** The file is the name of a space, with `.csv` or `.jsonl`. */
+/*
+ * The checks and responses that the export and import routes share. A transfer is one export or import: it moves the
+ * rows of a space (table) in batches, and can take minutes.
+ */
+
+// `:file` is the name of a space, followed by `.csv` or `.jsonl`.
 export const exportPath = '/export/:file';
 export const importPath = '/import/:file';
 
-export type FileRequest = FastifyRequest<{ Params: { file: string } }>;
+export type FileRouteRequest = FastifyRequest<{ Params: { file: string } }>;
 
 export interface FileRouteOptions extends Pick<
   Required<HttpSettings>,
@@ -35,62 +47,106 @@ export interface FileRouteOptions extends Pick<
   readonly isStopping: () => boolean;
 }
 
+interface OpenTransferOptions extends FileRouteOptions {
+  /** The names of the parameters that the URL may have. */
+  readonly parameterNames: readonly string[];
+}
+
 /**
- * Applies the guards of `/graphql` to an authenticated request for a file, without reading its body. `names` are the
- * parameters that its URL can have. Throws what the error handler of the app knows.
+ * Checks an authenticated request for a file, without reading its body, and creates its transfer.
+ * @throws HttpRequestError or GraphQLHttpError if the request is refused
  */
 export function openTransfer(
-  request: FileRequest,
+  request: FileRouteRequest,
   reply: FastifyReply,
-  options: FileRouteOptions & { readonly names: readonly string[] },
+  options: OpenTransferOptions,
 ): { readonly transfer: Transfer; readonly format: Format } {
-  const { api, origins, rateLimiter, clock, requestTimeoutMs } = options;
-  const { headers, identity, id: requestId } = request;
-  if (origins.refuses(headers)) throw origins.errorFor(headers);
-  if (options.trustedManifest?.mode === 'enforce') {
+  const { api, clock, requestTimeoutMs } = options;
+  const { identity, id: requestId } = request;
+  admitRequest(request, options);
+
+  const { pipeline, spaces } = api.current;
+  const { space, format } = parseFileName(request.params.file, spaces);
+  const parameters = parseParameters(request.url, options.parameterNames);
+
+  const closed = new AbortController();
+  const { signal } = closed;
+  reply.raw.once('close', () => closed.abort(createInterruptionError('The client disconnected')));
+  void reply.header('cache-control', 'no-store');
+
+  // The tracker has no observers, because long transfers would distort the latency metrics of GraphQL operations.
+  const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
+  const context = pipeline.createContext({ ...buildOperationSource(request, 'http', signal), tracker });
+  const admitBatch = () => admitNextBatch({ identity, signal, spacesAtStart: spaces }, options);
+  const transfer = new Transfer({
+    space,
+    api: pipeline,
+    context,
+    parameters,
+    requestTimeoutMs,
+    signal,
+    admitBatch,
+  });
+  return { transfer, format };
+}
+
+/** Applies the checks of `/graphql`: the origin, trusted documents and the rate limit. Throws if a check fails. */
+function admitRequest({ headers, identity }: FileRouteRequest, options: FileRouteOptions): void {
+  const { origins, trustedManifest, rateLimiter } = options;
+  if (origins.refuses(headers)) throw origins.reportRefusal(headers);
+
+  if (trustedManifest?.mode === 'enforce') {
     const message = 'Files are off under TRUSTED_DOCUMENTS=enforce: use the commands export and import';
     throw new HttpRequestError(403, 'DOCUMENT_NOT_TRUSTED', message);
   }
+
   const waitMs = rateLimiter?.take(identity.subject) ?? 0;
   if (waitMs > 0) throw rateLimited(waitMs);
-  const { pipeline, spaces } = api.current;
-  const { space, format } = parseFile(request.params.file, spaces);
-  const parameters = parseParameters(request.url, options.names);
-  const closed = new AbortController();
-  const { signal } = closed;
-  reply.raw.once('close', () => closed.abort(ended('The client disconnected')));
-  void reply.header('cache-control', 'no-store');
-  // Without observers: minutes of a transfer would distort the durations of operations.
-  const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
-  const context = pipeline.createContext({ ...sourceOf(request, 'http', signal), tracker });
-  const admitBatch = async (): Promise<void> => {
-    for (let ms; (ms = rateLimiter?.take(identity.subject) ?? 0) > 0 && !signal.aborted;) await delay(ms);
-    if (options.isStopping()) throw ended('This gateway is stopping');
-    // Its rules and permissions can have changed.
-    if (api.current.spaces[0]?.declarationHash !== spaces[0]?.declarationHash)
-      throw ended('The declaration of the spaces has changed');
-    if ((identity.expiresAt ?? Infinity) <= clock.date().getTime())
-      throw new InvalidTokenError('The token has expired');
-  };
-  const shared = { space, api: pipeline, context, parameters, requestTimeoutMs, signal, admitBatch };
-  return { transfer: new Transfer(shared), format };
 }
 
-const ended = (reason: string): GraphQLHttpError =>
-  new GraphQLHttpError(
-    `${reason}: send the request again`,
-    { code: 'CLUSTER_UNAVAILABLE' },
-    { status: 503, headers: {} },
-  );
+interface RunningTransfer {
+  readonly identity: Identity;
+  /** Aborted when the client disconnects. */
+  readonly signal: AbortSignal;
+  readonly spacesAtStart: readonly Space[];
+}
 
-function parseFile(file: string, spaces: readonly Space[]): { space: Space; format: Format } {
-  const format = formats.find((each) => file.endsWith(`.${each}`));
-  const isFile = (name: string) => `${name}.${format}` === file;
-  // Clients know a space by the name of its list.
-  const space =
-    lookUpSpace(file.slice(0, file.lastIndexOf('.')), spaces) ??
-    spaces.find(({ names }) => isFile(names.many));
+/** Waits until the rate limit allows another batch. Rejects if the transfer must not continue. */
+async function admitNextBatch(
+  { identity, signal, spacesAtStart }: RunningTransfer,
+  { api, rateLimiter, clock, isStopping }: FileRouteOptions,
+): Promise<void> {
+  if (rateLimiter !== null) {
+    let waitMs = rateLimiter.take(identity.subject);
+    while (waitMs > 0 && !signal.aborted) {
+      await delay(waitMs);
+      waitMs = rateLimiter.take(identity.subject);
+    }
+  }
+
+  if (isStopping()) throw createInterruptionError('This gateway is stopping');
+
+  // A new declaration of the spaces can have other access rules. Every space carries the hash of the whole declaration.
+  const hasDeclarationChanged = api.current.spaces[0]?.declarationHash !== spacesAtStart[0]?.declarationHash;
+  if (hasDeclarationChanged) throw createInterruptionError('The declaration of the spaces has changed');
+
+  const hasExpired = identity.expiresAt !== null && identity.expiresAt <= clock.date().getTime();
+  if (hasExpired) throw new InvalidTokenError('The token has expired');
+}
+
+function createInterruptionError(reason: string): GraphQLHttpError {
+  const message = `${reason}: send the request again`;
+  return new GraphQLHttpError(message, { code: 'CLUSTER_UNAVAILABLE' }, { status: 503, headers: {} });
+}
+
+/** Returns the space and the format that a name such as `employees.csv` stands for. Throws if either is unknown. */
+function parseFileName(fileName: string, spaces: readonly Space[]): { space: Space; format: Format } {
+  const format = formats.find((extension) => fileName.endsWith(`.${extension}`));
+  const baseName = fileName.slice(0, fileName.lastIndexOf('.'));
+  // GraphQL clients know a space by the name of its list query, so that name is accepted too.
+  const space = lookUpSpace(baseName, spaces) ?? spaces.find(({ names }) => names.many === baseName);
   if (format !== undefined && space !== undefined) return { space, format };
+
   throw new HttpRequestError(
     404,
     'NOT_FOUND',
@@ -98,43 +154,54 @@ function parseFile(file: string, spaces: readonly Space[]): { space: Space; form
   );
 }
 
+/** Returns the parameters of a URL. Throws if a parameter is repeated, or is not in `names`. */
 function parseParameters(url: string, names: readonly string[]): ReadonlyMap<string, string> {
-  checkEncoding(url);
+  checkUrlEncoding(url);
   const parameters = new Map<string, string>();
-  for (const [name, value] of new URLSearchParams(/\?.*/s.exec(url)?.[0])) {
+  for (const [name, value] of new URLSearchParams(getQueryString(url))) {
     if (!names.includes(name))
-      throw badRequest(`Unknown parameter ${JSON.stringify(name)}: use ${names.join(', ')}`);
-    if (parameters.has(name)) throw badRequest(`${name} must not be repeated`);
+      throw createBadRequestError(`Unknown parameter ${JSON.stringify(name)}: use ${names.join(', ')}`);
+    if (parameters.has(name)) throw createBadRequestError(`${name} must not be repeated`);
     parameters.set(name, value);
   }
   return parameters;
 }
 
-/** Takes the response over from Fastify, with the headers that hooks have set. */
+/** Takes the response over from Fastify, and sends status 200 with `headers` and the headers that hooks have set. */
 export function beginStream(reply: FastifyReply, headers: Readonly<Record<string, string>>): void {
   reply.hijack();
   for (const [name, value] of Object.entries(reply.getHeaders()))
     if (value !== undefined) reply.raw.setHeader(name, value);
-  // Else nginx would hold the parts back, and a kept connection would delay a stop that has begun meanwhile.
+  // nginx must not buffer the chunks. A keep-alive connection would delay a shutdown that begins during the transfer.
   reply.raw.writeHead(200, { ...headers, 'x-accel-buffering': 'no', connection: 'close' });
 }
 
-/** The error that has ended a transfer, for the client. The cause of an internal one is logged. */
-export function reportFailure(error: unknown, { id }: FileRequest, logger: Logger): GraphQLFormattedError {
-  const [formatted, cause] = [formatFailure(error), internalCauseOf(error)];
+/** Formats the error that has ended a transfer for the client. An internal error is logged, and gets the request id. */
+export function reportFailure(
+  error: unknown,
+  { id }: FileRouteRequest,
+  logger: Logger,
+): GraphQLFormattedError {
+  const formatted = formatFailure(error);
+  const cause = internalCauseOf(error);
   if (cause === undefined) return formatted;
+
   logger.error({ err: cause, requestId: id }, 'Internal error in request');
   return { ...formatted, extensions: { ...formatted.extensions, [requestIdKey]: id } };
 }
 
-const statuses: Readonly<Record<string, number>> = {
+const statusesByErrorCode: Readonly<Record<string, number>> = {
   UNAUTHENTICATED: 401,
   FORBIDDEN: 403,
   INTERNAL_SERVER_ERROR: 500,
 };
 
-/** The status for an error of `reportFailure`, if nothing has been sent yet. */
-export function statusOf({ extensions }: GraphQLFormattedError): number {
+/** Returns the HTTP status for an error that `reportFailure` has formatted. */
+export function getFailureStatus({ extensions }: GraphQLFormattedError): number {
   const code = String(extensions?.['code']);
-  return statuses[code] ?? (isErrorCode(code) && errorCodes[code].retryable ? 503 : 400);
+  const status = statusesByErrorCode[code];
+  if (status !== undefined) return status;
+
+  const isRetryable = isErrorCode(code) && errorCodes[code].retryable;
+  return isRetryable ? 503 : 400;
 }

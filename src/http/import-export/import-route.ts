@@ -17,14 +17,14 @@ import { sourceOf } from '../../import-export/import/source.js';
 import type { Transfer } from '../../import-export/file-job.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
-import { badRequest, headerOf, HttpRequestError } from '../operation-request.js';
-import { closeLingering } from '../raw-response.js';
-import { unsupported } from '../request-body.js';
-import { beginStream, importPath, openTransfer, reportFailure, statusOf } from './guards.js';
-import type { FileRequest, FileRouteOptions } from './guards.js';
+import { createBadRequestError, joinHeaderValues, HttpRequestError } from '../operation-request.js';
+import { enableLingeringClose } from '../raw-response.js';
+import { createUnsupportedMediaError } from '../request-body.js';
+import { beginStream, importPath, openTransfer, reportFailure, getFailureStatus } from './guards.js';
+import type { FileRouteRequest, FileRouteOptions } from './guards.js';
 
 const jsonLines = 'application/x-ndjson';
-/** No form can send one of these, so a page of another origin needs a preflight. */
+/** The accepted content types. An HTML form can send none of them, so a page of another origin needs a preflight. */
 const mediaTypes = [
   'text/csv',
   'text/tab-separated-values',
@@ -32,130 +32,186 @@ const mediaTypes = [
   'application/jsonl',
   'application/octet-stream',
 ];
-/** Each can have `maxFileBytes` in the temporary directory. */
-const maxImports = 4;
-/** In a response of one JSON object. */
+/** Bounds the disk usage: each import can keep `maxFileBytes` in the temporary directory. */
+const maxConcurrentImports = 4;
+/** The maximum number of problems in a response that is not streamed. */
 const maxListedProblems = 1000;
-/** The key of a batch adds to it. */
-const maxKeyLength = 64;
-/** A client that does not read its events would keep its place forever. */
+/** Leaves room for what the import adds to the key for each batch of rows. */
+const maxIdempotencyKeyLength = 64;
+/** How long a client may leave events unread. Without a limit, it would occupy an import slot forever. */
 const drainTimeoutMs = 60_000;
 
-/** `POST /import/employees.csv` */
+interface ServeImportOptions extends FileRouteOptions {
+  /** The requests that occupy one of the `maxConcurrentImports` slots. */
+  readonly running: Set<FileRouteRequest>;
+}
+
+/**
+ * Adds the route that imports a file into a space (table), such as `POST /import/employees.csv`. A client that accepts
+ * JSON Lines gets a stream of events about progress and problems. Other clients get one JSON summary at the end.
+ */
 export function addImportRoute(app: FastifyInstance, options: FileRouteOptions): void {
-  const running = new Set<FileRequest>();
+  const running = new Set<FileRouteRequest>();
   void app.register(async (scope) => {
-    // The route reads the body itself, after its guards.
+    // The route reads the body itself, after it has checked the request.
     scope.removeAllContentTypeParsers();
     scope.addContentTypeParser('*', (_request, _body, done) => done(null));
-    scope.post(importPath, (request: FileRequest, reply) =>
+    scope.post(importPath, (request: FileRouteRequest, reply) =>
       serveImport(request, reply, { ...options, running }).finally(() => running.delete(request)),
     );
   });
 }
 
-async function serveImport(
-  request: FileRequest,
-  reply: FastifyReply,
-  options: FileRouteOptions & { readonly running: Set<FileRequest> },
-) {
-  // Else Node would read the rest of a refused upload, and a stop would wait for the connection.
+async function serveImport(request: FileRouteRequest, reply: FastifyReply, options: ServeImportOptions) {
+  // On a keep-alive connection, Node would read the rest of a refused upload, and a shutdown would wait for that.
   void reply.header('connection', 'close');
-  const { transfer, format } = openTransfer(request, reply, { ...options, names: importParameters });
-  if (options.isReadOnly)
-    throw new HttpRequestError(
-      403,
-      'FORBIDDEN',
-      'The nodes lack the role roles.records: this gateway only reads',
-    );
+  const { transfer, format } = openTransfer(request, reply, { ...options, parameterNames: importParameters });
+  if (options.isReadOnly) {
+    const message = 'The nodes lack the role roles.records: this gateway only reads';
+    throw new HttpRequestError(403, 'FORBIDDEN', message);
+  }
   checkHeaders(request);
+
+  const isStreamed = request.headers.accept?.includes(jsonLines) === true;
   const problems: ImportProblem[] = [];
-  const collect: Listener = (event) => {
-    if (event.type !== 'problem' || problems.length === maxListedProblems) return;
-    const { type: _, ...problem } = event;
-    problems.push(problem);
+  const listener: Listener = (originalEvent) => {
+    const event = rewordEventForHttp(originalEvent);
+    return isStreamed ? sendEvent(reply, event, transfer) : collectProblem(problems, event);
   };
-  const isStream = request.headers.accept?.includes(jsonLines) === true;
-  const report: Listener = isStream ? (event) => sendEvent(reply, event, transfer) : collect;
+
   try {
-    const listener: Listener = (event) =>
-      report(event.type === 'problem' ? { ...event, message: withParameters(event.message) } : event);
     const job = new Import(transfer, { format, listener });
-    if (job.options.repeated === 'skip')
-      throw badRequest('repeated must be add: only the command records which lines it has imported');
-    if (options.running.size >= maxImports)
-      throw new HttpRequestError(
-        503,
-        'OVERLOADED',
-        `This gateway runs ${maxImports} imports already: try again later`,
+    if (job.options.repeated === 'skip') {
+      throw createBadRequestError(
+        'repeated must be add: only the command records which lines it has imported',
       );
-    options.running.add(request);
-    const result = await importBody(job, request, transfer);
-    const summary = { ...result, ...(result.warnings && { warnings: result.warnings.map(withParameters) }) };
-    if (!isStream)
-      return await reply.code(summary.outcome === 'refused' ? 422 : 200).send({ ...summary, problems });
+    }
+    occupySlot(options.running, request);
+
+    const summary = rewordSummaryForHttp(await importBody(job, request, transfer));
+    if (!isStreamed) {
+      const status = summary.outcome === 'refused' ? 422 : 200;
+      return await reply.code(status).send({ ...summary, problems });
+    }
     await sendEvent(reply, { type: 'done', ...summary }, transfer);
   } catch (error) {
-    if (transfer.signal.aborted || request.socket.destroyed) return void reply.hijack();
-    if (!reply.sent && (error instanceof HttpRequestError || error instanceof GraphQLHttpError)) throw error;
+    if (transfer.signal.aborted || request.socket.destroyed) {
+      // The client is gone, so Fastify must not send a response.
+      reply.hijack();
+      return undefined;
+    }
+
+    // The app's error handler responds to errors that have their own status.
+    const hasOwnStatus = error instanceof HttpRequestError || error instanceof GraphQLHttpError;
+    if (hasOwnStatus && !reply.sent) throw error;
+
     const failure = reportFailure(error, request, options.logger);
-    if (!request.raw.complete) closeLingering(request.socket);
-    if (!reply.sent) return await reply.code(statusOf(failure)).send({ errors: [failure] });
-    const failed: ImportEvent = {
-      type: 'failed',
-      message: failure.message,
-      code: String(failure.extensions?.['code']),
-    };
-    reply.raw.write(`${JSON.stringify(failed)}\n`);
+    if (!request.raw.complete) enableLingeringClose(request.socket);
+    if (!reply.sent) return await reply.code(getFailureStatus(failure)).send({ errors: [failure] });
+
+    // The stream has begun with status 200, so the failure becomes its last event.
+    const code = String(failure.extensions?.['code']);
+    reply.raw.write(formatEvent({ type: 'failed', message: failure.message, code }));
   }
-  return void reply.raw.end();
+
+  reply.raw.end();
+  return undefined;
 }
 
-const tooLarge = () => new HttpRequestError(413, 'PAYLOAD_TOO_LARGE', tooLargeMessage);
+/** Adds a request to the running imports, or throws if all slots are taken. */
+function occupySlot(running: Set<FileRouteRequest>, request: FileRouteRequest): void {
+  if (running.size >= maxConcurrentImports) {
+    const message = `This gateway runs ${maxConcurrentImports} imports already: try again later`;
+    throw new HttpRequestError(503, 'OVERLOADED', message);
+  }
+  running.add(request);
+}
 
-function checkHeaders({ headers }: FileRequest): void {
-  const type = headers['content-type']?.split(';', 1)[0]?.trim().toLowerCase() ?? '';
-  if (!mediaTypes.includes(type))
-    throw unsupported(
+/** Appends the problem that an event reports, unless the list is full. Ignores other events. */
+function collectProblem(problems: ImportProblem[], event: ImportEvent): void {
+  if (event.type !== 'problem' || problems.length === maxListedProblems) return;
+  const { type: _type, ...problem } = event;
+  problems.push(problem);
+}
+
+/** Returns the event with a message that names URL parameters instead of command-line flags. */
+function rewordEventForHttp(event: ImportEvent): ImportEvent {
+  if (event.type !== 'problem') return event;
+  return { ...event, message: withParameters(event.message) };
+}
+
+/** Returns the summary with warnings that name URL parameters instead of command-line flags. */
+function rewordSummaryForHttp(summary: ImportSummary): ImportSummary {
+  if (summary.warnings === undefined) return summary;
+  return { ...summary, warnings: summary.warnings.map(withParameters) };
+}
+
+const createFileTooLargeError = () => new HttpRequestError(413, 'PAYLOAD_TOO_LARGE', tooLargeMessage);
+
+function checkHeaders({ headers }: FileRouteRequest): void {
+  const contentType = headers['content-type'] ?? '';
+  const [mediaType = ''] = contentType.split(';', 1);
+  if (!mediaTypes.includes(mediaType.trim().toLowerCase()))
+    throw createUnsupportedMediaError(
       `The body must be the file itself, with one of the content types ${mediaTypes.join(', ')}`,
     );
-  if ((headers['content-encoding'] ?? 'identity') !== 'identity')
-    throw unsupported('The file must not be compressed');
-  if (Number(headers['content-length']) > maxFileBytes) throw tooLarge();
-  const key = headerOf(headers['idempotency-key']);
-  if (key !== null && !(isIdempotencyKey(key) && key.length <= maxKeyLength))
-    throw badRequest(`Idempotency-Key must be 1 to ${maxKeyLength} visible ASCII characters`);
+
+  const encoding = headers['content-encoding'] ?? 'identity';
+  if (encoding !== 'identity') throw createUnsupportedMediaError('The file must not be compressed');
+  if (Number(headers['content-length']) > maxFileBytes) throw createFileTooLargeError();
+
+  const key = joinHeaderValues(headers['idempotency-key']);
+  if (key === null) return;
+  if (!isIdempotencyKey(key) || key.length > maxIdempotencyKeyLength)
+    throw createBadRequestError(
+      `Idempotency-Key must be 1 to ${maxIdempotencyKeyLength} visible ASCII characters`,
+    );
 }
 
-async function importBody(job: Import, request: FileRequest, transfer: Transfer): Promise<ImportSummary> {
+/** Imports the request body through a temporary file, because an import reads its input several times. */
+async function importBody(
+  job: Import,
+  request: FileRouteRequest,
+  transfer: Transfer,
+): Promise<ImportSummary> {
   const path = join(tmpdir(), `employee-gateway-import-${randomUUID()}`);
   const handle = await open(path, 'wx+', 0o600);
   try {
-    // The handle keeps the bytes, and not even a kill leaves them behind.
+    // A deleted file stays usable through its handle, and is not left behind even if the process is killed.
     await rm(path);
-    await spool(request, handle);
+    await copyBodyToFile(request, handle);
     const source = sourceOf(handle);
     if (job.options.isDryRun) return await job.dryRun(source);
-    const id = headerOf(request.headers['idempotency-key']) ?? randomUUID();
-    return await job.write(source, await findRun(transfer, id, await job.digestOf(source)));
+
+    // A request that repeats the idempotency key and the file of an earlier run continues that run.
+    const runId = joinHeaderValues(request.headers['idempotency-key']) ?? randomUUID();
+    const digest = await job.digestOf(source);
+    const run = await findRun(transfer, runId, digest);
+    return await job.write(source, run);
   } finally {
     await handle.close();
   }
 }
 
-/** An import reads its file several times. */
-async function spool({ raw }: FileRequest, handle: FileHandle): Promise<void> {
+async function copyBodyToFile({ raw }: FileRouteRequest, handle: FileHandle): Promise<void> {
+  // The connection must survive an early exit from the loop, so that the client gets the error.
   const chunks: AsyncIterable<Buffer> = raw.iterator({ destroyOnReturn: false });
   let bytes = 0;
   for await (const chunk of chunks) {
-    if ((bytes += chunk.length) > maxFileBytes) throw tooLarge();
+    bytes += chunk.length;
+    if (bytes > maxFileBytes) throw createFileTooLargeError();
     await handle.appendFile(chunk);
   }
 }
 
+const formatEvent = (event: ImportEvent): string => `${JSON.stringify(event)}\n`;
+
+/** Streams an event, and waits while the client reads slowly. Disconnects a client that has stopped reading. */
 async function sendEvent(reply: FastifyReply, event: ImportEvent, { signal }: Transfer): Promise<void> {
   if (!reply.sent) beginStream(reply, { 'content-type': jsonLines });
-  if (reply.raw.write(`${JSON.stringify(event)}\n`)) return;
+  const canWriteMore = reply.raw.write(formatEvent(event));
+  if (canWriteMore) return;
+
   const timer = setTimeout(() => reply.raw.destroy(), drainTimeoutMs);
   await once(reply.raw, 'drain', { signal }).finally(() => clearTimeout(timer));
 }

@@ -1,28 +1,38 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { PageName } from './page-names.js';
 
-/** True if a browser opens the address of the API without an operation. */
-export const isVisit = ({ method, url, headers }: FastifyRequest): boolean =>
-  method === 'GET' &&
-  headers.accept?.includes('text/html') === true &&
-  !/[?&](?:query|extensions)=[^&]/.test(url);
+/** Matches a URL with a non-empty parameter `query` or `extensions`. */
+const operationInUrl = /[?&](?:query|extensions)=[^&]/;
 
-const pages = [
-  ['graphiql', 'GraphiQL'],
-  ['playground', 'GraphQL Playground'],
+/** True if a browser opens the address of the API without a GraphQL operation. */
+export function isBrowserVisit({ method, url, headers }: FastifyRequest): boolean {
+  if (method !== 'GET') return false;
+  const acceptsHtml = headers.accept?.includes('text/html') === true;
+  return acceptsHtml && !operationInUrl.test(url);
+}
+
+/** The pages in which users can write operations, in order of preference. */
+const editors = [
+  { name: 'graphiql', title: 'GraphiQL' },
+  { name: 'playground', title: 'GraphQL Playground' },
 ] as const;
 
-/** Says where to send operations from a browser, if one of the pages for it is served. */
-export function sendApiNotice(reply: FastifyReply, served: readonly PageName[]): FastifyReply {
-  const page = pages.find(([name]) => served.includes(name));
-  // Relative, because a proxy can serve the gateway under any path.
-  const root = /^[^?]*\/(?:\?|$)/.test(reply.request.url) ? '../' : './';
-  const text =
-    page === undefined
-      ? 'This address serves GraphQL to programs, which send operations by POST.'
-      : `This address serves GraphQL to programs; to send operations from a browser, open <a href="${root}${page[0]}">${page[1]}</a>.`;
+/** Sends an HTML page that explains the address of the API, and links to a GraphQL editor if one is served. */
+export function sendApiNotice(reply: FastifyReply, servedPages: readonly PageName[]): FastifyReply {
+  const notice = renderNotice(reply.request.url, servedPages);
   return reply
     .headers({ 'cache-control': 'no-store', vary: 'accept, origin' })
     .type('text/html; charset=utf-8')
-    .send(`<!doctype html>\n<html lang="en">\n<title>GraphQL</title>\n<p>${text}</p>\n</html>\n`);
+    .send(`<!doctype html>\n<html lang="en">\n<title>GraphQL</title>\n<p>${notice}</p>\n</html>\n`);
+}
+
+function renderNotice(url: string, servedPages: readonly PageName[]): string {
+  const editor = editors.find(({ name }) => servedPages.includes(name));
+  if (editor === undefined) return 'This address serves GraphQL to programs, which send operations by POST.';
+
+  // The link is relative, because a proxy can serve the gateway under any path.
+  const [path = ''] = url.split('?', 1);
+  const root = path.endsWith('/') ? '../' : './';
+  const link = `<a href="${root}${editor.name}">${editor.title}</a>`;
+  return `This address serves GraphQL to programs; to send operations from a browser, open ${link}.`;
 }

@@ -1,14 +1,19 @@
 import { createHash } from 'node:crypto';
 
 /**
- * The addresses of the console are relative, so that a proxy can serve the gateway under any path, such as `/staff/`.
- * Without the slash at the end they would lead elsewhere, and the gateway cannot see it: the proxy has removed the path.
+ * Browser code that redirects to the same URL with a trailing slash.
+ *
+ * The web console uses relative URLs, so that a proxy can serve the gateway under any path, such as `/staff/`. At
+ * `/staff` these URLs would resolve wrongly. The gateway cannot redirect, because the proxy has removed that path.
  */
-const addSlash =
+const addTrailingSlashScript =
   "location.pathname.endsWith('/')||location.replace(location.pathname+'/'+location.search+location.hash);";
 
-/** During a rolling upgrade, the gateway that is asked for a file can have another version than the one that sent the page. */
-const reportMissingFiles = `{
+/**
+ * Browser code that shows a banner if a script or style sheet fails to load. That happens during a rolling upgrade, when
+ * the page and its files are requested from gateways of different versions.
+ */
+const reportMissingFilesScript = `{
   const notice = document.createElement('p');
   notice.role = 'alert';
   notice.textContent = 'A file of this page could not be loaded. The gateways may be in an upgrade: reload the page.';
@@ -18,10 +23,13 @@ const reportMissingFiles = `{
   addEventListener('vite:preloadError', show);
 }`;
 
-/** The inline script of a page, which works without its files. */
-export const pageScriptOf = (page: string): string =>
-  (page === 'console' ? addSlash : '') + reportMissingFiles;
+/** Returns the script that the build puts inline into a page, where it runs even if the page's files are missing. */
+export function pageScriptOf(page: string): string {
+  if (page === 'console') return addTrailingSlashScript + reportMissingFilesScript;
+  return reportMissingFilesScript;
+}
 
-/** For the Content-Security-Policy, which allows no other inline script. */
-export const pageScriptHashOf = (page: string): string =>
-  createHash('sha256').update(pageScriptOf(page)).digest('base64');
+/** Returns the hash by which the Content-Security-Policy allows the inline script of a page, and no other. */
+export function pageScriptHashOf(page: string): string {
+  return createHash('sha256').update(pageScriptOf(page)).digest('base64');
+}

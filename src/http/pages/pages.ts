@@ -7,26 +7,26 @@ import type { WithoutToken } from '../../auth/identity.js';
 import { createRuledIdentities } from '../../graphql/context.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
-import { cspHeaders, type CspPolicy } from '../security-headers.js';
-import { seesOperations } from '../expensive-operations-route.js';
+import { buildPageSecurityHeaders, type CspPolicy } from '../security-headers.js';
+import { canListOperations } from '../expensive-operations-route.js';
 import type { PageName } from './page-names.js';
 import { pageScriptHashOf } from './page-script.js';
 
 /** A browser UI, built by `npm run pages`. */
 interface Page {
-  /** Its folder in the directory of pages, and in /pages/ of the gateway. */
+  /** The name of the page's folder, both on disk and under the URL `/pages/`. */
   readonly name: PageName;
   readonly path: string;
   readonly title: string;
   readonly policy: CspPolicy;
-  /** A similar page, to use until this one is built. */
+  /** The path of a similar page to suggest while this page is not built; null if there is none. */
   readonly alternative: string | null;
 }
 
 interface PagesOptions {
   /** The pages that are served. */
   readonly pages: readonly PageName[];
-  /** If such a request is refused, there is no link to the schema: a link cannot send a token. */
+  /** How the gateway treats a request without a token. */
   readonly withoutToken: WithoutToken;
   /** The directory of built pages. A page that is built later is served from then on. */
   readonly directory: string;
@@ -59,126 +59,162 @@ const knownPages: readonly Page[] = [
 ];
 
 export const schemaPath = '/schema.graphql';
-/** The declared spaces, as the client may use them. Pages need it, also where clients may not read the schema. */
-export const spacesPath = '/spaces.json';
+/** The path that describes the spaces (tables) that a client may use. Pages need it even if introspection is off. */
+export const spaceDescriptionsPath = '/spaces.json';
 
-const knownPaths = [
-  ['/graphql', 'GraphQL: POST, GET, WebSocket'],
-  [schemaPath, 'its schema'],
-  ['/', 'the console'],
-  ['/graphiql', 'GraphiQL'],
-  ['/playground', 'GraphQL Playground'],
-  ['/livez', 'health: this process responds'],
-  ['/readyz', 'health: there is a writable leader'],
-] as const;
+const knownEndpoints = [
+  { path: '/graphql', description: 'GraphQL: POST, GET, WebSocket' },
+  { path: schemaPath, description: 'its schema' },
+  { path: '/', description: 'the console' },
+  { path: '/graphiql', description: 'GraphiQL' },
+  { path: '/playground', description: 'GraphQL Playground' },
+  { path: '/livez', description: 'health: this process responds' },
+  { path: '/readyz', description: 'health: there is a writable leader' },
+];
+const pathColumnWidth = 16;
 
-/** One year, the maximum of caches. The name of a file changes with its content. */
-const immutable = 'public, max-age=31536000, immutable';
+/** Assets may be cached for a year, because the name of an asset changes with its content. */
+const assetCacheControl = 'public, max-age=31536000, immutable';
+/** Captures the name of the page in `/<name>/assets/...`. */
+const assetPathPattern = /^\/([\w-]+)\/assets\//;
+/** Matches the name of an HTML file, compressed or not. */
+const htmlFilePattern = /\.html(?:\.br|\.gz)?$/;
 
-/** Adds the routes of the pages, and of their files under `/pages/<name>/assets/`. */
+/** Adds the routes of the browser UIs (pages), of their assets, and of the API descriptions that they load. */
 export function addPages(app: FastifyInstance, options: PagesOptions): void {
   void app.register(async (scope) => {
-    // The default, for errors: a file that is missing during a rolling upgrade exists after it.
-    scope.addHook('onRequest', async (_request, { raw }) => void raw.setHeader('cache-control', 'no-store'));
-    addRoutes(scope, options);
+    // Errors must not be cached: a file that is missing during a rolling upgrade exists afterwards.
+    scope.addHook('onRequest', async (_request, reply) => {
+      reply.raw.setHeader('cache-control', 'no-store');
+    });
+
+    const pages = knownPages.filter(({ name }) => options.pages.includes(name));
+    addStaticFiles(scope, pages, options.directory);
+    addPageRoutes(scope, pages, options);
+    if (pages.length > 0) addSpaceDescriptionsRoute(scope, options);
+    if (options.introspection) addSchemaRoute(scope, options.api);
   });
 }
 
-function addRoutes(app: FastifyInstance, options: PagesOptions): void {
-  const { directory, introspection, withoutToken, projectName, api } = options;
-  const pages = knownPages.filter(({ name }) => options.pages.includes(name));
-  const pagePaths: ReadonlySet<unknown> = new Set(pages.map(({ path }) => path));
-  const names: ReadonlySet<unknown> = new Set(pages.map(({ name }) => name));
-  const links = pages.map(({ path }) => path);
-  if (introspection && withoutToken !== 'refused') links.push(schemaPath);
+/** Serves the files under `/pages/<name>/assets/`, and provides `reply.sendFile` to the routes of the pages. */
+function addStaticFiles(app: FastifyInstance, pages: readonly Page[], directory: string): void {
   void app.register(fastifyStatic, {
     root: directory,
     prefix: '/pages/',
-    // Only assets: no second URL for an index.html, and none for the files of the build itself.
-    allowedPath: (path, _root, { routeOptions }) =>
-      pagePaths.has(routeOptions.url) || names.has(/^\/([\w-]+)\/assets\//.exec(path)?.[1]),
+    allowedPath(filePath, _root, { routeOptions }) {
+      const isSentByPageRoute = pages.some(({ path }) => path === routeOptions.url);
+      if (isSentByPageRoute) return true;
+
+      // `/pages/` serves only assets: neither an index.html under a second URL, nor internal files of the build.
+      const pageName = assetPathPattern.exec(filePath)?.[1];
+      return pages.some(({ name }) => name === pageName);
+    },
     index: false,
     preCompressed: true,
     cacheControl: false,
-    // Both depend on size and time of a file only, which can be equal in the packages of two versions.
+    // ETag and Last-Modified depend only on the size and time of a file, which can be equal in two released versions.
     etag: false,
     lastModified: false,
-    setHeaders(reply, path) {
-      // The route of a page has set its headers.
-      if (path.replace(/\.(?:br|gz)$/, '').endsWith('.html')) return;
-      reply.setHeader('cache-control', immutable);
-      // The policy of a web worker is that of its file.
-      for (const [name, value] of cspHeaders('strict')) reply.setHeader(name, value);
+    setHeaders(response, filePath) {
+      // The route of a page sets the headers of its HTML.
+      if (htmlFilePattern.test(filePath)) return;
+
+      response.setHeader('cache-control', assetCacheControl);
+      // Assets need a Content-Security-Policy too, because a web worker takes its policy from its own file.
+      const securityHeaders = buildPageSecurityHeaders('strict');
+      for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
     },
   });
+}
+
+function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: PagesOptions): void {
+  const { directory, introspection, withoutToken, projectName, api } = options;
+  const links = pages.map(({ path }) => path);
+  // A link cannot send a token, so the schema is linked only if it can be requested without a token.
+  if (introspection && withoutToken !== 'refused') links.push(schemaPath);
+
   for (const page of pages) {
     app.get(page.path, (request, reply) => {
-      // The addresses in the page are relative to the path without a slash at its end.
-      const [path = '', search] = request.url.split('?', 2);
+      // A trailing slash would break the relative URLs in the page.
+      const [path = '', query] = request.url.split('?', 2);
       if (page.path !== '/' && path.endsWith('/')) {
-        return reply.redirect(`..${page.path}${search === undefined ? '' : `?${search}`}`);
+        const queryString = query === undefined ? '' : `?${query}`;
+        return reply.redirect(`..${page.path}${queryString}`);
       }
-      // The script of the page shows these.
+
+      // The HTML is static, so the script of the page reads its configuration from these headers.
       void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
       if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
       void reply.header('x-without-token', withoutToken);
       return sendPage(page, { directory, links, projectName, reply });
     });
   }
-  if (pages.length > 0) {
-    app.get(spacesPath, async ({ identity }, reply) => {
-      const { spaces, pipeline } = api.current;
-      const { isReadOnly } = options;
-      if (!isReadOnly && identity.permissions.has('cluster:manage')) void reply.header('x-can-manage', '1');
-      if (seesOperations(identity)) void reply.header('x-sees-operations', '1');
-      const { permissions } = createRuledIdentities(spaces)(identity);
-      return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
-    });
-  }
-  if (introspection) {
-    app.get(schemaPath, async (_request, reply) => {
-      void reply.type('text/plain; charset=utf-8');
-      return api.current.printSchema();
-    });
-  }
 }
 
-interface PageRequest {
+function addSpaceDescriptionsRoute(app: FastifyInstance, { api, isReadOnly }: PagesOptions): void {
+  app.get(spaceDescriptionsPath, async ({ identity }, reply) => {
+    // These headers tell the console which administrative features to offer.
+    const canManageCluster = !isReadOnly && identity.permissions.has('cluster:manage');
+    if (canManageCluster) void reply.header('x-can-manage', '1');
+    if (canListOperations(identity)) void reply.header('x-sees-operations', '1');
+
+    const { spaces, pipeline } = api.current;
+    const applyAccessRules = createRuledIdentities(spaces);
+    const { permissions } = applyAccessRules(identity);
+    return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
+  });
+}
+
+function addSchemaRoute(app: FastifyInstance, api: ServedApi): void {
+  app.get(schemaPath, async (_request, reply) => {
+    void reply.type('text/plain; charset=utf-8');
+    return api.current.printSchema();
+  });
+}
+
+interface SendPageOptions {
   readonly directory: string;
-  /** The paths of all pages that are served. */
+  /** The paths to which a page may link: the served pages, and possibly the schema. */
   readonly links: readonly string[];
   readonly projectName: string;
   readonly reply: FastifyReply;
 }
 
+/** Sends the HTML of a page, or a substitute if the page has not been built. */
 async function sendPage(
   page: Page,
-  { directory, links, projectName, reply }: PageRequest,
+  { directory, links, projectName, reply }: SendPageOptions,
 ): Promise<FastifyReply> {
   const file = join(page.name, 'index.html');
-  if (await isFile(join(directory, file))) {
+  const isBuilt = await isFile(join(directory, file));
+  if (isBuilt) {
     const scriptHash = pageScriptHashOf(page.name);
-    void reply.headers(Object.fromEntries(cspHeaders(page.policy, { scriptHash })));
-    // Caches must revalidate it, because it has the names of the assets.
+    void reply.headers(buildPageSecurityHeaders(page.policy, { scriptHash }));
+    // Caches must revalidate the HTML, because it contains the names of the current assets.
     return reply.header('cache-control', 'no-cache').sendFile(file);
   }
+
   void reply.header('vary', 'accept');
-  if (page.path === '/' && reply.request.headers.accept?.includes('text/html') !== true) {
-    return reply.type('text/plain; charset=utf-8').send(summaryOf(projectName, links));
+  const acceptsHtml = reply.request.headers.accept?.includes('text/html') === true;
+  if (page.path === '/' && !acceptsHtml) {
+    return reply.type('text/plain; charset=utf-8').send(renderEndpointList(projectName, links));
   }
   return reply
     .code(503)
-    .headers(Object.fromEntries(cspHeaders('strict', { styleHash })))
+    .headers(buildPageSecurityHeaders('strict', { styleHash }))
     .type('text/html; charset=utf-8')
     .send(renderPageNotBuilt(page, links));
 }
 
-/** The response of `/` to programs while the console is not built. */
-function summaryOf(projectName: string, links: readonly string[]): string {
-  const optional = new Set<string>([schemaPath, ...knownPages.map(({ path }) => path)]);
-  const lines = knownPaths
-    .filter(([path]) => !optional.has(path) || links.includes(path))
-    .map(([path, what]) => `${path.padEnd(16)} ${what}\n`);
+/** Returns a plain-text table of the endpoints that this gateway serves. */
+function renderEndpointList(projectName: string, links: readonly string[]): string {
+  const optionalPaths = new Set([schemaPath, ...knownPages.map(({ path }) => path)]);
+  const servedEndpoints = knownEndpoints.filter(
+    ({ path }) => !optionalPaths.has(path) || links.includes(path),
+  );
+  const lines = servedEndpoints.map(
+    ({ path, description }) => `${path.padEnd(pathColumnWidth)} ${description}\n`,
+  );
   return `${projectName}\n\n${lines.join('')}`;
 }
 
@@ -189,11 +225,20 @@ async function isFile(path: string): Promise<boolean> {
   );
 }
 
+/** The inline style of the notice that a page has not been built. */
 const style =
   ':root{color-scheme:light dark}body{font:1rem/1.5 system-ui,sans-serif;max-width:40rem;margin:4rem auto;padding:0 1rem}code{font-size:.9em}';
 const styleHash = createHash('sha256').update(style).digest('base64');
 
 function renderPageNotBuilt({ title, alternative }: Page, links: readonly string[]): string {
+  const hasAlternative = alternative !== null && links.includes(alternative);
+  const alternativeItem = hasAlternative
+    ? `<li><a href=".${alternative}">${alternative}</a> is similar</li>\n`
+    : '';
+  const schemaItem = links.includes(schemaPath)
+    ? '<li><a href="./schema.graphql">/schema.graphql</a> is the schema</li>\n'
+    : '';
+
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -208,8 +253,8 @@ function renderPageNotBuilt({ title, alternative }: Page, links: readonly string
 development dependencies were disabled, or a download failed.</p>
 <p>Install the package again. In a clone, build the page and see errors: <code>npm run pages</code>. The gateway needs no restart.</p>
 <ul>
-${alternative === null || !links.includes(alternative) ? '' : `<li><a href=".${alternative}">${alternative}</a> is similar</li>\n`}<li><code>/graphql</code> serves operations: POST, GET, WebSocket</li>
-${links.includes('/schema.graphql') ? '<li><a href="./schema.graphql">/schema.graphql</a> is the schema</li>\n' : ''}<li><a href="./readyz">/readyz</a> reports whether there is a writable leader</li>
+${alternativeItem}<li><code>/graphql</code> serves operations: POST, GET, WebSocket</li>
+${schemaItem}<li><a href="./readyz">/readyz</a> reports whether there is a writable leader</li>
 </ul>
 </body>
 </html>

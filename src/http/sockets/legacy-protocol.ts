@@ -1,11 +1,12 @@
 import { EventEmitter, once } from 'node:events';
-import { CloseCode, MessageType, type WebSocket as ProtocolSocket } from 'graphql-ws';
+import { CloseCode, MessageType } from 'graphql-ws';
 import { isObject, parseJson } from '../../base/json.js';
-import type { SendResult } from './socket-protocol.js';
+import type { MessageHandler, MessageSocket } from './message-socket.js';
 
 /*
- * The protocol of the library subscriptions-transport-ws, for GraphQL Playground and clients from before 2021. Its name is
- * `graphql-ws`, while the library graphql-ws uses `graphql-transport-ws`. This file only translates messages.
+ * Translates between the legacy WebSocket protocol of the library subscriptions-transport-ws, which GraphQL Playground
+ * and clients from before 2021 speak, and the current protocol, which our server (the library graphql-ws) speaks.
+ * Confusingly, the legacy protocol is named `graphql-ws`, and the current protocol `graphql-transport-ws`.
  *
  * | client sends           | becomes     |   | server sends     | becomes                      |
  * | ---------------------- | ----------- | - | ---------------- | ---------------------------- |
@@ -20,119 +21,157 @@ import type { SendResult } from './socket-protocol.js';
 
 export const legacyProtocol = 'graphql-ws';
 
-/** Must be sent regularly: clients close silent connections. */
+/** The keep-alive message. It must be sent regularly, because legacy clients close silent connections. */
 export const keepAliveFrame = JSON.stringify({ type: 'ka' });
 
-const normalClosure = 1000;
+const normalCloseCode = 1000;
 
-/** A socket for graphql-ws, and a shortcut for results that are JSON already. */
-export interface Wire extends Omit<ProtocolSocket, 'protocol'> {
-  readonly sendResult: SendResult;
+/** A message of either protocol, before its fields are checked. */
+interface Frame {
+  readonly type?: unknown;
+  readonly id?: unknown;
+  readonly payload?: unknown;
 }
 
 /**
- * Adapts a socket of the `subscriptions-transport-ws` protocol for graphql-ws. Before `connection_ack` it keeps messages of
- * `maxQueuedCharacters` together.
+ * Wraps the socket of a legacy client, so that it appears to speak the current protocol.
+ *
+ * A legacy client may reuse the id of a running operation, while late messages of that operation are still to come.
+ * So each operation has two ids: the client's id, and a unique id that the server sees.
  */
-export function adaptLegacySocket(socket: Wire, maxQueuedCharacters: number): Wire {
-  /** Ids of the operations in progress: client to server, and server to client. */
-  const serverIds = new Map<unknown, string>();
-  const clientIds = new Map<unknown, unknown>();
-  let started = 0;
-  let queuedCharacters = 0;
-  let isAcknowledged = false;
-  const gate = new EventEmitter();
-  const acknowledged = once(gate, 'acknowledged');
+export class LegacySocketAdapter implements MessageSocket {
+  readonly #socket: MessageSocket;
+  readonly #maxQueuedCharacters: number;
+  readonly #serverIdsByClientId = new Map<string, string>();
+  readonly #clientIdsByServerId = new Map<unknown, string>();
+  readonly #events = new EventEmitter();
+  /** Resolves when the server has sent `connection_ack`. */
+  readonly #acknowledged = once(this.#events, 'acknowledged');
+  #isAcknowledged = false;
+  #queuedCharacters = 0;
+  #lastServerId = 0;
 
-  function forget(clientId: unknown): string | undefined {
-    const serverId = serverIds.get(clientId);
-    serverIds.delete(clientId);
-    clientIds.delete(serverId);
+  /** `maxQueuedCharacters` limits the total size of the client's messages that wait for `connection_ack`. */
+  constructor(socket: MessageSocket, maxQueuedCharacters: number) {
+    this.#socket = socket;
+    this.#maxQueuedCharacters = maxQueuedCharacters;
+  }
+
+  /** Translates a message of the server, and sends it to the client. */
+  async send(text: string): Promise<void> {
+    const { type, id: serverId, payload } = parseFrame(text);
+    if (type === MessageType.ConnectionAck) {
+      await this.#acknowledge(text);
+      return undefined;
+    }
+
+    // Drop pings, which the legacy protocol lacks, and messages for operations that the client has ended.
+    const clientId = this.#clientIdsByServerId.get(serverId);
+    if (clientId === undefined) return undefined;
+
+    if (type === MessageType.Next)
+      return this.#socket.send(formatDataFrame(clientId, JSON.stringify(payload)));
+
+    // The remaining types, `error` and `complete`, end the operation.
+    this.#removeOperation(clientId);
+    if (type === MessageType.Error) {
+      await this.#sendFrame({ id: clientId, type: 'error', payload: toLegacyErrorPayload(payload) });
+    }
+    return this.#sendFrame({ id: clientId, type: 'complete' });
+  }
+
+  async sendResult(serverId: string, resultJson: string): Promise<void> {
+    const clientId = this.#clientIdsByServerId.get(serverId);
+    if (clientId === undefined) return;
+    await this.#socket.send(formatDataFrame(clientId, resultJson));
+  }
+
+  async close(code?: number, reason?: string): Promise<void> {
+    if (code === CloseCode.Forbidden) {
+      await this.#sendFrame({ type: 'connection_error', payload: { message: reason } });
+    }
+    return this.#socket.close(code, reason);
+  }
+
+  onMessage(forwardToServer: MessageHandler): void {
+    this.#socket.onMessage((text) => this.#receive(text, forwardToServer));
+  }
+
+  /** Translates a message of the client, and forwards it to the server. */
+  async #receive(text: string, forwardToServer: MessageHandler): Promise<void> {
+    const { type, id, payload } = parseFrame(text);
+    if (type === MessageType.ConnectionInit) return forwardToServer(JSON.stringify({ type, payload }));
+    if (type === 'connection_terminate') return this.#socket.close(normalCloseCode, 'Terminated');
+
+    const isOperationMessage = type === 'start' || type === 'stop';
+    const hasValidId = typeof id === 'string' && id !== '';
+    if (!isOperationMessage || !hasValidId)
+      return this.#socket.close(CloseCode.BadRequest, 'Invalid message received');
+
+    // Playground sends its first `start` before `connection_ack`, which the server would refuse. Such messages wait.
+    this.#queuedCharacters += text.length;
+    if (!this.#isAcknowledged && this.#queuedCharacters > this.#maxQueuedCharacters) {
+      return this.#socket.close(CloseCode.Unauthorized, 'Unauthorized');
+    }
+    await this.#acknowledged;
+
+    if (type === 'start') return this.#startOperation(id, payload, forwardToServer);
+    return this.#stopOperation(id, forwardToServer);
+  }
+
+  async #startOperation(clientId: string, payload: unknown, forwardToServer: MessageHandler): Promise<void> {
+    // A reused id ends its previous operation.
+    await this.#stopOperation(clientId, forwardToServer);
+
+    this.#lastServerId += 1;
+    const serverId = String(this.#lastServerId);
+    this.#serverIdsByClientId.set(clientId, serverId);
+    this.#clientIdsByServerId.set(serverId, clientId);
+    await forwardToServer(JSON.stringify({ type: MessageType.Subscribe, id: serverId, payload }));
+  }
+
+  async #stopOperation(clientId: string, forwardToServer: MessageHandler): Promise<void> {
+    const serverId = this.#removeOperation(clientId);
+    if (serverId === undefined) return;
+    await forwardToServer(JSON.stringify({ type: MessageType.Complete, id: serverId }));
+  }
+
+  /** Forgets both ids of an operation. Returns its server id, or undefined if the operation is not running. */
+  #removeOperation(clientId: string): string | undefined {
+    const serverId = this.#serverIdsByClientId.get(clientId);
+    this.#serverIdsByClientId.delete(clientId);
+    this.#clientIdsByServerId.delete(serverId);
     return serverId;
   }
 
-  return {
-    async send(text) {
-      const frame = parseFrame(text);
-      if (frame?.type === MessageType.ConnectionAck) {
-        isAcknowledged = true;
-        // Queued messages continue when both frames are written.
-        const sent = Promise.all([socket.send(text), socket.send(keepAliveFrame)]);
-        gate.emit('acknowledged');
-        await sent;
-        return undefined;
-      }
-      // Drops pings, which the protocol does not have, and messages for operations that the client has ended.
-      if (!clientIds.has(frame?.id)) return undefined;
-      const id = clientIds.get(frame?.id);
-      if (frame?.type === MessageType.Next) {
-        return socket.send(dataFrame(id, JSON.stringify(frame.payload)));
-      }
-      forget(id);
-      if (frame?.type === MessageType.Error) {
-        await socket.send(JSON.stringify({ id, type: 'error', payload: singleError(frame.payload) }));
-      }
-      return socket.send(JSON.stringify({ id, type: 'complete' }));
-    },
-    async sendResult(serverId, result) {
-      if (!clientIds.has(serverId)) return;
-      await socket.send(dataFrame(clientIds.get(serverId), result));
-    },
-    async close(code, reason) {
-      if (code === CloseCode.Forbidden) {
-        await socket.send(JSON.stringify({ type: 'connection_error', payload: { message: reason } }));
-      }
-      return socket.close(code, reason);
-    },
-    onMessage(handle) {
-      const forward = (frame: object) => handle(JSON.stringify(frame));
+  /** Writes `connection_ack` and the first keep-alive, and only then lets the waiting messages continue. */
+  #acknowledge(ackFrame: string): Promise<unknown> {
+    this.#isAcknowledged = true;
+    const bothSent = Promise.all([this.#socket.send(ackFrame), this.#socket.send(keepAliveFrame)]);
+    this.#events.emit('acknowledged');
+    return bothSent;
+  }
 
-      async function stop(id: unknown): Promise<void> {
-        const serverId = forget(id);
-        if (serverId !== undefined) await forward({ type: MessageType.Complete, id: serverId });
-      }
-
-      async function start(id: string, payload: unknown): Promise<void> {
-        // A repeated id ends its previous operation. The server has ids of its own, because its last message can be late.
-        await stop(id);
-        const serverId = String((started += 1));
-        serverIds.set(id, serverId);
-        clientIds.set(serverId, id);
-        await forward({ type: MessageType.Subscribe, id: serverId, payload });
-      }
-
-      socket.onMessage(async (text) => {
-        const { type, id, payload } = parseFrame(text) ?? {};
-        if (type === MessageType.ConnectionInit) return forward({ type, payload });
-        if (type === 'connection_terminate') return socket.close(normalClosure, 'Terminated');
-        if ((type !== 'start' && type !== 'stop') || typeof id !== 'string' || id === '') {
-          return socket.close(CloseCode.BadRequest, 'Invalid message received');
-        }
-        queuedCharacters += text.length;
-        // Playground sends its first `start` before `connection_ack`.
-        if (!isAcknowledged && queuedCharacters > maxQueuedCharacters) {
-          return socket.close(CloseCode.Unauthorized, 'Unauthorized');
-        }
-        await acknowledged;
-        return type === 'start' ? start(id, payload) : stop(id);
-      });
-    },
-  };
+  #sendFrame(frame: Frame): Promise<void> {
+    return this.#socket.send(JSON.stringify(frame));
+  }
 }
 
-/** `result` is JSON. */
-const dataFrame = (id: unknown, result: string): string =>
-  `{"id":${JSON.stringify(id)},"type":"data","payload":${result}}`;
+function formatDataFrame(clientId: string, resultJson: string): string {
+  return `{"id":${JSON.stringify(clientId)},"type":"data","payload":${resultJson}}`;
+}
 
-/** Null if it is not a message of either protocol. */
-function parseFrame(text: string): Readonly<Partial<Record<'type' | 'id' | 'payload', unknown>>> | null {
+/** Parses a message. Returns a frame without fields if the text is not a JSON object. */
+function parseFrame(text: string): Frame {
   const value = parseJson(text);
-  return isObject(value) ? value : null;
+  return isObject(value) ? value : {};
 }
 
-/** The payload is one error. The library's client reads further ones from `errors`. */
-function singleError(errors: unknown): unknown {
+/** Returns the first error, because a legacy payload is a single error. Several errors are listed in its `errors`. */
+function toLegacyErrorPayload(errors: unknown): unknown {
   if (!Array.isArray(errors)) return errors;
-  const [first]: unknown[] = errors;
-  return errors.length > 1 && typeof first === 'object' ? { ...first, errors } : first;
+
+  const firstError: unknown = errors[0];
+  if (errors.length > 1 && typeof firstError === 'object') return { ...firstError, errors };
+  return firstError;
 }

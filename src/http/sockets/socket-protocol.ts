@@ -1,8 +1,15 @@
 import { execute, GraphQLError, subscribe, type ExecutionArgs, type ExecutionResult } from 'graphql';
-import { CloseCode, makeServer, type ConnectionInitMessage, type Server } from 'graphql-ws';
+import {
+  CloseCode,
+  makeServer,
+  type ConnectionInitMessage,
+  type Server,
+  type SubscribePayload,
+} from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import type { Credentials, Identity } from '../../auth/identity.js';
 import { createGenerator, end, type ClosableGenerator } from '../../base/closable-generator.js';
+import { isObject } from '../../base/json.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
 import type { OperationTracker } from '../../graphql/operation-tracker.js';
@@ -16,24 +23,21 @@ import { StoppingError } from '../../replicaset/errors.js';
 import type { ActiveOperations } from '../active-operations.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 
-/** `id` is that of the operation in graphql-ws. */
-export type SendResult = (id: string, result: string) => Promise<void>;
-
-/** What graphql-ws passes to its hooks for each socket. */
+/** The state of one socket, which graphql-ws passes to its hooks as `extra`. */
 export interface SocketContext {
   readonly socketId: string;
   readonly transport: Transport;
   readonly operations: ActiveOperations;
-  /** Those of the upgrade request. */
+  /** The credentials of the upgrade request. */
   readonly credentials: Credentials;
   /** The headers of the upgrade request. */
   readonly traceContext: TraceContext;
   /** Aborted when either side closes the socket. */
   readonly closed: AbortSignal;
   readonly close: (code: number, reason: string) => void;
-  /** Sends a result, which is JSON. Resolves when the next one may be sent. */
-  readonly sendResult: SendResult;
-  /** Set after `connection_init`. */
+  /** Sends a serialized result. Resolves when the next result may be sent. */
+  readonly sendResult: (operationId: string, resultJson: string) => Promise<void>;
+  /** The client's identity. It has no permissions until `connection_init` is accepted. */
   identity: Identity;
 }
 
@@ -51,95 +55,116 @@ export class ConnectionRejectedError extends Error {
 }
 
 // The registered close code for a temporary condition of the server.
-const tryAgainLater = 1013;
+const tryAgainLaterCloseCode = 1013;
 
+/** How long a client may take to send `connection_init`. */
 const initTimeoutMs = 3_000;
-/** For each WebSocket, and each event stream that several operations share. */
+/** The maximum number of concurrent operations on one WebSocket or event stream. */
 export const maxOperations = 100;
 
-/** An operation stays with the pipeline that has prepared it. */
+interface IncomingOperation {
+  readonly id: string;
+  readonly request: SubscribePayload;
+  /** The number of operations on the socket, including the incoming operation. */
+  readonly runningCount: number;
+}
+
+/** What later hooks need of an operation. It keeps its pipeline, even if a reload replaces the current pipeline. */
 interface StartedOperation {
   readonly pipeline: Pipeline;
   readonly tracker: OperationTracker;
 }
 
+/** A validated operation, as `onSubscribe` passes it to `execute` or `subscribe`. */
 type SocketOperation = PreparedOperation & {
   readonly pipeline: Pipeline;
   readonly send: (result: string) => Promise<void>;
 };
 
-/** The sub-protocol `graphql-transport-ws`: graphql-ws with the checks, limits and errors of the pipeline. */
+/**
+ * Creates the server for the WebSocket protocol `graphql-transport-ws`. It connects the hooks of the library graphql-ws
+ * to the pipeline, which validates, limits and executes operations in the same way for all transports.
+ */
 export function createSocketProtocol(api: ServedApi, connections: ConnectionLimiter): Server<SocketContext> {
-  /** By the payload of `subscribe`, which the library passes to each hook. */
-  const started = new WeakMap<object, StartedOperation>();
-  const operationOf = (payload: object): StartedOperation => {
-    const operation = started.get(payload);
+  // The key is the payload of the `subscribe` message: the library passes the same object to each hook.
+  const startedOperations = new WeakMap<object, StartedOperation>();
+  const getStartedOperation = (payload: object): StartedOperation => {
+    const operation = startedOperations.get(payload);
     if (operation === undefined) throw new Error('A hook ran for an unknown operation');
     return operation;
   };
 
+  /** Registers and validates an operation. Returns the operation, or the errors for which it is refused. */
+  function startOperation(
+    socket: SocketContext,
+    { id, request, runningCount }: IncomingOperation,
+  ): SocketOperation | readonly GraphQLError[] {
+    const { pipeline } = api.current;
+    const { operations } = socket;
+    const { isDraining } = operations;
+    const signal = operations.open(id);
+    const context = pipeline.createContext({
+      transport: socket.transport,
+      byGet: false,
+      requestId: `${socket.socketId}:${id}`,
+      traceContext: socket.traceContext,
+      idempotencyKey: null,
+      signal,
+      identity: socket.identity,
+    });
+    startedOperations.set(request, { pipeline, tracker: context.tracker });
+    operations.attachTracker(id, context.tracker);
+
+    if (runningCount > maxOperations) return [createTooManyOperationsError()];
+    if (isDraining) return [createStoppingError()];
+
+    const prepared = pipeline.prepare(request, context);
+    const isErrorList = !('document' in prepared);
+    if (isErrorList) return prepared;
+
+    if (isSubscription(prepared)) operations.markSubscription(id);
+    return { ...prepared, pipeline, send: (result) => socket.sendResult(id, result) };
+  }
+
   return makeServer<ConnectionInitMessage['payload'], SocketContext>({
     connectionInitWaitTimeout: initTimeoutMs,
-    execute(args: ExecutionArgs | SocketOperation) {
-      if (!('plan' in args)) return execute(args);
-      return args.live === null ? executePrepared(args) : follow(args);
+    execute(args) {
+      if (!isSocketOperation(args)) return execute(args);
+      // A live query sends a new result whenever its data changes.
+      const isLiveQuery = args.live !== null;
+      return isLiveQuery ? streamResults(args) : executePrepared(args);
     },
-    subscribe: (args: ExecutionArgs | SocketOperation) => ('plan' in args ? follow(args) : subscribe(args)),
-    async onConnect({ connectionParams, extra }) {
+    subscribe: (args) => (isSocketOperation(args) ? streamResults(args) : subscribe(args)),
+    async onConnect({ connectionParams, extra: socket }) {
       const { pipeline } = api.current;
-      const { credentials, closed } = extra;
-      const authorization = authorizationIn(connectionParams) ?? credentials.authorization;
+      const authorization = findAuthorization(connectionParams) ?? socket.credentials.authorization;
       try {
-        extra.identity = await pipeline.authenticator.identify({ ...credentials, authorization });
+        socket.identity = await pipeline.authenticator.identify({ ...socket.credentials, authorization });
       } catch (error) {
-        throw rejectionOf(error);
+        throw toConnectionRejection(error);
       }
-      const closeConnection = connections.open(extra.identity.subject);
-      if (closeConnection === null)
-        throw new ConnectionRejectedError('RATE_LIMITED', tryAgainLater, connections.message);
-      if (closed.aborted) closeConnection();
-      else closed.addEventListener('abort', closeConnection, { once: true });
-      pipeline.onExpiry(extra.identity, closed, () => extra.close(CloseCode.Forbidden, tokenExpired));
+
+      countUntilClosed(socket, connections);
+      const closeAsExpired = (): void => socket.close(CloseCode.Forbidden, 'The token has expired');
+      pipeline.onExpiry(socket.identity, socket.closed, closeAsExpired);
       return true;
     },
-    onSubscribe({ subscriptions: running, extra }, id, request) {
-      const { pipeline } = api.current;
-      const { isDraining } = extra.operations;
-      const signal = extra.operations.open(id);
-      const context = pipeline.createContext({
-        transport: extra.transport,
-        byGet: false,
-        requestId: `${extra.socketId}:${id}`,
-        traceContext: extra.traceContext,
-        idempotencyKey: null,
-        signal,
-        identity: extra.identity,
-      });
-      started.set(request, { pipeline, tracker: context.tracker });
-      extra.operations.keep(id, context.tracker);
-      // Includes this one.
-      if (Object.keys(running).length > maxOperations) return [tooManyOperations()];
-      if (isDraining) return [stopping()];
-      const prepared = pipeline.prepare(request, context);
-      if (!('document' in prepared)) return prepared;
-      if (isSubscription(prepared)) extra.operations.markSubscription(id);
-      return {
-        ...prepared,
-        pipeline,
-        send: (result) => extra.sendResult(id, result),
-      } satisfies SocketOperation;
+    onSubscribe({ subscriptions, extra }, id, request) {
+      // Despite its name, `subscriptions` also has the queries and mutations.
+      const runningCount = Object.keys(subscriptions).length;
+      return startOperation(extra, { id, request, runningCount });
     },
     onNext({ extra: { identity } }, _id, request, { document }, result) {
       const { variables } = request;
-      const { pipeline, tracker } = operationOf(request);
+      const { pipeline, tracker } = getStartedOperation(request);
       return pipeline.formatResult(result, { tracker, identity, document, variables });
     },
     onComplete({ extra }, id) {
       extra.operations.end(id);
     },
-    // Also for errors that the source of a subscription throws.
+    // This hook also gets the errors that the source of a subscription throws.
     onError({ extra }, id, request, errors) {
-      const { pipeline, tracker } = operationOf(request);
+      const { pipeline, tracker } = getStartedOperation(request);
       const formatted = pipeline.formatErrors(errors, tracker);
       extra.operations.end(id);
       return formatted;
@@ -147,42 +172,68 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
   });
 }
 
-/** Sends the results itself and yields none: the library would serialize each of them for every subscriber. */
-async function follow(operation: SocketOperation): Promise<ClosableGenerator<never> | ExecutionResult> {
+const isSocketOperation = (args: ExecutionArgs | SocketOperation): args is SocketOperation => 'plan' in args;
+
+/** Counts a socket toward the connection limit of its user until it closes. Throws if the limit is reached. */
+function countUntilClosed({ identity, closed }: SocketContext, connections: ConnectionLimiter): void {
+  const release = connections.open(identity.subject);
+  if (release === null)
+    throw new ConnectionRejectedError('RATE_LIMITED', tryAgainLaterCloseCode, connections.limitMessage);
+
+  // The socket may have closed during the authentication.
+  if (closed.aborted) release();
+  else closed.addEventListener('abort', release, { once: true });
+}
+
+/**
+ * Starts a subscription or live query. Resolves to a result with errors if it cannot start, and otherwise to a generator
+ * that yields nothing: its first `next` sends all results directly to the socket. If the results were yielded,
+ * graphql-ws would serialize each result again for every subscriber.
+ */
+async function streamResults(
+  operation: SocketOperation,
+): Promise<ClosableGenerator<never> | ExecutionResult> {
   const results = await operation.pipeline.subscribe(operation);
   if (!(Symbol.asyncIterator in results)) return results;
-  const next = async () => {
+
+  const sendAllResults = async () => {
     for await (const result of results) await operation.send(result);
     return end;
   };
-  return createGenerator<never>(next, () => results.return(undefined));
+  const unsubscribe = () => results.return(undefined);
+  return createGenerator<never>(sendAllResults, unsubscribe);
 }
 
-const tokenExpired = 'The token has expired';
-
-function rejectionOf(error: unknown): unknown {
+/** Converts an authentication error to a ConnectionRejectedError. Returns any other error unchanged. */
+function toConnectionRejection(error: unknown): unknown {
   if (error instanceof UnauthenticatedError)
     return new ConnectionRejectedError('UNAUTHENTICATED', CloseCode.Forbidden, error.message);
   if (error instanceof AuthenticationUnavailableError)
-    return new ConnectionRejectedError('AUTHENTICATION_UNAVAILABLE', tryAgainLater, error.message);
+    return new ConnectionRejectedError('AUTHENTICATION_UNAVAILABLE', tryAgainLaterCloseCode, error.message);
   return error;
 }
 
-export function tooManyOperations(): GraphQLError {
+export function createTooManyOperationsError(): GraphQLError {
   const message = `A connection may run ${maxOperations} operations at once`;
   const extensions = { code: 'OVERLOADED', limit: 'operations', max: maxOperations };
   return new GraphQLError(message, { extensions });
 }
 
-const stopping = (): GraphQLError =>
+const createStoppingError = (): GraphQLError =>
   new GraphQLError('Stopping', { originalError: new StoppingError('The gateway is stopping') });
 
-/** Browsers cannot set headers of a WebSocket: they send the token in `connection_init`. */
-function authorizationIn(parameters: Readonly<Record<string, unknown>> | undefined): string | null {
-  const { Authorization: capital, authorization = capital, headers } = parameters ?? {};
-  if (typeof authorization === 'string') return authorization;
-  // Some clients nest headers.
-  return typeof headers === 'object' && headers !== null
-    ? authorizationIn({ ...headers, headers: null })
-    : null;
+/**
+ * Returns the `Authorization` value in the payload of `connection_init`, or null if there is none. Browsers send their
+ * token there, because they cannot set the headers of a WebSocket.
+ */
+function findAuthorization(payload: unknown): string | null {
+  if (!isObject(payload)) return null;
+  // Some clients nest the field in `headers`.
+  return readAuthorizationField(payload) ?? readAuthorizationField(payload['headers']);
+}
+
+function readAuthorizationField(fields: unknown): string | null {
+  if (!isObject(fields)) return null;
+  const value = 'authorization' in fields ? fields['authorization'] : fields['Authorization'];
+  return typeof value === 'string' ? value : null;
 }

@@ -1,33 +1,36 @@
 import type { Writable } from 'node:stream';
 
-const maxBatchBytes = 64 * 2 ** 10;
+/** A sender must wait once the socket has buffered more than this many bytes. */
+const maxBatchBytes = 64 * 1024;
 
 /**
- * Sends all that is written to one connection in one event-loop iteration with one system call. With 10,000 subscribers, system
- * calls are most of the work of a change of leadership.
+ * Combines the writes to one connection within one event-loop iteration into one system call. When an event goes to
+ * 10,000 subscribers, system calls are most of the work.
  */
 export class SocketWriteBatcher {
   #isCorked = false;
-  /** True if the socket had sent everything before this iteration. */
-  #isDrained = true;
+  /** True if the socket had no unsent data when the current batch began. */
+  #wasDrained = true;
 
   /**
-   * `write` must call back when the data has left this process. Resolves at once if the socket has sent everything before, else
-   * after that callback: so a slow client delays its next result.
+   * Calls `write`, which must call `onSent` when its data has left this process. Resolves when the caller may send more:
+   * immediately, or after `onSent` if the socket has a backlog. So a slow client slows down its own results.
    */
   send(socket: Writable, write: (onSent: () => void) => void): Promise<void> {
-    if (!this.#isCorked) this.#cork(socket);
-    if (!this.#isDrained || socket.writableLength > maxBatchBytes)
-      return new Promise((resolve) => write(resolve));
+    if (!this.#isCorked) this.#corkUntilNextTick(socket);
+
+    const hasBacklog = !this.#wasDrained || socket.writableLength > maxBatchBytes;
+    if (hasBacklog) return new Promise((resolve) => write(resolve));
+
     write(() => {});
     return Promise.resolve();
   }
 
-  #cork(socket: Writable): void {
+  #corkUntilNextTick(socket: Writable): void {
     this.#isCorked = true;
-    this.#isDrained = socket.writableLength === 0;
+    this.#wasDrained = socket.writableLength === 0;
     socket.cork();
-    // Runs after all promise callbacks that are due.
+    // The tick comes after the pending promise callbacks, so their writes join the batch.
     process.nextTick(() => {
       this.#isCorked = false;
       socket.uncork();

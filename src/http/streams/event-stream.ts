@@ -3,7 +3,7 @@ import { finished } from 'node:stream';
 import type { FastifyReply } from 'fastify';
 import { SocketWriteBatcher } from '../sockets/socket-write-batcher.js';
 
-// As for WebSockets: proxies close silent connections after 30 s or more.
+// Proxies close silent connections after 30 s or more.
 const pingIntervalMs = 12_000;
 
 /** A response of server-sent events (https://html.spec.whatwg.org/multipage/server-sent-events.html). */
@@ -25,38 +25,44 @@ export class EventStream {
     for (const [name, value] of Object.entries(reply.getHeaders())) {
       if (value !== undefined) response.setHeader(name, value);
     }
+
     const closed = new AbortController();
     const stream = new EventStream(response, closed.signal);
     const heartbeat = setInterval(() => stream.#ping(), pingIntervalMs);
-    // Also if the client has disconnected already, during its authentication.
+    // `finished` also calls back if the client has already disconnected during its authentication.
     finished(response, () => {
       clearInterval(heartbeat);
       closed.abort();
     });
-    // Followed by `close`.
+    // An error needs no handling, because the event `close` follows it.
     response.on('error', () => {});
+
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
       'cache-control': 'no-store, no-transform',
       // Disables buffering in nginx.
       'x-accel-buffering': 'no',
-      // A kept connection would delay the stop of the gateway.
+      // A keep-alive connection would delay the shutdown of the gateway.
       connection: 'close',
     });
     stream.#ping();
     return stream;
   }
 
-  /** Resolves when the next event may be sent: at once, unless the client reads slowly. */
+  /**
+   * Sends an event, whose data field is empty if `data` is null. Resolves when the next event may be sent: immediately,
+   * unless the client reads slowly.
+   */
   send(event: 'next' | 'complete', data: string | null): Promise<void> {
-    return this.#write(`event: ${event}\ndata:${data === null ? '' : ` ${data}`}\n\n`);
+    const dataLine = data === null ? 'data:' : `data: ${data}`;
+    return this.#write(`event: ${event}\n${dataLine}\n\n`);
   }
 
   end(): void {
     this.#response.end();
   }
 
-  /** Sends a comment. Some browsers report a stream as open only after its first bytes. */
+  /** Sends an empty comment, which clients ignore. Some browsers report a stream as open only after its first bytes. */
   #ping(): void {
     if (!this.#response.writableNeedDrain) void this.#write(':\n\n');
   }

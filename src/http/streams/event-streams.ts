@@ -8,8 +8,13 @@ import { isSubscription, runOperation } from '../../graphql/run-operation.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import type { PageOrigins } from '../cross-origin.js';
-import { headerOf, HttpRequestError, parseOperation, sourceOf } from '../operation-request.js';
-import { maxOperations, tooManyOperations } from '../sockets/socket-protocol.js';
+import {
+  joinHeaderValues,
+  HttpRequestError,
+  parseOperationRequest,
+  buildOperationSource,
+} from '../operation-request.js';
+import { maxOperations, createTooManyOperationsError } from '../sockets/socket-protocol.js';
 import { EventStream } from './event-stream.js';
 import { SharedStream } from './shared-stream.js';
 
@@ -25,25 +30,32 @@ import { SharedStream } from './shared-stream.js';
  * | POST, GET with a token                  | runs an operation; its results go to that stream         |
  * | DELETE with a token and `operationId`   | cancels an operation                                     |
  *
- * The library's server is not used: it keeps without a limit what slow clients have not read, and streams that are never opened.
+ * A reserved stream is called shared. Its token only names the stream; it does not authenticate the client.
+ *
+ * The server of the library graphql-sse is not used: it buffers events for slow clients without a limit, and keeps
+ * streams that are never opened.
  */
 
 interface EventStreamsOptions {
   readonly api: ServedApi;
   readonly connections: ConnectionLimiter;
-  /** Whose pages may open a stream. */
+  /** Decides which web pages may open a stream. */
   readonly origins: PageOrigins;
 }
 
-/** For each subject. As many as clients that reconnect at the same moment behind one address. */
+/**
+ * The maximum number of unopened streams of one subject (a user or client network). Many clients behind one address can
+ * reconnect at the same moment.
+ */
 const maxReservations = 100;
 
 /** The event streams of one HTTP server. */
 export class EventStreams {
   readonly #options: EventStreamsOptions;
+  /** The streams that each carry a single subscription. */
   readonly #subscriptionStreams = new Set<EventStream>();
-  /** By token; reserved or open. */
-  readonly #shared = new Map<string, SharedStream>();
+  /** The shared streams, reserved or open, by their token. */
+  readonly #sharedStreams = new Map<string, SharedStream>();
   #isStopping = false;
 
   constructor(options: EventStreamsOptions) {
@@ -54,118 +66,147 @@ export class EventStreams {
   stop(): void {
     this.#isStopping = true;
     for (const stream of this.#subscriptionStreams) stream.end();
-    for (const shared of this.#shared.values()) void shared.drain();
+    for (const shared of this.#sharedStreams.values()) void shared.drain();
   }
 
+  /** Serves any request of the graphql-sse protocol. */
   async serve(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
     const { origins, api } = this.#options;
-    if (origins.refuses(request.headers)) throw origins.errorFor(request.headers);
+    if (origins.refuses(request.headers)) throw origins.reportRefusal(request.headers);
     if (this.#isStopping) {
       throw new HttpRequestError(503, 'CLUSTER_UNAVAILABLE', 'This gateway is stopping; nothing was applied');
     }
     if (request.method === 'PUT') return this.#reserve(request.identity, reply);
+
     const acceptsStream = request.headers.accept?.includes(eventStream) === true;
     const search = new URL(request.url, 'http://localhost').searchParams;
-    const token = headerOf(request.headers['x-graphql-event-stream-token']) ?? search.get('token');
+    const token = joinHeaderValues(request.headers['x-graphql-event-stream-token']) ?? search.get('token');
     if (token === null) {
       if (!acceptsStream)
         throw new HttpRequestError(406, 'BAD_REQUEST', `Send the header accept: ${eventStream}`);
-      return this.#runAlone(request, reply);
+      return this.#runOnOwnStream(request, reply);
     }
-    const shared = this.#shared.get(token);
+
+    const shared = this.#sharedStreams.get(token);
     if (shared === undefined || shared.subject !== request.identity.subject)
       throw new HttpRequestError(404, 'NOT_FOUND', 'There is no stream with this token: reserve one by PUT');
     if (request.method === 'DELETE') {
       shared.operations.cancel(search.get('operationId') ?? '');
       return reply.send();
     }
-    shared.closeWith(request.identity, api.current.pipeline);
-    return acceptsStream ? open(shared, reply) : this.#runShared(shared, request, reply);
+
+    shared.closeOnExpiry(request.identity, api.current.pipeline);
+    if (acceptsStream) return openSharedStream(shared, reply);
+    return this.#runOnSharedStream(shared, request, reply);
   }
 
-  async #runAlone(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
+  /**
+   * Runs an operation, and streams its results as the response. An error with its own HTTP status, such as a rate limit,
+   * gets a plain response. Other errors of an invalid operation are sent as an event.
+   */
+  async #runOnOwnStream(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
     const { api, connections } = this.#options;
     const { pipeline } = api.current;
     const disconnected = new AbortController();
-    const operation = parseOperation(request);
-    const context = pipeline.createContext(sourceOf(request, 'sse', disconnected.signal));
+    const operation = parseOperationRequest(request);
+    const context = pipeline.createContext(buildOperationSource(request, 'sse', disconnected.signal));
+
     const prepared = pipeline.prepare(operation, context);
-    const error = 'document' in prepared ? null : findHttpError(prepared);
-    if (error !== null) return this.#reject(error, context, reply);
-    const closeConnection = connections.open(request.identity.subject);
-    if (closeConnection === null) return this.#reject(connections.error(), context, reply);
+    const isValid = 'document' in prepared;
+    const httpError = isValid ? null : findHttpError(prepared);
+    if (httpError !== null) return this.#sendHttpError(httpError, context, reply);
+
+    const releaseConnection = connections.open(request.identity.subject);
+    if (releaseConnection === null)
+      return this.#sendHttpError(connections.createLimitError(), context, reply);
+
     const stream = EventStream.open(reply);
     stream.closed.addEventListener('abort', () => {
       this.#subscriptionStreams.delete(stream);
-      closeConnection();
+      releaseConnection();
       disconnected.abort();
     });
-    if ('document' in prepared && isSubscription(prepared)) {
+    if (isValid && isSubscription(prepared)) {
       this.#subscriptionStreams.add(stream);
       pipeline.onExpiry(request.identity, stream.closed, () => stream.end());
     }
+
     await runOperation(prepared, {
       pipeline,
       tracker: context.tracker,
       next: (result) => stream.send('next', result),
     });
-    // Without `complete` the client reconnects, as it must after a stop.
+    // A stream that was ended by a shutdown or an expired token gets no `complete`, so that the client reconnects.
     if (!stream.closed.aborted) await stream.send('complete', null);
     stream.end();
     return reply;
   }
 
+  /** Reserves a shared stream, and responds with its token. */
   #reserve({ subject }: Identity, reply: FastifyReply): FastifyReply {
     const { connections } = this.#options;
-    const reserved = [...this.#shared.values()].filter((each) => each.subject === subject && !each.isOpen);
-    if (reserved.length >= maxReservations) {
+    const allStreams = [...this.#sharedStreams.values()];
+    const reservations = allStreams.filter((stream) => stream.subject === subject && !stream.isOpen);
+    if (reservations.length >= maxReservations) {
       throw new HttpRequestError(503, 'OVERLOADED', `${maxReservations} reserved streams wait to be opened`);
     }
-    const closeConnection = connections.open(subject);
-    if (closeConnection === null) throw connections.error();
+    const releaseConnection = connections.open(subject);
+    if (releaseConnection === null) throw connections.createLimitError();
+
     const token = randomUUID();
     const shared = new SharedStream(subject);
-    this.#shared.set(token, shared);
+    this.#sharedStreams.set(token, shared);
     shared.closed.addEventListener('abort', () => {
-      this.#shared.delete(token);
-      closeConnection();
+      this.#sharedStreams.delete(token);
+      releaseConnection();
     });
     return reply.code(201).type('text/plain; charset=utf-8').send(token);
   }
 
-  async #runShared(shared: SharedStream, request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
+  /** Starts an operation whose results go to a shared stream, and responds with 202 without waiting for them. */
+  async #runOnSharedStream(
+    shared: SharedStream,
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): Promise<unknown> {
     const { pipeline } = this.#options.api.current;
-    const operation = parseOperation(request);
+    const operation = parseOperationRequest(request);
     const id = operation.extensions?.['operationId'];
     if (typeof id !== 'string' || id === '')
       throw new HttpRequestError(400, 'BAD_REQUEST', 'extensions.operationId must be a string');
-    const signal = shared.begin(id);
-    const context = pipeline.createContext(sourceOf(request, 'sse', signal));
+
+    const signal = shared.beginOperation(id);
+    const context = pipeline.createContext(buildOperationSource(request, 'sse', signal));
+
+    // `prepared` is either the validated operation or a list of errors.
     const isFull = shared.operations.size > maxOperations;
-    const prepared = isFull ? [tooManyOperations()] : pipeline.prepare(operation, context);
-    const error = 'document' in prepared ? null : findHttpError(prepared);
-    if (error !== null) {
+    const prepared = isFull ? [createTooManyOperationsError()] : pipeline.prepare(operation, context);
+    const isValid = 'document' in prepared;
+    const httpError = isValid ? null : findHttpError(prepared);
+    if (httpError !== null) {
       shared.operations.cancel(id);
-      return this.#reject(error, context, reply);
+      return this.#sendHttpError(httpError, context, reply);
     }
-    if ('document' in prepared && isSubscription(prepared)) shared.operations.markSubscription(id);
-    // Its results go to the stream, whatever happens to this request.
-    void runOperation(prepared, {
+    if (isValid && isSubscription(prepared)) shared.operations.markSubscription(id);
+
+    // The operation outlives this request.
+    const finished = runOperation(prepared, {
       pipeline,
       tracker: context.tracker,
-      next: (result) => shared.next(id, signal, result),
-    }).then(() => shared.complete(id, signal));
+      next: (result) => shared.sendResult(id, signal, result),
+    });
+    void finished.then(() => shared.completeOperation(id, signal));
     return reply.code(202).send();
   }
 
-  #reject(error: GraphQLHttpError, { tracker }: GatewayContext, reply: FastifyReply): FastifyReply {
+  #sendHttpError(error: GraphQLHttpError, { tracker }: GatewayContext, reply: FastifyReply): FastifyReply {
     const { status, headers } = error.head;
     const errors = this.#options.api.current.pipeline.formatErrors([error], tracker);
     return reply.code(status).headers(headers).send({ errors });
   }
 }
 
-function open(shared: SharedStream, reply: FastifyReply): FastifyReply {
+function openSharedStream(shared: SharedStream, reply: FastifyReply): FastifyReply {
   if (shared.isOpen) throw new HttpRequestError(409, 'BAD_REQUEST', 'This stream is open already');
   shared.open(EventStream.open(reply));
   return reply;

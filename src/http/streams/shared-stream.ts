@@ -4,23 +4,25 @@ import { ActiveOperations } from '../active-operations.js';
 import { HttpRequestError } from '../operation-request.js';
 import type { EventStream } from './event-stream.js';
 
-// As for WebSockets without `connection_init`. Clients open their stream at once.
+/** How long a reservation lasts. Clients open their stream immediately. */
 const openTimeoutMs = 3_000;
 
 /**
- * An event stream for several operations: first reserved, then opened once. Results wait until it is open. It closes if it is not
- * opened in time, and when either side closes it.
+ * A stream of server-sent events that carries the results of several GraphQL operations. The client reserves the stream
+ * with one request, and opens it with another; results wait until then. The stream closes if it is not opened in time.
  */
 export class SharedStream {
+  /** The user or client network that has reserved the stream, and alone may use it. */
   readonly subject: string;
   readonly operations = new ActiveOperations();
   readonly #closed = new AbortController();
   readonly #openTimer: NodeJS.Timeout;
-  /** Null if the stream closes before it is open. */
+  /** Resolves to the response once the client opens the stream, or to null if the stream closes first. */
   readonly #opened: Promise<EventStream | null>;
   #resolveOpened: (stream: EventStream | null) => void = () => {};
   #stream: EventStream | null = null;
-  #expiresAt = Infinity;
+  /** The time at which the first of the tokens used with this stream expires. */
+  #earliestExpiry = Infinity;
 
   constructor(subject: string) {
     this.subject = subject;
@@ -38,6 +40,7 @@ export class SharedStream {
     return this.#closed.signal;
   }
 
+  /** Attaches the response that carries the events, and lets waiting results continue. */
   open(stream: EventStream): void {
     clearTimeout(this.#openTimer);
     this.#stream = stream;
@@ -61,31 +64,33 @@ export class SharedStream {
   }
 
   /** Closes the stream when the first of the identities that use it expires. The client reconnects with a new token. */
-  closeWith(identity: Identity, pipeline: Pipeline): void {
+  closeOnExpiry(identity: Identity, pipeline: Pipeline): void {
     const { expiresAt } = identity;
-    if (expiresAt === null || expiresAt >= this.#expiresAt) return;
-    this.#expiresAt = expiresAt;
+    if (expiresAt === null || expiresAt >= this.#earliestExpiry) return;
+    this.#earliestExpiry = expiresAt;
     pipeline.onExpiry(identity, this.closed, () => this.close());
   }
 
   /**
-   * Begins an operation. The signal is aborted when its client cancels it.
-   * @throws HttpRequestError
+   * Registers an operation, and returns a signal that is aborted when the operation is canceled.
+   * @throws HttpRequestError if the id is in use
    */
-  begin(id: string): AbortSignal {
+  beginOperation(id: string): AbortSignal {
     if (this.operations.has(id)) {
       throw new HttpRequestError(409, 'BAD_REQUEST', 'An operation with this operationId is in progress');
     }
     return this.operations.open(id);
   }
 
-  /** Sends a result, which is JSON, unless the signal of the operation is aborted. Resolves when the next one may be sent. */
-  async next(id: string, signal: AbortSignal, result: string): Promise<void> {
+  /** Sends a result, unless the operation was canceled. Resolves when the next result may be sent. */
+  async sendResult(id: string, signal: AbortSignal, resultJson: string): Promise<void> {
     const stream = await this.#opened;
-    if (!signal.aborted) await stream?.send('next', `{"id":${JSON.stringify(id)},"payload":${result}}`);
+    if (signal.aborted) return;
+    await stream?.send('next', `{"id":${JSON.stringify(id)},"payload":${resultJson}}`);
   }
 
-  async complete(id: string, signal: AbortSignal): Promise<void> {
+  /** Sends `complete` and removes the operation, unless the operation was canceled. */
+  async completeOperation(id: string, signal: AbortSignal): Promise<void> {
     const stream = await this.#opened;
     if (signal.aborted) return;
     void stream?.send('complete', JSON.stringify({ id }));
