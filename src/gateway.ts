@@ -22,10 +22,11 @@ import { messageOf, OperatorError } from './base/errors.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
 import { createHttpServer } from './http/server.js';
+import type { HttpSettings } from './http/settings.js';
 import type { LogOutput } from './observability/log-output.js';
-import type { createMetrics, Metrics } from './observability/metrics.js';
+import type { Metrics } from './observability/metrics.js';
 import { logOperations } from './observability/operation-log.js';
-import type { Tracing, TracingOptions } from './observability/tracing.js';
+import type { Tracing } from './observability/tracing.js';
 import { ImportedFiles } from './extensions/imported-files.js';
 import { loadProject } from './extensions/load.js';
 import { nodeOpenerOf } from './select-only/plain-node.js';
@@ -37,17 +38,23 @@ import { clusterSourceOf } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
 import { attachToShards, firstShard, type Shards } from './shards/shards.js';
 
+/**
+ * A GraphQL server in front of a Tarantool cluster. It serves a project: config.yaml, which lists the database nodes and
+ * declares the spaces (tables), plus the project's custom operations and plugins.
+ */
 export interface Gateway {
+  /** The connections to the replica sets of the cluster. */
   readonly shards: Shards<OpenReplicaSet>;
-  /** Serves the files of the project as they are now. Its nodes are read every second anyway. Never rejects. */
+  /** Reads the project's files again and serves them. Never rejects. Changes to the list of nodes need no such call. */
   readConfigAgain(): Promise<void>;
   /**
-   * Serves another declaration, and the operations and plugins as they are now. Calls `reloadNodes` once both are known to be valid. After
-   * a rejection, nothing has changed.
+   * Serves the spaces of `cluster`, with freshly loaded custom operations and plugins. Calls `reloadNodes` once all of
+   * them are known to be valid. After a rejection, nothing has changed.
    */
   readonly reload: (cluster: ClusterDefinition, reloadNodes: () => Promise<void>) => Promise<void>;
+  /** The files that the custom operations and plugins have imported. */
   readonly importedFiles: ImportedFiles;
-  /** About the operations that were loaded last. */
+  /** The warnings from the last load of the custom operations. */
   readonly operationWarnings: ReadonlySet<string>;
   /** Resolves when requests are accepted, which can be before there is a leader. Rejects with OperatorError and cleans up. */
   start(): Promise<{ readonly url: string }>;
@@ -58,11 +65,11 @@ export interface Gateway {
 interface GatewayOptions {
   /** Controls the processes of the nodes; null if this process has not started them. */
   readonly localNodes?: LocalNodeControl | null;
-  /** For the metrics. */
+  /** The source of the metric that counts dropped log lines. */
   readonly logOutput?: Pick<LogOutput, 'dropped'>;
 }
 
-/** Opens no port and no connection before `start`. Rejects with OperatorError. */
+/** Builds and connects the parts of a gateway. Opens no port and no connection before `start`. Rejects with OperatorError. */
 export async function createGateway(
   configuration: Configuration,
   logger: Logger,
@@ -70,147 +77,203 @@ export async function createGateway(
 ): Promise<Gateway> {
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
-  const { metricsAddress, maxDepth, maxCost } = settings;
   const tracesUrl = tracesUrlOf(settings);
-  const isLocal = accessModeOf(settings) === 'loopback-only';
   const clock = systemClock;
-  const importedFiles = new ImportedFiles();
-  const operationWarnings = new Set<string>();
-  const load = (project: ClusterDefinition) => {
-    operationWarnings.clear();
-    return loadProject(project, { imported: importedFiles, warn: (text) => operationWarnings.add(text) });
-  };
-  const code = await load(cluster);
+  const runsLocalNodes = localNodes !== null;
+
+  const { loadExtensions, importedFiles, operationWarnings } = createExtensionLoader();
+  const extensions = await loadExtensions(cluster);
+
+  // A reload replaces the spaces. This function is not called before `server` exists.
+  const getServedSpaces = (): ClusterDefinition['spaces'] => server.api.current.spaces;
+
   const tokens = await createAuthenticator(settings, { clock, log: logger });
-  const development: DevelopmentTokens | null =
-    localNodes !== null && servesOnlyThisMachine(settings)
-      ? new DevelopmentTokens({ settings, spaces: () => server.api.current.spaces, clock })
-      : null;
-  const shards: OpenShards = new OpenShards({
+  const allowsDevelopmentTokens = runsLocalNodes && servesOnlyThisMachine(settings);
+  const developmentTokens = allowsDevelopmentTokens
+    ? new DevelopmentTokens({ settings, spaces: getServedSpaces, clock })
+    : null;
+
+  const shards = new OpenShards({
     ...settings,
     ...login,
     cluster,
     createNodeOpener: () => nodeOpenerOf(cluster),
-    pollArguments: (node) => pollArgumentsOf(server.api.current.spaces, node),
+    pollArguments: (node) => pollArgumentsOf(getServedSpaces(), node),
     clock,
     log: logger,
   });
-  const metrics =
-    metricsAddress === null
-      ? null
-      : await openMetrics(clusterSourceOf(shards), {
-          clock,
-          logOutput,
-          errorCodes: [...Object.keys(errorCodes), ...cluster.spaces.flatMap(recordErrorCodesOf)],
-        });
-  const tracing =
-    tracesUrl === null
-      ? null
-      : await loadTracing({ url: tracesUrl, logger, source: clusterSourceOf(shards) });
+
+  const metrics = settings.metricsAddress === null ? null : await loadMetrics(shards, { cluster, logOutput });
+  const tracing = tracesUrl === null ? null : await loadTracing(shards, { url: tracesUrl, logger });
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
+  const observers = [metrics?.operations, tracing?.operations, operationLog];
+
   const server = createHttpServer({
     spaces: cluster.spaces,
-    ...code,
+    ...extensions,
     shards,
     clock,
     logger,
     localNodes,
-    developmentTokens: development,
-    authenticator: combineAuthenticators({ tokens, development }, settings),
-    observers: [metrics?.operations, tracing?.operations, operationLog].filter((each) => each !== undefined),
-    settings: {
-      ...settings,
-      limits: { depth: maxDepth, cost: maxCost },
-      rateLimit: rateLimitOf(settings),
-      maxConnectionsPerSubject: maxConnectionsOf(settings),
-      trustedManifest: configuration.trustedManifest,
-      projectName: await readProjectName(cluster.path),
-      isReadOnly: cluster.isPlain,
-      compression: settings.responseCompression ?? !isLocal,
-      hostNames: isLocal ? 'loopback' : 'any',
-      ...webFeaturesOf(settings),
-    },
+    developmentTokens,
+    authenticator: combineAuthenticators({ tokens, development: developmentTokens }, settings),
+    observers: observers.filter((observer) => observer !== undefined),
+    settings: await buildHttpSettings(configuration),
   });
-  const releases = new DisposeStack();
+
   const configWatcher = new ConfigWatcher({
     cluster,
     login,
     settings,
     log: logger,
-    reloadsSpaces: localNodes !== null,
+    reloadsSpaces: runsLocalNodes,
     onNodes: ({ replicaSets }) => shards.change(replicaSets),
   });
-
-  const reload: Gateway['reload'] = async (next, reloadNodes) => {
-    await server.api.replace({ spaces: next.spaces, ...(await load(next)) }, reloadNodes);
-    metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
-  };
-  const follower = new ReleaseFollower({
+  const releaseFollower = new ReleaseFollower({
     watcher: configWatcher,
     log: logger,
-    reload: async (next) => {
-      await reload(next, async () => {});
-      for (const warning of [...next.warnings, ...operationWarnings]) logger.warn(warning);
-    },
+    reload: reloadGatewayOnly,
   });
+  const cleanups = new DisposeStack();
 
-  async function serveMetrics(served: Metrics, address: Address): Promise<void> {
+  async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
+    const nextExtensions = await loadExtensions(next);
+    await server.api.replace({ spaces: next.spaces, ...nextExtensions }, reloadNodes);
+    metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
+  }
+
+  /** Serves a new version of the project without reloading the nodes, and logs its warnings. */
+  async function reloadGatewayOnly(next: ClusterDefinition): Promise<void> {
+    await reload(next, async () => {});
+    for (const warning of [...next.warnings, ...operationWarnings]) logger.warn(warning);
+  }
+
+  function watchForChanges(): void {
+    cleanups.push(() => configWatcher.stop());
+    // A test gateway gets its configuration as a string, and has no file to watch.
+    if (configuration.configText !== undefined) return;
+    configWatcher.start();
+
+    // With local nodes, `employee-gateway start` calls `reload` whenever a file is saved.
+    if (runsLocalNodes) return;
+    const stopFollowing = followReleases(shards, releaseFollower);
+    cleanups.push(stopFollowing);
+  }
+
+  async function serveMetrics(registry: Metrics, address: Address): Promise<void> {
     const { MetricsServer } = await import('./observability/metrics-server.js');
-    const metricsServer = new MetricsServer(served, address);
-    releases.push(() => metricsServer.stop());
+    const metricsServer = new MetricsServer(registry, address);
+    cleanups.push(() => metricsServer.stop());
     const { url } = await metricsServer.start();
     logger.info({ url }, `Metrics at ${url}`);
   }
 
+  async function start(): Promise<{ readonly url: string }> {
+    for (const warning of [...accessWarnings, ...operationWarnings]) logger.warn(warning);
+
+    // Cleanups run in reverse order, so the server finishes its requests before the connections to the nodes close.
+    if (tracing !== null) cleanups.push(() => tracing.stop());
+    cleanups.push(() => shards.stop());
+    shards.start();
+    watchForChanges();
+    cleanups.push(() => server.stop());
+
+    try {
+      const { metricsAddress } = settings;
+      if (metrics !== null && metricsAddress !== null) await serveMetrics(metrics, metricsAddress);
+      return await server.start();
+    } catch (error) {
+      await cleanups.releaseAll();
+      throw error;
+    }
+  }
+
   return {
     shards,
-    readConfigAgain: () => follower.reload(),
+    readConfigAgain: () => releaseFollower.reload(),
     importedFiles,
     operationWarnings,
     reload,
-    start: async () => {
-      for (const warning of [...accessWarnings, ...operationWarnings]) logger.warn(warning);
-      if (tracing !== null) releases.push(() => tracing.stop());
-      releases.push(() => shards.stop());
-      shards.start();
-      releases.push(() => configWatcher.stop());
-      if (configuration.configText === undefined) configWatcher.start();
-      // `start` serves each save itself.
-      if (configuration.configText === undefined && localNodes === null)
-        releases.push(
-          attachToShards(shards, ({ replicaSet }) =>
-            replicaSet.onView(
-              (view) => void (replicaSet === firstShard(shards).replicaSet && follower.observe(view)),
-              { isBackground: true },
-            ),
-          ),
-        );
-      releases.push(() => server.stop());
-      try {
-        if (metrics !== null && metricsAddress !== null) await serveMetrics(metrics, metricsAddress);
-        return await server.start();
-      } catch (error) {
-        await releases.releaseAll();
-        throw error;
-      }
-    },
-    stop: () => releases.releaseAll(),
+    start,
+    stop: () => cleanups.releaseAll(),
   };
 }
 
-/** Loads the module for tracing only if it is on: its libraries need time and memory. */
-async function loadTracing(options: TracingOptions): Promise<Tracing> {
+/** Returns a function that loads a project's custom operations and plugins, and the collections that each load updates. */
+function createExtensionLoader() {
+  const importedFiles = new ImportedFiles();
+  const operationWarnings = new Set<string>();
+
+  function loadExtensions(project: ClusterDefinition) {
+    operationWarnings.clear();
+    return loadProject(project, { imported: importedFiles, warn: (text) => operationWarnings.add(text) });
+  }
+
+  return { loadExtensions, importedFiles, operationWarnings };
+}
+
+async function buildHttpSettings({
+  settings,
+  cluster,
+  trustedManifest,
+}: Configuration): Promise<HttpSettings> {
+  const isLoopbackOnly = accessModeOf(settings) === 'loopback-only';
+  return {
+    ...settings,
+    limits: { depth: settings.maxDepth, cost: settings.maxCost },
+    rateLimit: rateLimitOf(settings),
+    maxConnectionsPerSubject: maxConnectionsOf(settings),
+    trustedManifest,
+    projectName: await readProjectName(cluster.path),
+    isReadOnly: cluster.isPlain,
+    compression: settings.responseCompression ?? !isLoopbackOnly,
+    hostNames: isLoopbackOnly ? 'loopback' : 'any',
+    ...webFeaturesOf(settings),
+  };
+}
+
+/**
+ * Passes each new view (the observed state) of the first shard to the follower, which reloads the gateway when
+ * `employee-gateway release` announces a new version of the project. Returns a function that stops this.
+ */
+function followReleases(shards: OpenShards, follower: ReleaseFollower): () => void {
+  // Every shard gets a listener, because the list of shards can change.
+  return attachToShards(shards, ({ replicaSet }) =>
+    replicaSet.onView(
+      (view) => {
+        const isFirstShard = replicaSet === firstShard(shards).replicaSet;
+        if (isFirstShard) follower.observe(view);
+      },
+      { isBackground: true },
+    ),
+  );
+}
+
+/** Starts tracing. Its module is imported on demand, because its libraries cost startup time and memory. */
+async function loadTracing(
+  shards: OpenShards,
+  { url, logger }: { readonly url: string; readonly logger: Logger },
+): Promise<Tracing> {
+  const source = clusterSourceOf(shards);
   try {
     const { startTracing } = await import('./observability/tracing.js');
-    return startTracing(options);
+    return startTracing({ url, logger, source });
   } catch (cause) {
     const problem = `${messageOf(cause)}: correct the OTEL_ variables, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
     throw new OperatorError('Cannot start tracing', [problem], { cause });
   }
 }
 
-/** Loads the module for metrics only if they are on: its library is a tenth of the code that a start reads. */
-async function openMetrics(...args: Parameters<typeof createMetrics>): Promise<Metrics> {
-  const { createMetrics: create } = await import('./observability/metrics.js');
-  return create(...args);
+/** Creates the metrics. Their module is imported on demand, because its library is a tenth of the code read at startup. */
+async function loadMetrics(
+  shards: OpenShards,
+  {
+    cluster,
+    logOutput,
+  }: { readonly cluster: ClusterDefinition; readonly logOutput: Pick<LogOutput, 'dropped'> },
+): Promise<Metrics> {
+  const source = clusterSourceOf(shards);
+  const allErrorCodes = [...Object.keys(errorCodes), ...cluster.spaces.flatMap(recordErrorCodesOf)];
+  const { createMetrics } = await import('./observability/metrics.js');
+  return createMetrics(source, { clock: systemClock, logOutput, errorCodes: allErrorCodes });
 }
