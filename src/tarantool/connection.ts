@@ -11,6 +11,7 @@ import { parseReply, type Reply } from './reply.js';
 import type { Indexed } from './swap-remove-set.js';
 
 export interface ConnectionOptions {
+  /** The name of the node, for errors. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
@@ -31,35 +32,37 @@ interface ConnectionEvents {
 }
 
 /**
- * The code of a rejection, by the node or of a reply that was longer than a frame may be. Nodes never do the latter to writes, whose
- * replies they can store.
+ * The rejection code for an oversized reply. Either the node reports it, or the connection does after skipping such a reply.
+ * The reply to a write is never skipped: the node must be able to store it, which limits its size.
  */
 export const replyTooLarge = 'REPLY_TOO_LARGE';
 
+/** A call or a plain request that waits for its reply. */
 interface PendingCall extends Indexed {
-  readonly fn: string;
+  /** The name of the stored function or of the request, for error messages. */
+  readonly name: string;
   readonly sentAt: number;
   readonly deadlineAt: number;
-  /** `receivedBytes` when the call was sent. */
+  /** The number of bytes that the socket had received when the call was sent. */
   readonly receivedBefore: number;
   readonly reject: (error: unknown) => void;
 }
 
 /**
- * One connection to one node. A call settles by its deadline, whatever the node does.
+ * One connection to one Tarantool node. A call settles by its deadline, whatever the node does.
  *
- * A timeout does not close the connection, because the function can be slow while other calls are in flight; the late reply is
- * dropped. But if the node has sent nothing since that call, it can be frozen or disconnected without a notice. So it gets a ping,
- * and after another `connectTimeoutMs` of silence the connection is closed. (Rejected: closing it at the first silent timeout.
- * One write that waits for its quorum would abort all other calls.)
+ * A timeout does not close the connection: one slow call, such as a write that waits for its quorum, must not abort all other
+ * calls in flight. The late reply is dropped. But if the node has sent nothing since that call, it may be frozen or disconnected
+ * without notice. It then gets a ping, and after another `connectTimeoutMs` of silence the connection is closed.
  */
 export class Connection {
   readonly #options: ConnectionOptions;
   readonly #socket: FramedSocket;
   readonly #driver: Driver;
-  readonly #pending: DeadlineSet<PendingCall>;
+  readonly #pendingCalls: DeadlineSet<PendingCall>;
   readonly #cancelConnectTimeout: () => void;
-  #cancelProbe: (() => void) | null = null;
+  /** Null unless the timeout of a ping is running. */
+  #cancelPingTimeout: (() => void) | null = null;
 
   /** Connects. Never calls back synchronously. */
   static open(options: ConnectionOptions, events: ConnectionEvents): Connection {
@@ -69,11 +72,12 @@ export class Connection {
   private constructor(options: ConnectionOptions, events: ConnectionEvents) {
     const { connectTimeoutMs } = options;
     this.#options = options;
-    this.#pending = new DeadlineSet(options.clock, (calls) => this.#expire(calls));
+    this.#pendingCalls = new DeadlineSet(options.clock, (calls) => this.#rejectExpiredCalls(calls));
     this.#socket = FramedSocket.open(options, (reason) => {
-      this.#release(reason);
+      this.#cleanUpAfterDisconnect(reason);
       events.onDisconnect(reason);
     });
+
     this.#driver = openDriver(this.#socket, {
       user: options.user,
       password: options.password,
@@ -83,48 +87,53 @@ export class Connection {
         events.onReady();
       },
       onLoginFailed: ({ error, errorNumber }) =>
-        this.destroy({ ...classify(errorNumber, error.message), cause: error }),
+        this.destroy({ ...classifyFailure(errorNumber, error.message), cause: error }),
     });
+
     this.#cancelConnectTimeout = timeoutAfterIo(connectTimeoutMs, () => {
       this.destroy({ code: 'TIMEOUT', message: `No login within ${connectTimeoutMs} ms` });
     });
   }
 
-  /** Only after `onReady`. Rejects with a {@link NodeError}. */
+  /** Calls the stored function `fn`. Must not be used before `onReady`. Rejects with a {@link NodeError}. */
   call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      const call = this.#begin(fn, deadlineAt, reject);
+      const call = this.#createPendingCall(fn, deadlineAt, reject);
       try {
-        this.#socket.call(fn, args, (reply) => this.#settle(call, reply, resolve));
+        this.#socket.call(fn, args, (reply) => this.#settleCall(call, reply, resolve));
       } catch (cause) {
         const message = `Not sent: ${messageOf(cause)}`;
-        throw this.#error({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause });
+        throw this.#createError({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause });
       }
-      this.#pending.add(call);
+      this.#pendingCalls.add(call);
     });
   }
 
-  /** Like {@link call}, but resolves to every reply, also to an error. */
+  /** Sends a request that needs no stored function, such as SELECT. Unlike {@link call}, it also resolves to an error reply. */
   request(request: PlainRequest, deadlineAt: number): Promise<PlainReply> {
     return new Promise((resolve, reject) => {
-      const call = this.#begin(request.name, deadlineAt, reject);
+      const call = this.#createPendingCall(request.name, deadlineAt, reject);
       this.#socket.request(request, (reply) => {
-        if (this.#pending.delete(call)) resolve(reply);
+        const wasPending = this.#pendingCalls.delete(call);
+        if (wasPending) resolve(reply);
       });
-      this.#pending.add(call);
+      this.#pendingCalls.add(call);
     });
   }
 
-  /** @throws NodeError after the deadline */
-  #begin(fn: string, deadlineAt: number, reject: PendingCall['reject']): PendingCall {
+  /** @throws NodeError if the deadline has passed */
+  #createPendingCall(name: string, deadlineAt: number, reject: PendingCall['reject']): PendingCall {
     const sentAt = this.#options.clock.now();
-    if (!(deadlineAt > sentAt))
-      throw this.#error({
+    const hasTimeLeft = deadlineAt > sentAt;
+    if (!hasTimeLeft)
+      throw this.#createError({
         code: 'TIMEOUT',
         outcome: 'not-applied',
-        message: `No time was left to send ${fn}`,
+        message: `No time was left to send ${name}`,
       });
-    return { fn, sentAt, deadlineAt, receivedBefore: this.#socket.receivedBytes, reject, index: -1 };
+
+    // The index stays -1 until the call is added to the pending calls.
+    return { name, sentAt, deadlineAt, receivedBefore: this.#socket.receivedBytes, reject, index: -1 };
   }
 
   /** Closes the connection. Calls in flight reject with the code of `reason` and an unknown outcome. Idempotent. */
@@ -132,10 +141,13 @@ export class Connection {
     this.#socket.destroy(reason);
   }
 
-  #settle(call: PendingCall, reply: CallReply, resolve: (reply: Reply) => void): void {
-    if (!this.#pending.delete(call)) return;
+  #settleCall(call: PendingCall, reply: CallReply, resolve: (reply: Reply) => void): void {
+    const wasPending = this.#pendingCalls.delete(call);
+    if (!wasPending) return;
+
     if (reply.kind === 'refused') {
-      call.reject(this.#error(classify(reply.errorNumber, reply.message)));
+      const failure = classifyFailure(reply.errorNumber, reply.message);
+      call.reject(this.#createError(failure));
       return;
     }
     if (reply.kind === 'too-large') {
@@ -149,51 +161,58 @@ export class Connection {
     }
   }
 
-  #expire(calls: readonly PendingCall[]): void {
+  #rejectExpiredCalls(calls: readonly PendingCall[]): void {
     for (const call of calls) {
-      const message = `No reply to ${call.fn} within ${Math.round(call.deadlineAt - call.sentAt)} ms`;
-      call.reject(this.#error({ code: 'TIMEOUT', outcome: 'unknown', message }));
+      const timeoutMs = Math.round(call.deadlineAt - call.sentAt);
+      const message = `No reply to ${call.name} within ${timeoutMs} ms`;
+      call.reject(this.#createError({ code: 'TIMEOUT', outcome: 'unknown', message }));
     }
+
     const { receivedBytes } = this.#socket;
-    if (calls.some((call) => call.receivedBefore === receivedBytes)) this.#probe();
+    const hasNodeBeenSilent = calls.some((call) => call.receivedBefore === receivedBytes);
+    if (hasNodeBeenSilent) this.#pingAndCloseIfSilent();
   }
 
-  #probe(): void {
-    if (this.#cancelProbe !== null) return;
+  #pingAndCloseIfSilent(): void {
+    if (this.#cancelPingTimeout !== null) return;
     const { connectTimeoutMs } = this.#options;
     const receivedBefore = this.#socket.receivedBytes;
     this.#driver.ping();
-    this.#cancelProbe = timeoutAfterIo(connectTimeoutMs, () => {
-      this.#cancelProbe = null;
+    this.#cancelPingTimeout = timeoutAfterIo(connectTimeoutMs, () => {
+      this.#cancelPingTimeout = null;
       if (this.#socket.receivedBytes !== receivedBefore) return;
       this.destroy({ code: 'CONNECTION_LOST', message: `No reply to a ping within ${connectTimeoutMs} ms` });
     });
   }
 
-  #release({ code, message, cause }: DisconnectReason): void {
+  #cleanUpAfterDisconnect({ code, message, cause }: DisconnectReason): void {
     this.#cancelConnectTimeout();
-    this.#cancelProbe?.();
-    for (const call of this.#pending.drain()) {
-      const text = `${message}, with no reply to ${call.fn} yet`;
-      call.reject(this.#error({ code, outcome: 'unknown', message: text, cause }));
+    this.#cancelPingTimeout?.();
+    for (const call of this.#pendingCalls.drain()) {
+      const text = `${message}, with no reply to ${call.name} yet`;
+      call.reject(this.#createError({ code, outcome: 'unknown', message: text, cause }));
     }
   }
 
-  #error({ code, ...options }: ErrorDetails & { readonly cause?: unknown }): NodeError {
+  #createError({ code, ...options }: ErrorDetails & { readonly cause?: unknown }): NodeError {
     return new NodeError(code, { ...options, node: this.#options.name });
   }
 }
 
 interface ErrorDetails {
   readonly code: NodeErrorCode;
+  /** Whether the failed request may have taken effect. */
   readonly outcome: Outcome;
   readonly message: string;
 }
 
 const maxMessageLength = 500;
 
-/** The driver can pass anything as `text`. */
-function classify(errorNumber: number | null, text: unknown): ErrorDetails {
+/**
+ * Maps an error of Tarantool to a code and an outcome. `errorNumber` is null if the driver itself has failed. `text` is checked,
+ * because the message of a driver's error is not always a string.
+ */
+function classifyFailure(errorNumber: number | null, text: unknown): ErrorDetails {
   const message = typeof text === 'string' ? text.slice(0, maxMessageLength) : 'No error message';
   if (errorNumber === null) return { code: 'NODE_FAILURE', outcome: 'unknown', message };
   return { ...classifyTarantoolError(errorNumber), message: `${message} (Tarantool error ${errorNumber})` };

@@ -6,7 +6,7 @@ const maxDelayMs = 2 ** 31 - 1;
 
 /**
  * A set of members with deadlines and one timer for all: most calls are answered long before their deadline, and setting and
- * clearing a timer for each would cost too much. A timer whose member is gone is not cleared.
+ * clearing a timer for each would cost too much. Deleting a member leaves the timer running.
  *
  * When the timer fires, all members are checked. Timers are at least a millisecond apart, which limits this work.
  */
@@ -15,7 +15,8 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
   readonly #clock: Clock;
   readonly #onExpired: (expired: readonly T[]) => void;
   #cancelTimer = (): void => {};
-  #timerAt = Infinity;
+  /** When the timer fires; Infinity if no timer is set. */
+  #timerDueAt = Infinity;
 
   /** `onExpired` gets the members that were removed at their deadline; never an empty list. */
   constructor(clock: Clock, onExpired: (expired: readonly T[]) => void) {
@@ -25,10 +26,10 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
 
   add(member: T): void {
     this.#members.add(member);
-    if (member.deadlineAt < this.#timerAt) this.#arm(member.deadlineAt);
+    if (member.deadlineAt < this.#timerDueAt) this.#setTimer(member.deadlineAt);
   }
 
-  /** Returns false if it is not a member. */
+  /** Removes a member. Returns false if the set does not contain it, for example because it has expired. */
   delete(member: T): boolean {
     return this.#members.delete(member);
   }
@@ -37,41 +38,43 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
   drain(): readonly T[] {
     const members = this.#members.all();
     for (const member of members) this.#members.delete(member);
-    this.#disarm();
+    this.#clearTimer();
     return members;
   }
 
-  #arm(at: number): void {
-    this.#disarm();
-    this.#timerAt = at;
-    const delayMs = Math.min(Math.max(Math.ceil(at - this.#clock.now()), 1), maxDelayMs);
-    this.#cancelTimer = timeoutAfterIo(delayMs, () => this.#expire());
+  #setTimer(dueAt: number): void {
+    this.#clearTimer();
+    this.#timerDueAt = dueAt;
+    const remainingMs = Math.ceil(dueAt - this.#clock.now());
+    const delayMs = Math.min(Math.max(remainingMs, 1), maxDelayMs);
+    this.#cancelTimer = timeoutAfterIo(delayMs, () => this.#removeExpired());
   }
 
-  #disarm(): void {
+  #clearTimer(): void {
     this.#cancelTimer();
-    this.#timerAt = Infinity;
+    this.#timerDueAt = Infinity;
   }
 
-  #expire(): void {
-    this.#timerAt = Infinity;
+  #removeExpired(): void {
+    this.#timerDueAt = Infinity;
     const now = this.#clock.now();
     const expired: T[] = [];
-    let earliest = Infinity;
+    let nextDeadlineAt = Infinity;
     for (const member of this.#members.all()) {
       if (member.deadlineAt <= now) expired.push(member);
-      else earliest = Math.min(earliest, member.deadlineAt);
+      else nextDeadlineAt = Math.min(nextDeadlineAt, member.deadlineAt);
     }
     for (const member of expired) this.#members.delete(member);
-    // Before the callback, which can drain the set.
-    if (earliest < Infinity) this.#arm(earliest);
+
+    // The timer is set before the callback runs, so that a callback that drains the set also clears this timer.
+    if (nextDeadlineAt < Infinity) this.#setTimer(nextDeadlineAt);
     if (expired.length > 0) this.#onExpired(expired);
   }
 }
 
 /**
  * Calls back after `delayMs` and one more read of the sockets: if this process was busy for a while, its timers fire before it
- * reads data that has arrived in time. Returns a function that cancels it.
+ * reads data that has arrived in time. Returns a function that cancels the callback.
  */
 export function timeoutAfterIo(delayMs: number, callback: () => void): () => void {
   let afterIo: NodeJS.Immediate | undefined;

@@ -2,30 +2,31 @@ import TarantoolConnection from 'tarantool-driver';
 import type { FramedSocket } from './framed-socket.js';
 
 interface LoginFailure {
-  /** Has the message of Tarantool. */
+  /** The error of the driver, with the message that Tarantool has sent. */
   readonly error: Error;
   /** The error number of Tarantool; null if the driver itself failed. */
   readonly errorNumber: number | null;
 }
 
-/** The parts of the driver that are used: login and ping. */
+/** The package tarantool-driver, which the gateway uses only for the login and for pings. */
 export interface Driver {
-  /** The reply shows that the node is alive. */
+  /** Sends a ping and ignores the result: the caller watches whether the socket receives any bytes. */
   ping(): void;
 }
 
 /**
  * Logs in over `socket`. A driver serves one connection. Its reconnection, offline queue, reserve hosts and retries are off: the
- * layers above own these.
+ * gateway has its own reconnection and retries, and attempts must not multiply.
  */
 export function openDriver(
   socket: FramedSocket,
   options: {
     user: string;
-    /** If it is empty, the user is guest. */
+    /** With an empty password, the driver connects as the user `guest`. */
     password: string;
+    /** Called after a successful login. */
     onReady: () => void;
-    /** The connection must be closed then. */
+    /** Called if the login fails. The callback must close the socket. */
     onLoginFailed: (failure: LoginFailure) => void;
   },
 ): Driver {
@@ -38,12 +39,15 @@ export function openDriver(
     reserveHosts: [],
     nonWritableHostPolicy: null,
   });
+
+  // An undocumented hook makes the driver use the given socket instead of opening one.
   connection.connector = {
     connect: (callback) => callback(null, socket),
     disconnect: () =>
       socket.destroy({ code: 'CONNECTION_LOST', message: 'The driver closed the connection' }),
   };
-  // The only error it emits is a failed login, because the socket does not emit errors.
+
+  // The only error that the driver emits is a failed login, because the socket does not emit errors.
   connection.on('error', (error: Error) => {
     options.onLoginFailed({ error, errorNumber: socket.driverErrorNumber });
   });
@@ -53,5 +57,5 @@ export function openDriver(
   };
 }
 
-/** The socket reports the end of the connection. */
+/** Discards a result of the driver. Failures are reported elsewhere: by the socket, or by the `error` event. */
 function ignore(): void {}

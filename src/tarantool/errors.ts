@@ -1,9 +1,9 @@
 /**
  * Tells if a failed request may have taken effect.
  *
- * - `not-applied`: it has not and never will, so any node can get it again.
- * - `unknown`: it may have, or may later. Only a retry with the same idempotency key can tell: 40 % of the writes without a reply
- *   at a SIGKILL had been applied (measured on Tarantool 3.3).
+ * - `not-applied`: the request has had no effect and never will, so it can be sent again to any node.
+ * - `unknown`: the request may have taken effect, or may do so later. Only a retry with the same idempotency key can tell:
+ *   40 % of the writes without a reply at a SIGKILL had been applied (measured on Tarantool 3.3).
  */
 export type Outcome = 'not-applied' | 'unknown';
 
@@ -14,7 +14,7 @@ const nodeErrorCodes = [
   'CONNECTION_LOST',
   /** No reply by the deadline. */
   'TIMEOUT',
-  /** The node sent bytes that are not IPROTO, or a reply of unknown form. */
+  /** The node sent bytes that are not Tarantool's binary protocol, or a reply of unknown form. */
   'BAD_REPLY',
   /** The login failed: wrong user or password. */
   'ACCESS_DENIED',
@@ -28,11 +28,14 @@ const nodeErrorCodes = [
   'OUT_OF_MEMORY',
   /** The write reached the node after its deadline. */
   'DEADLINE_PASSED',
-  /** The write is in the log, but no quorum has confirmed it. */
+  /** The write is in the write-ahead log, but no quorum has confirmed it. */
   'QUORUM_UNCONFIRMED',
-  /** The node does not have the write of the bookmark yet. */
+  /** The read must see an earlier write (named by its bookmark), which the node has not replicated yet. */
   'BEHIND',
-  /** The node does not know a part of the request: it has an older version or declaration, or the space differs from it. */
+  /**
+   * The node does not know a part of the request: it has older code or an older config.yaml, or a stored space (table) differs from
+   * what config.yaml declares.
+   */
   'UNSUPPORTED',
   /** Any other error: a defect of the gateway or of the node. */
   'NODE_FAILURE',
@@ -40,7 +43,7 @@ const nodeErrorCodes = [
 
 export type NodeErrorCode = (typeof nodeErrorCodes)[number];
 
-/** False for the codes of newer nodes. */
+/** True if this gateway knows the code. A node with a newer version can send other codes. */
 export function isNodeErrorCode(code: unknown): code is NodeErrorCode {
   return (nodeErrorCodes as readonly unknown[]).includes(code);
 }
@@ -63,43 +66,45 @@ export class NodeError extends Error {
   }
 }
 
-/** ER_ACCESS_DENIED: the user lacks a privilege. */
+/** Tarantool's error number ER_ACCESS_DENIED: the user lacks a privilege. */
 export const privilegeMissing = 42;
 
-type ErrorClass = readonly [code: NodeErrorCode, outcome: Outcome];
+interface ErrorClass {
+  readonly code: NodeErrorCode;
+  readonly outcome: Outcome;
+}
 
-/** Numbers and names from src/box/errcode.h of Tarantool. Those above 218 are newer than 2.6.0. */
+/** Classes by error number. Numbers and names are from src/box/errcode.h of Tarantool. Numbers above 218 are newer than 2.6.0. */
 const errorClasses: ReadonlyMap<number, ErrorClass> = new Map<number, ErrorClass>([
-  [2, ['TRY_AGAIN', 'not-applied']], // MEMORY_ISSUE
-  [7, ['READ_ONLY', 'not-applied']], // READONLY
-  [33, ['NOT_READY', 'not-applied']], // NO_SUCH_PROC: the role has not been applied yet
-  [40, ['TRY_AGAIN', 'not-applied']], // WAL_IO: the disk is full or broken; the leader then resigns
-  [42, ['NOT_READY', 'not-applied']], // ACCESS_DENIED to a function: its grant has not been replicated yet
-  [45, ['ACCESS_DENIED', 'not-applied']], // NO_SUCH_USER
-  [47, ['ACCESS_DENIED', 'not-applied']], // CREDS_MISMATCH, or PASSWORD_MISMATCH in 2.6
-  [97, ['TRY_AGAIN', 'not-applied']], // TRANSACTION_CONFLICT
-  [109, ['TRY_AGAIN', 'not-applied']], // WRONG_SCHEMA_VERSION
-  [116, ['NOT_READY', 'not-applied']], // LOADING
-  [134, ['TRY_AGAIN', 'not-applied']], // CASCADE_ROLLBACK: after another write that failed with WAL_IO
-  [214, ['READ_ONLY', 'not-applied']], // UNCOMMITTED_FOREIGN_SYNC_TXNS
-  [216, ['QUORUM_UNCONFIRMED', 'unknown']], // SYNC_QUORUM_TIMEOUT
-  [217, ['QUORUM_UNCONFIRMED', 'unknown']], // SYNC_ROLLBACK: final, or a cascade after 216
-  [225, ['TRY_AGAIN', 'not-applied']], // TXN_ROLLBACK
-  [226, ['READ_ONLY', 'not-applied']], // NOT_LEADER
-  [227, ['READ_ONLY', 'not-applied']], // SYNC_QUEUE_UNCLAIMED
-  [228, ['READ_ONLY', 'not-applied']], // SYNC_QUEUE_FOREIGN
-  [231, ['TRY_AGAIN', 'not-applied']], // TRANSACTION_TIMEOUT
-  [274, ['NOT_READY', 'not-applied']], // UNCONFIGURED
-  [287, ['TRY_AGAIN', 'not-applied']], // WAL_QUEUE_FULL
-  [289, ['TRY_AGAIN', 'not-applied']], // SYNC_QUEUE_FULL
-  [295, ['QUORUM_UNCONFIRMED', 'unknown']], // SYNC_TIMEOUT
+  [2, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // MEMORY_ISSUE
+  [7, { code: 'READ_ONLY', outcome: 'not-applied' }], // READONLY
+  [33, { code: 'NOT_READY', outcome: 'not-applied' }], // NO_SUCH_PROC: the Lua application has not started yet
+  [40, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // WAL_IO: the disk is full or broken; the leader then resigns
+  [42, { code: 'NOT_READY', outcome: 'not-applied' }], // ACCESS_DENIED to a function: its grant has not been replicated yet
+  [45, { code: 'ACCESS_DENIED', outcome: 'not-applied' }], // NO_SUCH_USER
+  [47, { code: 'ACCESS_DENIED', outcome: 'not-applied' }], // CREDS_MISMATCH, or PASSWORD_MISMATCH in 2.6
+  [97, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // TRANSACTION_CONFLICT
+  [109, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // WRONG_SCHEMA_VERSION
+  [116, { code: 'NOT_READY', outcome: 'not-applied' }], // LOADING
+  [134, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // CASCADE_ROLLBACK: after another write that failed with WAL_IO
+  [214, { code: 'READ_ONLY', outcome: 'not-applied' }], // UNCOMMITTED_FOREIGN_SYNC_TXNS
+  [216, { code: 'QUORUM_UNCONFIRMED', outcome: 'unknown' }], // SYNC_QUORUM_TIMEOUT
+  [217, { code: 'QUORUM_UNCONFIRMED', outcome: 'unknown' }], // SYNC_ROLLBACK: can be final, or a consequence of error 216
+  [225, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // TXN_ROLLBACK
+  [226, { code: 'READ_ONLY', outcome: 'not-applied' }], // NOT_LEADER
+  [227, { code: 'READ_ONLY', outcome: 'not-applied' }], // SYNC_QUEUE_UNCLAIMED
+  [228, { code: 'READ_ONLY', outcome: 'not-applied' }], // SYNC_QUEUE_FOREIGN
+  [231, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // TRANSACTION_TIMEOUT
+  [274, { code: 'NOT_READY', outcome: 'not-applied' }], // UNCONFIGURED
+  [287, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // WAL_QUEUE_FULL
+  [289, { code: 'TRY_AGAIN', outcome: 'not-applied' }], // SYNC_QUEUE_FULL
+  [295, { code: 'QUORUM_UNCONFIRMED', outcome: 'unknown' }], // SYNC_TIMEOUT
 ]);
 
 /**
- * Numbers that are not in the table count as a defect with an unknown outcome: 32, for example, is any `error()` in Lua, before or
- * after a commit.
+ * Maps an error number of Tarantool to a code and an outcome. An unlisted number counts as a defect with an unknown outcome: 32, for
+ * example, is any `error()` in Lua, before or after a commit.
  */
-export function classifyTarantoolError(number: number): { code: NodeErrorCode; outcome: Outcome } {
-  const [code, outcome] = errorClasses.get(number) ?? ['NODE_FAILURE', 'unknown'];
-  return { code, outcome };
+export function classifyTarantoolError(errorNumber: number): ErrorClass {
+  return errorClasses.get(errorNumber) ?? { code: 'NODE_FAILURE', outcome: 'unknown' };
 }

@@ -1,10 +1,14 @@
-/* Tarantool's own types in MessagePack: "MessagePack extensions" in its manual. */
-import { lengthOf } from './decoded-size.js';
+/*
+ * Converts Tarantool's decimal, uuid and datetime values between MessagePack and strings: see "MessagePack extensions" in its
+ * manual. An encoded extension consists of a marker byte, a length unless the marker implies it, a type code, and the payload.
+ */
 import { packer, unpacker } from './iproto.js';
+import { readScalarLength } from './msgpack-lengths.js';
+import { isFixext, markers } from './msgpack-markers.js';
 
 type ExtensionType = 'decimal' | 'uuid' | 'datetime';
 
-/** A value with the text that values/types.lua sends for it. */
+/** A decoded extension. `text` has the format in which the stored functions (values/types.lua) send such a value. */
 export class Extension {
   readonly type: ExtensionType;
   readonly text: string;
@@ -15,95 +19,148 @@ export class Extension {
   }
 }
 
+/** `decode` and `encode` convert between a payload and a string. */
 const codecs = {
-  decimal: { type: 'decimal', number: 1, decode: decodeDecimal, encode: encodeDecimal },
-  uuid: {
-    type: 'uuid',
-    number: 2,
-    decode: (bytes: Buffer) => bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
-    encode: (text: string) => Buffer.from(text.replaceAll('-', ''), 'hex'),
-  },
-  datetime: { type: 'datetime', number: 4, decode: decodeTime, encode: encodeTime },
+  decimal: { type: 'decimal', typeCode: 1, decode: decodeDecimal, encode: encodeDecimal },
+  uuid: { type: 'uuid', typeCode: 2, decode: decodeUuid, encode: encodeUuid },
+  datetime: { type: 'datetime', typeCode: 4, decode: decodeDatetime, encode: encodeDatetime },
 } as const;
 
-/** `bytes` begin with the number of the type. @throws RangeError for other types, such as `interval` */
+/**
+ * Decodes a type code and the payload that follows it.
+ * @throws RangeError for an unsupported type, such as `interval`
+ */
 export function decodeExtension(bytes: Buffer): Extension {
-  const codec = Object.values(codecs).find(({ number }) => number === bytes[0]);
-  if (codec === undefined) throw new RangeError(`A value of the extension ${bytes[0]}`);
+  const typeCode = bytes[0];
+  const codec = Object.values(codecs).find((candidate) => candidate.typeCode === typeCode);
+  if (codec === undefined) throw new RangeError(`A value of the extension ${typeCode}`);
   return new Extension(codec.type, codec.decode(bytes.subarray(1)));
 }
 
-/** True if an encoded value has this type. */
-export const isExtension = (bytes: Buffer, type: ExtensionType): boolean =>
-  bytes[numberAt(bytes.readUInt8(0))] === codecs[type].number;
-
-/** The place of the number of the type, or -1. Only an extension of 256 bytes has a longer header. */
-const numberAt = (marker: number): number =>
-  marker === 0xc7 ? 2 : marker >= 0xd4 && marker <= 0xd8 ? 1 : -1;
-
-/** The text must be valid: Tarantool 2 does not check the bytes of a key. */
-export const encodeExtension = (type: ExtensionType, text: string): Buffer =>
-  withHeader(codecs[type].number, codecs[type].encode(text));
-
-function withHeader(number: number, bytes: Buffer): Buffer {
-  // Tarantool compares UUIDs at a fixed offset.
-  const head = bytes.length === 16 ? [0xd8] : [0xc7, bytes.length];
-  return Buffer.concat([Buffer.of(...head, number), bytes]);
+/** True if an encoded value is an extension of this type. */
+export function isExtension(encoded: Buffer, type: ExtensionType): boolean {
+  return encoded[findTypeCodeOffset(encoded)] === codecs[type].typeCode;
 }
 
-/** Beyond this scale, the zeros of a decimal are not written out. */
-const maxScale = 38;
+/** Returns -1 unless the value is an extension below 256 bytes, as all values of the supported types are. */
+function findTypeCodeOffset(encoded: Buffer): number {
+  const marker = encoded.readUInt8(0);
+  if (marker === markers.ext8) return 2; // After the marker and one byte of length.
+  if (isFixext(marker)) return 1;
+  return -1;
+}
 
-/** The scale, then a digit in each half of a byte, then the sign. */
-function decodeDecimal(bytes: Buffer): string {
-  const digitsAt = 1 + lengthOf(bytes.readUInt8(0), bytes, 1);
-  const scale = Number(unpacker.unpack(bytes.subarray(0, digitsAt)));
-  const halves = bytes.toString('hex', digitsAt);
-  const sign = /[bd]$/.test(halves) ? '-' : '';
-  const digits = halves.slice(0, -1).replace(/^0+(?=\d)/, '');
-  if (Math.abs(scale) > maxScale) return `${sign}${digits}e${-scale}`;
+/** Encodes a whole value. The caller must validate `text`: Tarantool 2 does not check the bytes of a key. */
+export function encodeExtension(type: ExtensionType, text: string): Buffer {
+  const { typeCode, encode } = codecs[type];
+  return prependHeader(typeCode, encode(text));
+}
+
+function prependHeader(typeCode: number, payload: Buffer): Buffer {
+  // A UUID must be a fixext 16, because Tarantool compares UUIDs at a fixed offset.
+  const header =
+    payload.length === 16
+      ? Buffer.of(markers.fixext16, typeCode)
+      : Buffer.of(markers.ext8, payload.length, typeCode);
+  return Buffer.concat([header, payload]);
+}
+
+/** Returns the hex digits in groups of 8-4-4-4-12. */
+function decodeUuid(payload: Buffer): string {
+  return payload.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+}
+
+function encodeUuid(text: string): Buffer {
+  return Buffer.from(text.replaceAll('-', ''), 'hex');
+}
+
+/*
+ * The payload of a decimal begins with its scale, the number of digits after the point, as a MessagePack integer. Each following
+ * nibble (half of a byte) is a digit, and the last nibble is the sign. In hex, -12.34 is 02 01 23 4d.
+ */
+const plusNibble = 'c';
+const minusNibble = 'd';
+const alternativeMinusNibble = 'b';
+/** A decimal with a larger scale is written with an exponent instead of zeros. */
+const maxPlainScale = 38;
+
+function decodeDecimal(payload: Buffer): string {
+  const scaleMarker = payload.readUInt8(0);
+  const digitsOffset = 1 + readScalarLength(scaleMarker, payload, 1);
+  const scale = Number(unpacker.unpack(payload.subarray(0, digitsOffset)));
+
+  const nibbles = payload.toString('hex', digitsOffset);
+  const isNegative = nibbles.endsWith(minusNibble) || nibbles.endsWith(alternativeMinusNibble);
+  const sign = isNegative ? '-' : '';
+  const digits = trimLeadingZeros(nibbles.slice(0, -1));
+
+  if (Math.abs(scale) > maxPlainScale) return `${sign}${digits}e${-scale}`;
   if (scale <= 0) return sign + digits + '0'.repeat(-scale);
-  const padded = digits.padStart(scale + 1, '0');
-  return `${sign}${padded.slice(0, -scale)}.${padded.slice(-scale)}`;
+  const paddedDigits = digits.padStart(scale + 1, '0');
+  return `${sign}${paddedDigits.slice(0, -scale)}.${paddedDigits.slice(-scale)}`;
 }
 
 function encodeDecimal(text: string): Buffer {
-  const [mantissa = '', exponent = 0] = text.split('e');
-  const scale = (mantissa.split('.')[1]?.length ?? 0) - Number(exponent);
-  const halves = mantissa.replace(/\D/g, '').replace(/^0+(?=\d)/, '') + (text.startsWith('-') ? 'd' : 'c');
-  return Buffer.concat([packer.pack(scale), Buffer.from('0'.repeat(halves.length % 2) + halves, 'hex')]);
+  const [mantissa = '', exponent = '0'] = text.split('e');
+  const fraction = mantissa.split('.')[1] ?? '';
+  const scale = fraction.length - Number(exponent);
+
+  const digits = trimLeadingZeros(mantissa.replace(/\D/g, ''));
+  const signNibble = text.startsWith('-') ? minusNibble : plusNibble;
+  const nibbles = digits + signNibble;
+  const wholeBytes = nibbles.length % 2 === 0 ? nibbles : `0${nibbles}`;
+  return Buffer.concat([packer.pack(scale), Buffer.from(wholeBytes, 'hex')]);
 }
 
-/** Seconds in UTC, then optionally nanoseconds and the zone. */
-function decodeTime(bytes: Buffer): string {
-  const nanoseconds = bytes.length > 8 ? bytes.readInt32LE(8) : 0;
-  const fraction = String(nanoseconds)
-    .padStart(9, '0')
-    .replace(/(000)+$/, '');
-  return new Date(1000 * Number(bytes.readBigInt64LE()))
-    .toISOString()
-    .replace('.000', fraction && `.${fraction}`);
+/** Keeps the last digit, so that "000" becomes "0". */
+const trimLeadingZeros = (digits: string): string => digits.replace(/^0+(?=\d)/, '');
+
+/* The payload of a datetime has 8 bytes of seconds since 1970 in UTC, then optionally 4 of nanoseconds and 4 of the time zone. */
+const nanosecondsOffset = 8;
+const fullDatetimeBytes = 16;
+const nanosecondDigits = 9;
+const nanosecondsPerSecond = 1_000_000_000n;
+
+/** Returns ISO 8601 in UTC. The fraction of a second has 0, 3, 6 or 9 digits, as few as possible. */
+function decodeDatetime(payload: Buffer): string {
+  const allDigits = String(readNanoseconds(payload)).padStart(nanosecondDigits, '0');
+  const neededDigits = allDigits.replace(/(000)+$/, '');
+  const fraction = neededDigits === '' ? '' : `.${neededDigits}`;
+
+  const seconds = Number(payload.readBigInt64LE());
+  return new Date(1000 * seconds).toISOString().replace('.000', fraction);
 }
 
-function encodeTime(text: string): Buffer {
-  const [fraction = ''] = /\.\d+/.exec(text) ?? [];
-  const seconds = Date.parse(text.replace(fraction, '').toUpperCase()) / 1000;
-  return packTime(seconds, Number(fraction.slice(1, 10).padEnd(9, '0')));
+function readNanoseconds(payload: Buffer): number {
+  return payload.length > nanosecondsOffset ? payload.readInt32LE(nanosecondsOffset) : 0;
 }
 
-function packTime(seconds: number, nanoseconds: number): Buffer {
-  const bytes = Buffer.alloc(16);
-  bytes.writeBigInt64LE(BigInt(seconds));
-  bytes.writeInt32LE(nanoseconds, 8);
-  return bytes;
+function encodeDatetime(text: string): Buffer {
+  // The fraction of a second is parsed separately, because a Date has only milliseconds.
+  const fractionWithPoint = /\.\d+/.exec(text)?.[0] ?? '';
+  const fractionDigits = fractionWithPoint.slice(1, 1 + nanosecondDigits);
+  const nanoseconds = Number(fractionDigits.padEnd(nanosecondDigits, '0'));
+
+  const textWithoutFraction = text.replace(fractionWithPoint, '');
+  const seconds = Date.parse(textWithoutFraction.toUpperCase()) / 1000;
+  return buildDatetimePayload(seconds, nanoseconds);
 }
 
-/** An encoded time. Tarantool has more years than a Date, so this function and the next use none. */
-export const timeBytes = (seconds: number, nanoseconds: number): Buffer =>
-  withHeader(codecs.datetime.number, packTime(seconds, nanoseconds));
+function buildDatetimePayload(seconds: number, nanoseconds: number): Buffer {
+  const payload = Buffer.alloc(fullDatetimeBytes);
+  payload.writeBigInt64LE(BigInt(seconds));
+  payload.writeInt32LE(nanoseconds, nanosecondsOffset);
+  return payload;
+}
 
-/** The nanoseconds since 1970 of an encoded time. */
-export function instantOf(bytes: Buffer): bigint {
-  const time = bytes.subarray(1 + numberAt(bytes.readUInt8(0)));
-  return time.readBigInt64LE() * 10n ** 9n + BigInt(time.length > 8 ? time.readInt32LE(8) : 0);
+/** Encodes a whole datetime value from the time since 1970. Also works for years beyond the range of a Date. */
+export function timeBytes(seconds: number, nanoseconds: number): Buffer {
+  return prependHeader(codecs.datetime.typeCode, buildDatetimePayload(seconds, nanoseconds));
+}
+
+/** Returns the nanoseconds since 1970 of an encoded datetime. Also works for years beyond the range of a Date. */
+export function instantOf(encoded: Buffer): bigint {
+  const payload = encoded.subarray(findTypeCodeOffset(encoded) + 1);
+  const seconds = payload.readBigInt64LE();
+  return seconds * nanosecondsPerSecond + BigInt(readNanoseconds(payload));
 }

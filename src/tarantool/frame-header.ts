@@ -1,8 +1,11 @@
 import { FrameError, prefixLength } from './frames.js';
+import { isFixmap, isPositiveFixint, markers } from './msgpack-markers.js';
 
+/** The header of a frame: one message of a node in Tarantool's binary protocol (IPROTO). */
 export interface FrameHeader {
+  /** `other` is a push (IPROTO_CHUNK) or an event, which the gateway never requests. */
   readonly kind: 'reply' | 'error' | 'other';
-  /** The number of the request. */
+  /** The id of the request that the frame replies to. */
   readonly sync: number;
   /** Tarantool's error number; null unless `kind` is `error`. */
   readonly errorNumber: number | null;
@@ -10,29 +13,36 @@ export interface FrameHeader {
   readonly bodyAt: number;
 }
 
-const keyType = 0x00;
-const keySync = 0x01;
-const errorBit = 0x8000;
+const typeKey = 0x00;
+const syncKey = 0x01;
 
-/** Reads the header of a whole frame: a MessagePack map of unsigned integers. Throws a {@link FrameError}. */
+const successType = 0;
+/** This bit is set in the type of an error reply. The bits below it are the error number. */
+const errorBit = 0x8000;
+const errorNumberMask = errorBit - 1;
+
+/** Reads the header of a frame: a MessagePack map of unsigned integers. Throws a {@link FrameError} if it is invalid. */
 export function readHeader(frame: Buffer): FrameHeader {
-  const map = frame.readUInt8(prefixLength);
-  if (map >> 4 !== 0x8) throw new FrameError(`A header begins with byte ${map} instead of a map`);
-  const fields = new UintReader(frame, prefixLength + 1);
+  const marker = frame.readUInt8(prefixLength);
+  if (!isFixmap(marker)) throw new FrameError(`A header begins with byte ${marker} instead of a map`);
+  const entryCount = marker - markers.fixmap;
+
+  const reader = new UintReader(frame, prefixLength + 1);
   let type: number | undefined;
   let sync: number | undefined;
-  for (let left = map & 0x0f; left > 0; left--) {
-    const key = fields.next();
-    const value = fields.next();
-    if (key === keyType) type = value;
-    else if (key === keySync) sync = value;
+  for (let index = 0; index < entryCount; index += 1) {
+    const key = reader.readNext();
+    const value = reader.readNext();
+    if (key === typeKey) type = value;
+    else if (key === syncKey) sync = value;
   }
   if (type === undefined || sync === undefined) throw new FrameError('A header without type or sync');
-  const bodyAt = fields.offset;
-  if (type === 0) return { kind: 'reply', sync, errorNumber: null, bodyAt };
-  // Pushes (IPROTO_CHUNK) and events, which are never requested.
-  if ((type & errorBit) === 0) return { kind: 'other', sync, errorNumber: null, bodyAt };
-  return { kind: 'error', sync, errorNumber: type & (errorBit - 1), bodyAt };
+
+  const bodyAt = reader.offset;
+  if (type === successType) return { kind: 'reply', sync, errorNumber: null, bodyAt };
+  const isError = (type & errorBit) !== 0;
+  if (isError) return { kind: 'error', sync, errorNumber: type & errorNumberMask, bodyAt };
+  return { kind: 'other', sync, errorNumber: null, bodyAt };
 }
 
 /** Reads consecutive MessagePack unsigned integers. */
@@ -49,24 +59,28 @@ class UintReader {
     return this.#offset;
   }
 
-  next(): number {
-    const marker = this.#take(1);
-    if (marker < 0x80) return marker;
+  readNext(): number {
+    const marker = this.#readBigEndian(1);
+    if (isPositiveFixint(marker)) return marker;
     switch (marker) {
-      case 0xcc:
-        return this.#take(1);
-      case 0xcd:
-        return this.#take(2);
-      case 0xce:
-        return this.#take(4);
-      case 0xcf:
-        return this.#take(4) * 2 ** 32 + this.#take(4);
+      case markers.uint8:
+        return this.#readBigEndian(1);
+      case markers.uint16:
+        return this.#readBigEndian(2);
+      case markers.uint32:
+        return this.#readBigEndian(4);
+      case markers.uint64: {
+        const highBits = this.#readBigEndian(4);
+        const lowBits = this.#readBigEndian(4);
+        return highBits * 2 ** 32 + lowBits;
+      }
       default:
         throw new FrameError(`Byte ${marker} instead of an unsigned integer in a header`);
     }
   }
 
-  #take(length: 1 | 2 | 4): number {
+  /** Reads the next `length` bytes as an unsigned integer, and moves past them. */
+  #readBigEndian(length: 1 | 2 | 4): number {
     const start = this.#offset;
     this.#offset += length;
     if (this.#offset > this.#bytes.length) throw new FrameError('A packet ends within its header');

@@ -7,12 +7,12 @@ import { joinWave } from '../base/waves.js';
 import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';
-import { FrameSplitter, checkGreeting, isWhole } from './frames.js';
+import { FrameSplitter, checkGreeting, isWhole, readGreetingLine } from './frames.js';
 import {
   type CallReply,
   decodeReply,
   encodeCall,
-  encodePlain,
+  encodePlainRequest,
   type PlainReply,
   type PlainRequest,
   syncOf,
@@ -28,44 +28,50 @@ export interface DisconnectReason {
 /** `openStream` replaces the TCP connection to the address. */
 type Destination = Address & { readonly openStream?: (() => Duplex) | undefined };
 
-/** Who gets the reply to a request: the caller of a function, the sender of a plain request, or the driver. */
-type Receiver =
-  ((reply: CallReply) => void) | { readonly onPlain: (reply: PlainReply) => void } | typeof driver;
-const driver = Symbol('driver');
+/** Marks a request of the driver, which gets its reply as a `data` event. */
+const driverReceiver = Symbol('driver');
+type CallReceiver = (reply: CallReply) => void;
+interface PlainReceiver {
+  readonly onPlainReply: (reply: PlainReply) => void;
+}
+/** Where the reply to a request is delivered. */
+type Receiver = CallReceiver | PlainReceiver | typeof driverReceiver;
 
-/** Emptied when the reply arrives: an old table of the Map could keep it alive (see `SwapRemoveSet`). */
 interface PendingRequest {
+  /** Set to null when the reply arrives, because V8 can keep a deleted entry of a Map in memory (see `SwapRemoveSet`). */
   receiver: Receiver | null;
 }
 
 /**
- * More than Tarantool processes at a time (`net_msg_max`). Without a limit, the requests to a node that replies only to pings
- * would fill the memory.
+ * With more unanswered requests, the connection is closed. Without a limit, the requests to a node that replies only to pings
+ * would fill the memory. Tarantool processes fewer requests at a time (`net_msg_max`).
  */
 const maxPending = 20_000;
 
-/** The driver counts its own requests from 0 and sends few. */
+/** The range of syncs (request ids) that this socket assigns. The driver counts its few requests from 0, so they do not collide. */
 const firstSync = 2 ** 31;
 const lastSync = 2 ** 32 - 1;
 
 /**
- * The socket to a node. It sends calls, and the driver uses it for the login and for pings. It works around these defects of the
- * driver:
+ * The socket to a Tarantool node. It sends requests, splits the received bytes into frames (one reply each), and matches each
+ * frame to its request by the request id, which Tarantool calls the sync.
  *
- * - While a reply arrives in parts, it queues new requests and never sends them: it gets only whole frames.
- * - A packet that belongs to no request makes it throw or settles another request: it gets only the replies to its requests.
- * - It throws in its data handler if a packet cannot be decoded: that closes the connection and does not end the process.
- * - It loses error numbers: the number of a failed login is stored here.
- * - It half-closes a connection, which a frozen peer then keeps open: the socket is destroyed instead.
- * - It never settles its calls when the connection breaks, or reconnects: `onDisconnect` is called once, and the driver is not
- *   notified.
+ * The driver (the package tarantool-driver) uses this socket for the login and for pings. The socket works around its defects:
+ *
+ * - While a reply arrives in parts, the driver queues new requests and never sends them. So it gets only whole frames.
+ * - An unexpected frame makes the driver throw or settle another request. So it gets only the replies to its own requests.
+ * - The driver throws in its data handler if a frame cannot be decoded. The socket catches the error and closes the connection.
+ * - The driver loses error numbers. The socket stores the number of a failed login.
+ * - The driver half-closes a connection, which a frozen peer then keeps open. The socket is destroyed instead.
+ * - When the connection breaks, the driver never settles its calls, or reconnects. So only `onDisconnect` is notified, once.
  */
 export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
   readonly #socket: Duplex;
   readonly #onDisconnect: (reason: DisconnectReason) => void;
   readonly #splitter = new FrameSplitter();
-  /** By sync. Includes requests whose callers have timed out. */
+  /** The unanswered requests, by sync. Includes requests whose callers have timed out. */
   readonly #pending = new Map<number, PendingRequest>();
+  /** The first line that the node has sent, with its version; empty until it arrives. */
   #greeting = '';
   #closed = false;
   #nextSync = firstSync;
@@ -92,7 +98,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     );
   }
 
-  /** The driver reads it before each write. */
+  /** True until the socket is closed. The driver checks this property before each write. */
   get writable(): boolean {
     return !this.#closed;
   }
@@ -102,13 +108,13 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     return this.#driverErrorNumber;
   }
 
-  /** Grows while the node is alive. */
+  /** The total number of bytes received. An increase shows that the node is alive. */
   get receivedBytes(): number {
     return this.#receivedBytes;
   }
 
   /**
-   * Calls a function. `onReply` is called once and asynchronously, or never if the node is silent or the connection closes.
+   * Calls a stored function. `onReply` is called once and asynchronously, or never if the node is silent or the connection closes.
    * Throws if an argument cannot be encoded, and then sends nothing.
    */
   call(fn: string, args: readonly unknown[], onReply: (reply: CallReply) => void): void {
@@ -116,10 +122,10 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     this.#send(encodeCall(sync, fn, args), { sync, receiver: onReply });
   }
 
-  /** Calls back like {@link call}. */
-  request(request: PlainRequest, onPlain: (reply: PlainReply) => void): void {
+  /** Sends a plain request: one that needs no stored function, such as SELECT. Calls back like {@link call}. */
+  request(request: PlainRequest, onPlainReply: (reply: PlainReply) => void): void {
     const sync = this.#takeSync();
-    this.#send(encodePlain(sync, request), { sync, receiver: { onPlain } });
+    this.#send(encodePlainRequest(sync, request), { sync, receiver: { onPlainReply } });
   }
 
   #takeSync(): number {
@@ -128,9 +134,9 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     return sync;
   }
 
-  /** The driver passes one whole request at a time. */
+  /** Sends a request of the driver, which passes one whole request at a time. */
   write(request: Buffer): void {
-    this.#send(request, { sync: syncOf(request), receiver: driver });
+    this.#send(request, { sync: syncOf(request), receiver: driverReceiver });
   }
 
   #send(request: Buffer, { sync, receiver }: { sync: number; receiver: Receiver }): void {
@@ -140,7 +146,8 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
       const message = `The node has not replied to ${this.#pending.size} requests`;
       process.nextTick(() => this.destroy({ code: 'CONNECTION_LOST', message }));
     }
-    // All requests of one wave are sent in one system call.
+
+    // Writes are held until the next wave (a batch of deferred steps) runs, so that concurrent requests share one system call.
     if (this.#socket.writableCorked === 0) {
       this.#socket.cork();
       joinWave(() => this.#socket.uncork());
@@ -173,47 +180,61 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     }
   }
 
+  /** The first piece of the stream is the greeting of the node, and all others are frames. */
   #deliver(piece: Buffer): void {
     if (this.#closed) return;
-    if (this.#greeting === '') {
-      checkGreeting(piece);
-      this.#greeting = piece.toString('latin1', 0, 63);
-      this.emit('data', piece);
-      return;
-    }
-    const header = readHeader(piece);
-    const receiver = this.#takeReceiver(header);
-    if (receiver === null) return;
-    if (typeof receiver === 'object') {
-      receiver.onPlain(this.#plainReplyOf(piece, header));
-      return;
-    }
-    if (receiver !== driver && !isWhole(piece)) {
-      receiver({ kind: 'too-large' });
-      return;
-    }
-    checkDecodedSize(piece);
-    if (receiver !== driver) {
-      receiver(decodeReply(piece, header));
-      return;
-    }
-    this.#driverErrorNumber = header.errorNumber;
-    this.emit('data', piece);
+    if (this.#greeting === '') this.#deliverGreeting(piece);
+    else this.#deliverFrame(piece);
   }
 
-  #plainReplyOf(frame: Buffer, header: FrameHeader): PlainReply {
+  #deliverGreeting(greeting: Buffer): void {
+    checkGreeting(greeting);
+    this.#greeting = readGreetingLine(greeting);
+    // The driver needs the greeting for the login.
+    this.emit('data', greeting);
+  }
+
+  #deliverFrame(frame: Buffer): void {
+    const header = readHeader(frame);
+    const receiver = this.#takeReceiver(header);
+    if (receiver === null) return;
+
+    if (receiver === driverReceiver) this.#deliverToDriver(frame, header);
+    else if (typeof receiver === 'function') receiver(this.#parseCallReply(frame, header));
+    else receiver.onPlainReply(this.#parsePlainReply(frame, header));
+  }
+
+  #deliverToDriver(frame: Buffer, header: FrameHeader): void {
+    checkDecodedSize(frame);
+    this.#driverErrorNumber = header.errorNumber;
+    this.emit('data', frame);
+  }
+
+  #parseCallReply(frame: Buffer, header: FrameHeader): CallReply {
+    // The splitter truncates a frame that exceeds the size limit.
+    if (!isWhole(frame)) return { kind: 'too-large' };
+    checkDecodedSize(frame);
+    return decodeReply(frame, header);
+  }
+
+  /** Decodes only an error. A successful reply is passed on as its frame. */
+  #parsePlainReply(frame: Buffer, header: FrameHeader): PlainReply {
     if (!isWhole(frame)) return { kind: 'too-large' };
     try {
       checkDecodedSize(frame);
     } catch {
-      // The tuples of another program can have any number of values.
+      // Rows that another program has written can have any number of values, so this is no reason to close the connection.
       return { kind: 'too-large' };
     }
-    const refusal = header.kind === 'error' ? decodeReply(frame, header) : null;
-    return refusal?.kind === 'refused' ? refusal : { kind: 'frame', frame, greeting: this.#greeting };
+
+    if (header.kind === 'error') {
+      const reply = decodeReply(frame, header);
+      if (reply.kind === 'refused') return reply;
+    }
+    return { kind: 'frame', frame, greeting: this.#greeting };
   }
 
-  /** Returns null if the frame belongs to no pending request. */
+  /** Removes the pending request that a frame replies to, and returns its receiver; null if there is no such request. */
   #takeReceiver({ kind, sync }: FrameHeader): Receiver | null {
     const request = this.#pending.get(sync);
     if (kind === 'other' || request === undefined) return null;

@@ -1,96 +1,174 @@
 /*
- * The values of other programs' tuples. Each field stays encoded until it is needed: one that cannot be decoded then fails alone,
- * and can still be sent back as a key.
+ * Encodes and decodes the MessagePack values in tuples (rows of Tarantool) that other programs have written. Each field stays
+ * encoded until it is needed: a field that cannot be decoded then fails alone, and can still be sent back as part of a key.
+ * The first byte of an encoded value, its marker, gives its format.
  */
 import { isUtf8 } from 'node:buffer';
-import { contentOf, lengthOf } from './decoded-size.js';
 import { decodeExtension, type Extension } from './extensions.js';
 import { packer, unpacker } from './iproto.js';
+import { readContainerHeader, readScalarLength } from './msgpack-lengths.js';
+import { isFixext, isFixmap, isFixstr, isPositiveFixint, markers } from './msgpack-markers.js';
 
-/** Encoded fields, by position. */
+/** The encoded fields of a tuple, by position. Undefined stands for nil. */
 export type Tuple = readonly (Buffer | undefined)[];
 
-/** A Buffer is `varbinary`, or a string that is not UTF-8. */
+/** A decoded value that is neither an array nor a map. A Buffer is `varbinary`, or a string that is not UTF-8. */
 export type Scalar = null | boolean | number | bigint | string | Buffer | Extension;
 export type Value = Scalar | Value[] | Map<Value, Value>;
 
-/** Tarantool's own encoder has this limit. */
+/** The deepest nesting of arrays and maps that Tarantool's own encoder allows. */
 const maxDepth = 128;
 
-export const nil: Buffer = Buffer.of(0xc0);
+/** The encoded form of null. */
+export const nil: Buffer = Buffer.of(markers.nil);
 
 export const encodeValue = (value: unknown): Buffer => Buffer.from(packer.pack(value));
 
-/** An index of the type `double` refuses integers. */
+/** Encodes even a whole number as a float, because an index of the type `double` refuses integers. */
 export function encodeDouble(value: number): Buffer {
-  const bytes = Buffer.alloc(9, 0xcb);
+  const bytes = allocate64BitValue(markers.float64);
   bytes.writeDoubleBE(value, 1);
   return bytes;
 }
 
-/** In the shortest form, and unsigned if possible: Tarantool 2.6 compares the forms of two integers first. */
+/** Encodes in the shortest format, and unsigned if possible: Tarantool 2.6 compares the formats of two integers first. */
 export function encodeInteger(value: bigint): Buffer {
-  if (value >= -(2 ** 31) && value < 2 ** 32) return encodeValue(Number(value));
-  const bytes = Buffer.alloc(9, value < 0 ? 0xd3 : 0xcf);
+  const fits32Bits = value >= -(2 ** 31) && value < 2 ** 32;
+  if (fits32Bits) return encodeValue(Number(value));
+
+  const bytes = allocate64BitValue(value < 0 ? markers.int64 : markers.uint64);
+  // A negative value is written as its two's complement.
   bytes.writeBigUInt64BE(BigInt.asUintN(64, value), 1);
   return bytes;
 }
 
-export const encodeTuple = (tuple: Tuple): Buffer =>
-  Buffer.concat([
-    Buffer.of(0xdc, tuple.length >> 8, tuple.length),
-    ...Array.from(tuple, (field) => field ?? nil),
-  ]);
+/** Returns the marker, followed by 8 bytes for the caller to fill. */
+function allocate64BitValue(marker: number): Buffer {
+  const bytes = Buffer.alloc(1 + 8);
+  bytes.writeUInt8(marker);
+  return bytes;
+}
+
+/** Joins encoded fields into an encoded array. */
+export function encodeTuple(tuple: Tuple): Buffer {
+  const lengthHighByte = tuple.length >> 8;
+  const lengthLowByte = tuple.length & 0xff;
+  const header = Buffer.of(markers.array16, lengthHighByte, lengthLowByte);
+  const fields = Array.from(tuple, (field) => field ?? nil);
+  return Buffer.concat([header, ...fields]);
+}
 
 /** Splits consecutive values without decoding them. */
 export function splitValues(bytes: Buffer): Buffer[] {
   const values: Buffer[] = [];
-  for (let at = 0; at < bytes.length;) {
-    const start = at;
-    for (let left = 1; left > 0; left--) {
-      const marker = bytes.readUInt8(at++);
-      const content = contentOf(marker, bytes, at);
-      left += content?.count ?? 0;
-      at += content?.bytes ?? lengthOf(marker, bytes, at);
-    }
-    values.push(bytes.subarray(start, at));
+  let start = 0;
+  while (start < bytes.length) {
+    const end = findValueEnd(bytes, start);
+    values.push(bytes.subarray(start, end));
+    start = end;
   }
   return values;
 }
 
-/** The items of an array, or the keys and values of a map in turn; null for a scalar. */
-export function itemsOf(bytes: Buffer): Buffer[] | null {
-  const content = contentOf(bytes.readUInt8(0), bytes, 1);
-  return content && splitValues(bytes.subarray(1 + content.bytes));
+/** Returns the offset after the value that begins at `start`, including all values that are nested in it. */
+function findValueEnd(bytes: Buffer, start: number): number {
+  let offset = start;
+  let valuesToSkip = 1;
+  while (valuesToSkip > 0) {
+    const marker = bytes.readUInt8(offset);
+    offset += 1;
+    valuesToSkip -= 1;
+
+    const container = readContainerHeader(marker, bytes, offset);
+    if (container === null) {
+      offset += readScalarLength(marker, bytes, offset);
+    } else {
+      offset += container.lengthBytes;
+      valuesToSkip += container.valueCount;
+    }
+  }
+  return offset;
 }
 
-/** The value of a key below 128 in a map; nil without it. */
-export function entryOf(map: Buffer, key: number): Buffer {
-  return itemsOf(map)?.find((_, at, items) => at % 2 === 1 && items[at - 1]?.[0] === key) ?? nil;
+/** Returns the encoded items of an array, or the alternating keys and values of a map; null for a scalar. */
+export function splitContainer(bytes: Buffer): Buffer[] | null {
+  const container = readContainerHeader(bytes.readUInt8(0), bytes, 1);
+  if (container === null) return null;
+  return splitValues(bytes.subarray(1 + container.lengthBytes));
 }
 
-/** @throws RangeError for an extension that has no text, and for too many levels */
+/** Returns the encoded value of a key in an encoded map, or nil if it is missing. The key must be below 128, and so one byte. */
+export function findMapValue(map: Buffer, key: number): Buffer {
+  const keysAndValues = splitContainer(map) ?? [];
+  for (let index = 0; index < keysAndValues.length; index += 2) {
+    const encodedKey = keysAndValues[index];
+    if (encodedKey?.[0] === key) return keysAndValues[index + 1] ?? nil;
+  }
+  return nil;
+}
+
+/**
+ * Decodes any value. `depth` is the number of arrays and maps around it.
+ * @throws RangeError for an unsupported extension type, or if the nesting is too deep
+ */
 export function decodeValue(bytes: Buffer = nil, depth = 0): Value {
   if (depth > maxDepth) throw new RangeError(`A value of more than ${maxDepth} levels`);
-  const items = itemsOf(bytes)?.map((item) => decodeValue(item, depth + 1));
-  if (items === undefined) return decodeScalar(bytes);
+  const encodedItems = splitContainer(bytes);
+  if (encodedItems === null) return decodeScalar(bytes);
+
+  const items = encodedItems.map((item) => decodeValue(item, depth + 1));
   const marker = bytes.readUInt8(0);
-  if (marker >= 0x90 && marker < 0xde) return items;
-  return new Map(items.flatMap((key, at) => (at % 2 === 0 ? [[key, items[at + 1] ?? null] as const] : [])));
+  const isMap = isFixmap(marker) || marker === markers.map16 || marker === markers.map32;
+  return isMap ? buildMap(items) : items;
 }
 
-/** Throws like {@link decodeValue}. */
+function buildMap(keysAndValues: readonly Value[]): Map<Value, Value> {
+  const map = new Map<Value, Value>();
+  for (let index = 0; index < keysAndValues.length; index += 2) {
+    const key = keysAndValues[index] ?? null;
+    const value = keysAndValues[index + 1] ?? null;
+    map.set(key, value);
+  }
+  return map;
+}
+
+/**
+ * Decodes a value that is neither an array nor a map.
+ * @throws RangeError for an unsupported extension type
+ */
 export function decodeScalar(bytes: Buffer = nil): Scalar {
   const marker = bytes.readUInt8(0);
-  // Ids, which the unpacker would take several times as long for.
-  if (marker < 0x80) return marker;
-  if (marker >= 0xcc && marker <= 0xce) return bytes.readUIntBE(1, 2 ** (marker - 0xcc));
-  const afterLength = (first: number) => bytes.subarray(1 + 2 ** (marker - first));
-  if (marker >= 0xa0 && marker < 0xc0) return decodeText(bytes.subarray(1));
-  if (marker >= 0xd9 && marker <= 0xdb) return decodeText(afterLength(0xd9));
-  if (marker >= 0xd4 && marker <= 0xd8) return decodeExtension(bytes.subarray(1));
-  if (marker >= 0xc7 && marker <= 0xc9) return decodeExtension(afterLength(0xc7));
-  return unpacker.unpack(bytes);
+  if (isPositiveFixint(marker)) return marker;
+  if (isFixstr(marker)) return decodeString(bytes.subarray(1));
+  if (isFixext(marker)) return decodeExtension(bytes.subarray(1));
+
+  switch (marker) {
+    // Unsigned integers are frequent as ids, and the unpacker would take several times as long for them.
+    case markers.uint8:
+      return bytes.readUInt8(1);
+    case markers.uint16:
+      return bytes.readUInt16BE(1);
+    case markers.uint32:
+      return bytes.readUInt32BE(1);
+
+    // The content of these formats follows the marker and a length of 1, 2 or 4 bytes.
+    case markers.str8:
+      return decodeString(bytes.subarray(2));
+    case markers.str16:
+      return decodeString(bytes.subarray(3));
+    case markers.str32:
+      return decodeString(bytes.subarray(5));
+    case markers.ext8:
+      return decodeExtension(bytes.subarray(2));
+    case markers.ext16:
+      return decodeExtension(bytes.subarray(3));
+    case markers.ext32:
+      return decodeExtension(bytes.subarray(5));
+
+    default:
+      return unpacker.unpack(bytes);
+  }
 }
 
-const decodeText = (bytes: Buffer): string | Buffer => (isUtf8(bytes) ? bytes.toString() : bytes);
+/** Returns the bytes themselves if they are not valid UTF-8. */
+const decodeString = (bytes: Buffer): string | Buffer => (isUtf8(bytes) ? bytes.toString() : bytes);

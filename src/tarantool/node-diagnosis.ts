@@ -3,73 +3,77 @@ import { orNull, parseAs } from './node-status.js';
 
 /** The configuration of one node: the result of the Lua function `records.diagnosis`. */
 export interface NodeDiagnosis {
-  /** Since 1970. */
+  /** The time on the node's clock, in milliseconds since 1970. */
   readonly wallTimeMs: number;
   /** The Tarantool user of this connection. */
   readonly user: string;
   /** The privileges of this user, including those of its roles. */
   readonly rights: readonly Right[];
-  /** Rights of the role `public` that are too wide. Nodes do not revoke them, because other applications can need them. */
+  /** Privileges of the role `public` that are too wide. Nodes do not revoke them, because other applications can need them. */
   readonly publicRights: readonly Right[];
-  /** The existing spaces of the application. */
+  /** The existing spaces (tables) of the application. */
   readonly spaces: readonly { readonly name: string; readonly isSynchronous: boolean }[];
-  /** The schema version of the node's code, and the one of its data; null before the first migration. */
   readonly schema: {
+    /** The schema version of the node's code. */
     readonly version: number;
+    /** The schema version of the node's data; null before the first migration. */
     readonly stored: number | null;
-    /** Where declared and existing spaces differ; only the leader knows. */
+    /** The differences between the spaces in config.yaml and the existing spaces. Only the leader reports them. */
     readonly problems: readonly string[];
   };
-  /** Why vshard would lose rows if a bucket moved. */
+  /** Why vshard, Tarantool's sharding module, would lose rows when it moves them between shards. Absent if it would not. */
   readonly shardingConflict?: string | undefined;
-  /** Tarantool's `election_fencing_mode`. */
+  /** Tarantool's `election_fencing_mode`; null if the node does not report it. */
   readonly fencing: string | null;
-  /** The number of nodes that confirm a write; null if the engine does not report it. */
+  /** The number of nodes that confirm a write; null if this version of Tarantool does not report it. */
   readonly quorum: number | null;
   readonly replicationTimeoutSeconds: number;
   readonly electionTimeoutSeconds: number;
+  /** Tarantool's `net_msg_max`: the number of requests that the node processes at a time. */
   readonly netMsgMax: number;
-  /** Absent from older nodes. */
+  /** Tarantool's `wal_mode`. Absent from nodes that run an older version of this package. */
   readonly walMode?: string | undefined;
 }
 
-/** Such as `execute` on the `function` `records.get`; the name is empty for the `universe`. */
+/** Privileges on one object of Tarantool. */
 export interface Right {
+  /** A list with commas, such as `read,execute`. */
   readonly privileges: string;
+  /** The type of the object, such as `function` or `space`. */
   readonly object: string;
+  /** The name of the object; empty for the type `universe`. */
   readonly name: string;
 }
 
-const text = z.string().max(500);
-const count = z.number().min(0);
+const shortString = z.string().max(500);
+const nonNegative = z.number().min(0);
 
-const right = z.object({ privileges: text, object: text, name: text });
+const grantSchema = z.object({ privileges: shortString, object: shortString, name: shortString });
 
-const nodeDiagnosis = z
+const spaceSchema = z
+  .object({ name: shortString, is_synchronous: z.boolean() })
+  .transform(({ name, is_synchronous }) => ({ name, isSynchronous: is_synchronous }));
+
+/** Validates the reply, and converts its snake_case names. */
+const diagnosisSchema = z
   .object({
     time: z.number().min(0),
-    user: text,
-    rights: z.array(right).max(1_000),
-    public_rights: z.array(right).max(1_000).default([]),
-    spaces: z
-      .array(
-        z
-          .object({ name: text, is_synchronous: z.boolean() })
-          .transform(({ name, is_synchronous }) => ({ name, isSynchronous: is_synchronous })),
-      )
-      .max(100),
+    user: shortString,
+    rights: z.array(grantSchema).max(1_000),
+    public_rights: z.array(grantSchema).max(1_000).default([]),
+    spaces: z.array(spaceSchema).max(100),
     schema: z.object({
-      version: count,
-      stored: orNull(count),
-      problems: z.array(text).max(1_000).default([]),
+      version: nonNegative,
+      stored: orNull(nonNegative),
+      problems: z.array(shortString).max(1_000).default([]),
     }),
-    sharding_conflict: text.optional(),
-    fencing: orNull(text),
-    quorum: orNull(count),
-    replication_timeout: count,
-    election_timeout: count,
-    net_msg_max: count,
-    wal_mode: text.optional(),
+    sharding_conflict: shortString.optional(),
+    fencing: orNull(shortString),
+    quorum: orNull(nonNegative),
+    replication_timeout: nonNegative,
+    election_timeout: nonNegative,
+    net_msg_max: nonNegative,
+    wal_mode: shortString.optional(),
   })
   .transform(
     ({
@@ -80,9 +84,9 @@ const nodeDiagnosis = z
       election_timeout,
       net_msg_max,
       wal_mode,
-      ...same
+      ...otherFields
     }): NodeDiagnosis => ({
-      ...same,
+      ...otherFields,
       publicRights: public_rights,
       shardingConflict: sharding_conflict,
       wallTimeMs: time * 1000,
@@ -93,6 +97,6 @@ const nodeDiagnosis = z
     }),
   );
 
-/** Throws an error that names every missing or invalid field. */
+/** Parses the reply of `records.diagnosis`. Throws an error that names every missing or invalid field. */
 export const parseNodeDiagnosis = (reply: unknown): NodeDiagnosis =>
-  parseAs(nodeDiagnosis, reply, "a node's diagnosis");
+  parseAs(diagnosisSchema, reply, "a node's diagnosis");

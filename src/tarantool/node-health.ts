@@ -1,9 +1,15 @@
+/*
+ * The part of a node's status that describes its health. A node is sick if it runs, but its disk is slow or it lacks CPU time.
+ * A sick leader resigns, so that a healthy node is elected.
+ */
 import { z } from 'zod';
 
 /**
+ * Why a node is sick.
+ *
  * | reason | meaning |
  * | --- | --- |
- * | `slow-disk` | a write to the log has waited for two heartbeats (`replication.timeout`), or slow writes took most of the last eight |
+ * | `slow-disk` | a write to the write-ahead log has waited for two heartbeats (`replication.timeout`), or slow writes took most of the last eight heartbeats |
  * | `starved` | the process got too little CPU time, or was stopped, for most of the last eight heartbeats |
  */
 const sicknessReasons = ['slow-disk', 'starved'] as const;
@@ -16,7 +22,7 @@ export type SicknessReason = (typeof sicknessReasons)[number];
  * | --- | --- |
  * | `no-healthy-majority` | the other nodes that are healthy and replicate with each other are no majority |
  * | `asynchronous-writes` | another program has an asynchronous write in flight, which would cause a split brain |
- * | `cooldown` | it is starved just after its starved predecessor, so the cause is probably the load of a leader |
+ * | `cooldown` | the previous leader has just resigned as `starved` too, so the load would probably starve any leader |
  */
 const resignationObstacles = ['no-healthy-majority', 'asynchronous-writes', 'cooldown'] as const;
 export type ResignationObstacle = (typeof resignationObstacles)[number];
@@ -25,23 +31,24 @@ export interface Sickness {
   readonly reason: SicknessReason;
   /** For how long the node has been sick. */
   readonly seconds: number;
-  /** Null unless the node is the leader, and has tried to resign. */
+  /** What keeps the node from resigning. Null unless the node is the leader, and has tried to resign. */
   readonly obstacle: ResignationObstacle | null;
 }
 
-/** A sick leader has given up its term. */
+/** A sick leader has given up its leadership in this Raft term. */
 export interface Resignation {
   readonly leader: string;
   readonly term: number;
   readonly reason: SicknessReason;
+  /** The time since the resignation. */
   readonly ageSeconds: number;
 }
 
 /** The longest delays that a node has had in the last hour. */
 export interface NodeDelays {
-  /** The node ran no fiber, and so answered nothing. */
+  /** The longest time in which the node ran no code, and so answered nothing. */
   readonly pauseSeconds: number;
-  /** A write to the log waited for the disk. */
+  /** The longest time that a write to the write-ahead log waited for the disk. */
   readonly diskSeconds: number;
   /** The number of pauses that were longer than two heartbeats, after which a leader can be deposed. */
   readonly longPauses: number;
@@ -51,24 +58,24 @@ export interface NodeDelays {
 export interface NodeHealth {
   /** Null while the node is healthy. Followers can be sick too. */
   readonly sickness: Sickness | null;
-  /** The last resignation that the node has made, or that a leader has announced to it. */
+  /** The last resignation that the node has made, or that a leader has announced to it; null if there is none. */
   readonly resignation: Resignation | null;
   readonly delays: NodeDelays;
 }
 
-const reason = z.enum(sicknessReasons);
+const reasonSchema = z.enum(sicknessReasons);
 
-const sickness = z.object({
-  reason,
+const sicknessSchema = z.object({
+  reason: reasonSchema,
   seconds: z.number(),
   obstacle: z.enum(resignationObstacles).nullable().default(null),
 });
 
-const resignation = z
-  .object({ leader: z.string().max(500), term: z.number().int(), reason, age: z.number() })
-  .transform(({ age, ...same }) => ({ ...same, ageSeconds: age }));
+const resignationSchema = z
+  .object({ leader: z.string().max(500), term: z.number().int(), reason: reasonSchema, age: z.number() })
+  .transform(({ age, ...otherFields }) => ({ ...otherFields, ageSeconds: age }));
 
-const delays = z
+const delaysSchema = z
   .object({ pause: z.number(), disk: z.number(), long_pauses: z.number() })
   .transform(({ pause, disk, long_pauses }) => ({
     pauseSeconds: pause,
@@ -76,9 +83,12 @@ const delays = z
     longPauses: long_pauses,
   }));
 
-/** A reason or an obstacle that only a newer node knows must not make its whole status invalid. */
-export const nodeHealth: z.ZodType<NodeHealth> = z.object({
-  sickness: sickness.nullable().default(null).catch(null),
-  resignation: resignation.nullable().default(null).catch(null),
-  delays,
+/**
+ * An invalid sickness or resignation becomes null: a reason or an obstacle that only a newer node knows must not make the whole
+ * status of that node invalid.
+ */
+export const nodeHealthSchema: z.ZodType<NodeHealth> = z.object({
+  sickness: sicknessSchema.nullable().default(null).catch(null),
+  resignation: resignationSchema.nullable().default(null).catch(null),
+  delays: delaysSchema,
 });

@@ -1,5 +1,10 @@
+/*
+ * The status that the gateway polls from each Tarantool node, and its parser. The declaration is the part of config.yaml that
+ * defines the spaces (tables). An older node runs an earlier version of this package's Lua application. A select-only node does
+ * not run the application at all, so the gateway assembles its status.
+ */
 import { z } from 'zod';
-import { nodeHealth, type NodeHealth } from './node-health.js';
+import { nodeHealthSchema, type NodeHealth } from './node-health.js';
 
 /** The result of the Lua function `replicaset.status`. */
 export interface NodeStatus {
@@ -8,20 +13,21 @@ export interface NodeStatus {
   /** Changes with every start of the process. */
   readonly bootId: string;
   readonly version: string;
-  /** Null from a node without the role. */
+  /** Null for a select-only node. */
   readonly uptimeSeconds: number | null;
-  /** Null from older nodes. */
+  /** The process id; null from older nodes. */
   readonly pid: number | null;
   readonly role: 'leader' | 'follower' | 'candidate';
   /** The Raft term that the node knows. */
   readonly term: number;
-  /** The leader that the node knows. */
+  /** The name of the leader; null if the node knows no leader. */
   readonly leader: string | null;
-  /** A new leader is read-only until it owns the synchronous queue. */
+  /** True if the node accepts writes. A new leader is read-only until it owns Tarantool's queue of synchronous transactions. */
   readonly writable: boolean;
   readonly readOnlyReason: string | null;
+  /** The log sequence number; -1 before the node has joined its replica set. */
   readonly lsn: number;
-  /** The last migration; null before the first one, and from older nodes. */
+  /** The number of the last migration; null before the first migration, and from older nodes. */
   readonly schemaVersion: number | null;
   /** True while the gateway's user lacks a grant that the node's config.yaml has; absent from older nodes. */
   readonly awaitsGrants?: boolean | undefined;
@@ -29,42 +35,46 @@ export interface NodeStatus {
   readonly clocks: NodeClocks | null;
   /** Null from older nodes. */
   readonly memory: NodeMemory | null;
-  /** Bytes in its fullest data directory; `needed` until old files are removed. Only from newer nodes on Linux. */
+  /**
+   * The fullest data directory of the node, its free bytes, and the bytes needed for the next snapshot and the logs until then.
+   * Absent from older nodes, and on systems other than Linux.
+   */
   readonly disk?: { readonly directory: string; readonly free: number; readonly needed: number } | undefined;
-  /** Absent from older nodes. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
+  /** The members of the replica set; absent from older nodes. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
   readonly membership?:
     { readonly members: readonly RegisteredMember[]; readonly quorum: number | null } | undefined;
-  /** The term whose leader has just announced a transfer or its shutdown to this node. */
+  /** The term whose leader has just announced a transfer of leadership or its shutdown to this node. */
   readonly handoverTerm?: number | undefined;
-  /** Of the Lua application; absent from older nodes, like the next. */
+  /** The version of the Lua application; absent from older nodes. */
   readonly packageVersion?: string | undefined;
+  /** Absent from older nodes. */
   readonly declaration?: DeclarationStatus | undefined;
-  /** True if it opens tunnels to other members; absent from older nodes. */
+  /** True if the node can forward a connection of the gateway to another node; absent from older nodes. */
   readonly canRelay?: boolean | undefined;
-  /** In the order of their paths; absent when there are none, and from older nodes. Leaders know most. */
+  /** Sorted by path; absent if there are no problems, and from older nodes. The list of the leader is the most complete. */
   readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
-  /** Absent without `sharding`. */
+  /** Absent unless the cluster is sharded. */
   readonly buckets?: BucketStatus | undefined;
-  /** Since the start of the node; absent from older nodes. */
+  /** Uncaught errors since the start of the node; absent from older nodes. */
   readonly fiberFailures?: readonly FiberFailure[] | undefined;
   /** Absent from older nodes, on Tarantool 2.6, and without `roles.failover`. */
   readonly health?: NodeHealth | undefined;
-  /** Only from the node that was joined, while there are any. */
+  /** The nodes whose attempts to join through this node have failed; absent if there are no such nodes. */
   readonly disturbedJoins?: readonly DisturbedJoin[] | undefined;
   readonly replication: readonly ReplicationLink[];
 }
 
-/** Bytes of `memtx.memory`. Older nodes report only the first two. */
+/** The use of the node's memory for rows (`memtx.memory`), in bytes. Older nodes report only `used` and `limit`. */
 export interface NodeMemory {
   readonly used: number;
   readonly limit: number;
-  /** Includes freed memory, which can be too fragmented for large rows. */
+  /** Used memory plus freed memory, which can be too fragmented for large rows. */
   readonly reserved?: number | undefined;
-  /** The stored results of writes, as a share of their own limit. */
+  /** The size of the write results that are stored for retries. Not in bytes, but as a fraction of their size limit. */
   readonly outcomes?: number | undefined;
 }
 
-/** A row of the space `_cluster`. */
+/** A member of the replica set: a row of Tarantool's system space `_cluster`. */
 export interface RegisteredMember {
   readonly id: number;
   readonly uuid: string;
@@ -74,15 +84,15 @@ export interface RegisteredMember {
 /** The declared spaces in the config.yaml that a node has loaded. */
 export interface DeclarationStatus {
   readonly hash: string;
-  /** Since it has loaded them. */
+  /** The time since the node loaded the declaration. */
   readonly ageSeconds: number;
-  /** The hashes of the gateways that have called it in the last second with another declaration. */
+  /** The hashes of other declarations with which gateways have called the node in the last second. */
   readonly ofGateways: readonly string[];
-  /** True if a gateway has the same declaration as the node. Nodes before version 0.6 do not report it. */
+  /** True if a gateway has the otherFields declaration as the node. Nodes before version 0.6 do not report it. */
   readonly hasGateways?: boolean | undefined;
-  /** What `employee-gateway release` has completed last. */
+  /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: { readonly id: string; readonly hash: string } | null;
-  /** True if it does not know the declaration of the gateway that polls it. */
+  /** True if the node does not know the declaration of the gateway that polls it. */
   readonly needsOutline: boolean;
 }
 
@@ -92,39 +102,40 @@ export interface DisturbedJoin {
   readonly attempts: number;
 }
 
-/** The uncaught errors in the fibers of one name. */
+/** The uncaught errors in the fibers (background tasks) of one name. */
 export interface FiberFailure {
   readonly fiber: string;
   readonly count: number;
-  /** Of the last error. */
+  /** The message of the last error. */
   readonly message: string;
+  /** The time since the last error. */
   readonly ageSeconds: number;
 }
 
-/** The buckets of a shard, as one of its nodes knows them. */
+/** The buckets of a shard, as one of its nodes knows them. A bucket is a numbered set of rows that moves between shards as a whole. */
 export interface BucketStatus {
-  /** Ranges, such as `1-1500,1502`. */
+  /** The buckets that the shard can read, as ranges such as `1-1500,1502`. */
   readonly readable: string;
-  /** Of the whole cluster: `sharding.bucket_count`. */
+  /** The number of buckets in the whole cluster: `sharding.bucket_count`. */
   readonly count: number;
   readonly active: number;
   readonly sending: number;
   readonly receiving: number;
-  /** Moved to another shard; their rows are not removed yet. */
+  /** The number of buckets that have moved to another shard, and whose rows are not removed yet. */
   readonly garbage: number;
-  /** The share of this shard, by its weight. */
+  /** The number of buckets that this shard should have, by its weight. */
   readonly target: number;
-  /** What the shard must finish before buckets can move. */
+  /** What the shard must finish before buckets can move; null if it is ready. */
   readonly preparing: string | null;
-  /** Describes the sharding key of each space that has one. Absent from a node without the role. */
+  /** Describes the sharding key of each space that has one. Absent for a select-only node. */
   readonly keys?: readonly { readonly space: string; readonly text: string }[] | undefined;
 }
 
 /** What keeps a space from being as config.yaml declares it. Everything else is served. */
 export interface DeclarationProblem {
-  /** The space whose requests it concerns. */
+  /** The space whose requests are affected. */
   readonly space: string;
-  /** Of the entry in config.yaml, such as `spaces.employees.fields[4]`. */
+  /** The path of the entry in config.yaml, such as `spaces.employees.fields[4]`. */
   readonly path: string;
   /** Completes a sentence that begins with the path, and names the rows that are the cause. */
   readonly message: string;
@@ -133,10 +144,10 @@ export interface DeclarationProblem {
 export const describeDeclarationProblem = ({ path, message }: DeclarationProblem): string =>
   `${path}: ${message}`;
 
-/** Nodes send no more. */
+/** Nodes apply the same limit to the problems that they send. */
 const maxDeclarationProblems = 20;
 
-/** A list in the one order that it always has, so that two lists can be compared; undefined instead of an empty one. */
+/** Sorts and truncates the problems, so that two lists can be compared. Returns undefined if there are no problems. */
 export function listDeclarationProblems(
   problems: readonly DeclarationProblem[],
 ): readonly DeclarationProblem[] | undefined {
@@ -147,18 +158,18 @@ export function listDeclarationProblems(
 }
 
 export interface NodeClocks {
-  /** Since an arbitrary time. Never adjusted, so it is used for deadlines. */
+  /** The time since an arbitrary moment. Never adjusted, so it is used for deadlines. */
   readonly monotonicMs: number;
-  /** Since 1970; can be wrong. */
+  /** The time since 1970 by the node's system clock, which can be wrong. */
   readonly wallMs: number;
 }
 
 /** Replication between this node and one peer, as this node sees it. */
 export interface ReplicationLink {
   readonly peer: string;
-  /** From the peer to this node. */
+  /** Replication from the peer to this node; null if the node reports none. */
   readonly upstream: ReplicationStream | null;
-  /** From this node to the peer. */
+  /** Replication from this node to the peer; null if the node reports none. */
   readonly downstream: ReplicationStream | null;
 }
 
@@ -171,13 +182,14 @@ export interface ReplicationStream {
 }
 
 const count = z.number().int().min(0);
-/** The maximum of GraphQL's `Int`. */
+/** A term must fit into GraphQL's `Int`. */
 const term = count.max(2 ** 31 - 1);
+/** A string, truncated to a length that is safe to keep and to log. */
 const text = z.string().transform((value) => value.slice(0, 500));
-/** A Lua table has no field for nil. */
+/** Makes a schema read a missing field as null, because a Lua table has no field for nil. */
 export const orNull = <T extends z.ZodType>(type: T) => type.nullish().transform((value) => value ?? null);
 
-const stream = z
+const streamSchema = z
   .object({
     status: text,
     lag: orNull(z.number()),
@@ -186,15 +198,15 @@ const stream = z
   })
   .transform(({ status, lag, idle, message }) => ({ status, lagSeconds: lag, idleSeconds: idle, message }));
 
-const declarationProblems = z
+const problemsSchema = z
   .array(z.object({ space: text, path: text, message: text }))
   .transform(listDeclarationProblems);
 
-const fiberFailure = z
+const fiberFailureSchema = z
   .object({ fiber: text, count, message: text, age: z.number() })
-  .transform(({ age, ...same }) => ({ ...same, ageSeconds: age }));
+  .transform(({ age, ...otherFields }) => ({ ...otherFields, ageSeconds: age }));
 
-const declarationStatus = z
+const declarationSchema = z
   .object({
     hash: text,
     age: z.number(),
@@ -203,15 +215,15 @@ const declarationStatus = z
     release: orNull(z.object({ id: text, hash: text })),
     needs_outline: z.boolean().default(false),
   })
-  .transform(({ age, of_gateways, has_gateways, needs_outline, ...same }) => ({
-    ...same,
+  .transform(({ age, of_gateways, has_gateways, needs_outline, ...otherFields }) => ({
+    ...otherFields,
     ageSeconds: age,
     ofGateways: of_gateways,
     hasGateways: has_gateways,
     needsOutline: needs_outline,
   }));
 
-const bucketStatus = z.object({
+const bucketsSchema = z.object({
   readable: z.string().regex(/^[\d,-]*$/),
   count,
   active: count,
@@ -223,16 +235,17 @@ const bucketStatus = z.object({
   keys: z.array(z.object({ space: z.string(), text: z.string() })).optional(),
 });
 
-const memory = z.object({
+const memorySchema = z.object({
   used: z.number(),
   limit: z.number().positive(),
   reserved: z.number().optional(),
   outcomes: z.number().optional(),
 });
 
-const member = z.object({ id: count, uuid: text, name: orNull(text) });
+const memberSchema = z.object({ id: count, uuid: text, name: orNull(text) });
 
-const nodeStatus = z
+/** Validates the reply, and converts its snake_case names. */
+const statusSchema = z
   .object({
     name: z.string().min(1).max(500),
     instance_uuid: z.string().min(1).max(500),
@@ -245,26 +258,25 @@ const nodeStatus = z
     leader: orNull(text),
     writable: z.boolean(),
     read_only_reason: orNull(text),
-    /** -1 before the node has joined. */
     lsn: z.number().int().min(-1),
     schema_version: orNull(count),
     awaits_grants: z.boolean().optional(),
     monotonic_time: orNull(z.number()),
     wall_time: orNull(z.number()),
-    memory: orNull(memory),
+    memory: orNull(memorySchema),
     disk: z.object({ directory: text, free: z.number(), needed: z.number() }).optional(),
-    membership: z.object({ members: z.array(member).max(100), quorum: orNull(count) }).optional(),
+    membership: z.object({ members: z.array(memberSchema).max(100), quorum: orNull(count) }).optional(),
     handover_term: term.optional(),
     package_version: text.optional(),
     can_relay: z.boolean().optional(),
-    declaration: declarationStatus.optional(),
-    declaration_problems: declarationProblems.nullish(),
-    buckets: bucketStatus.nullish(),
-    fiber_failures: z.array(fiberFailure).optional(),
-    health: nodeHealth.optional(),
+    declaration: declarationSchema.optional(),
+    declaration_problems: problemsSchema.nullish(),
+    buckets: bucketsSchema.nullish(),
+    fiber_failures: z.array(fiberFailureSchema).optional(),
+    health: nodeHealthSchema.optional(),
     disturbed_joins: z.array(z.object({ node: text, attempts: count })).optional(),
     replication: z
-      .array(z.object({ peer: text, upstream: orNull(stream), downstream: orNull(stream) }))
+      .array(z.object({ peer: text, upstream: orNull(streamSchema), downstream: orNull(streamSchema) }))
       .max(100),
   })
   .transform(
@@ -284,9 +296,9 @@ const nodeStatus = z
       fiber_failures,
       handover_term,
       disturbed_joins,
-      ...same
+      ...otherFields
     }): NodeStatus => ({
-      ...same,
+      ...otherFields,
       packageVersion: package_version,
       canRelay: can_relay,
       declarationProblems: declaration_problems ?? undefined,
@@ -294,10 +306,7 @@ const nodeStatus = z
       fiberFailures: fiber_failures,
       handoverTerm: handover_term,
       disturbedJoins: disturbed_joins,
-      clocks:
-        monotonic_time === null || wall_time === null
-          ? null
-          : { monotonicMs: 1000 * monotonic_time, wallMs: 1000 * wall_time },
+      clocks: convertClocks(monotonic_time, wall_time),
       instanceUuid: instance_uuid,
       bootId: boot_id,
       uptimeSeconds: uptime,
@@ -307,15 +316,23 @@ const nodeStatus = z
     }),
   );
 
-const compiledStatus = z.compile(nodeStatus);
+function convertClocks(monotonicSeconds: number | null, wallSeconds: number | null): NodeClocks | null {
+  if (monotonicSeconds === null || wallSeconds === null) return null;
+  return { monotonicMs: 1000 * monotonicSeconds, wallMs: 1000 * wallSeconds };
+}
+
+const compiledStatusSchema = z.compile(statusSchema);
 
 export const parseNodeStatus = (reply: unknown): NodeStatus =>
-  parseAs(compiledStatus, reply, 'a node status');
+  parseAs(compiledStatusSchema, reply, 'a node status');
 
-/** Throws an error that names every missing or invalid field. Unknown fields are ignored: nodes are upgraded before gateways. */
-export function parseAs<T>(type: z.ZodType<T>, reply: unknown, what: string): T {
-  const result = type.safeParse(reply);
+/**
+ * Parses a reply of a node. Throws an error that names every missing or invalid field, and says what was expected: `description`,
+ * such as "a node status". Unknown fields are ignored, because nodes are upgraded before gateways.
+ */
+export function parseAs<T>(schema: z.ZodType<T>, reply: unknown, description: string): T {
+  const result = schema.safeParse(reply);
   if (result.success) return result.data;
   const problems = result.error.issues.map(({ path, message }) => `${path.join('.') || 'reply'}: ${message}`);
-  throw new TypeError(`Not ${what}: ${problems.join('; ')}`, { cause: result.error });
+  throw new TypeError(`Not ${description}: ${problems.join('; ')}`, { cause: result.error });
 }

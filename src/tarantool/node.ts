@@ -12,7 +12,7 @@ import type { Reply } from './reply.js';
  * | `stopped` | there is no connection | at first, and by `stop()` | by `start()` |
  * | `connecting` | connecting and login | by `start()`, `wake()`, or at `retryAt` | when it is ready or has failed, within `connectTimeoutMs` for each password |
  * | `ready` | calls can be sent; `epoch` counts the connections | after the login | when the connection closes |
- * | `waiting` | the last connection has closed or failed because of `reason` | then | at `retryAt`, or by `wake()` |
+ * | `waiting` | the last connection has closed or failed because of `reason` | when a connection closes or fails | at `retryAt`, or by `wake()` |
  */
 export type NodePhase =
   | { readonly phase: 'stopped' }
@@ -26,13 +26,13 @@ export type NodePhase =
     };
 
 /** A phase with the resources that it owns. */
-type State =
+type ConnectionState =
   | Extract<NodePhase, { phase: 'stopped' }>
   | (Extract<NodePhase, { phase: 'connecting' | 'ready' }> & { readonly connection: Connection })
   | (Extract<NodePhase, { phase: 'waiting' }> & { readonly timer: NodeJS.Timeout });
 
-/** Removes the resources, which cannot be logged. */
-function publicState(state: State): NodePhase {
+/** Returns the state without its connection or timer, which cannot be logged. */
+function toPublicPhase(state: ConnectionState): NodePhase {
   switch (state.phase) {
     case 'stopped':
       return state;
@@ -48,9 +48,9 @@ function publicState(state: State): NodePhase {
 }
 
 export interface TarantoolNodeOptions extends Omit<ConnectionOptions, 'connectTimeoutMs'> {
-  /** The passwords to try when one is refused, as they are now. Must resolve soon, and never reject. */
+  /** Reads the current passwords, which are tried after a refused login. Must resolve soon, and never reject. */
   readonly readPasswords?: (() => Promise<readonly string[]>) | undefined;
-  /** For the jitter between attempts: 0 <= x < 1. */
+  /** Returns a random number (0 <= x < 1) for the jitter between attempts to connect. */
   readonly random: () => number;
   /** The timeout for connecting and login together. */
   readonly connectTimeoutMs?: number;
@@ -70,9 +70,10 @@ const defaultBackoff: BackoffLimits = { minMs: 10, maxMs: 500 };
  */
 export class TarantoolNode {
   readonly #options: TarantoolNodeOptions;
-  #state: State = { phase: 'stopped' };
+  #state: ConnectionState = { phase: 'stopped' };
+  /** The number of successful logins. */
   #epoch = 0;
-  /** The last one that the node accepted. Nodes differ while a new password replicates. */
+  /** The last password that this node accepted. Nodes accept different passwords while a new password replicates. */
   #password: string;
 
   /** Does not connect. Throws a TypeError if the password is empty, because the driver would log in as guest. */
@@ -88,7 +89,7 @@ export class TarantoolNode {
   }
 
   get phase(): NodePhase {
-    return publicState(this.#state);
+    return toPublicPhase(this.#state);
   }
 
   /** Starts to connect and returns. Does nothing unless the phase is `stopped`. */
@@ -113,11 +114,11 @@ export class TarantoolNode {
   stop(): void {
     const state = this.#state;
     if (state.phase === 'stopped') return;
-    // First, so that closing the connection does not start a new attempt.
+    // The state changes first, so that closing the connection does not start a new attempt.
     this.#state = { phase: 'stopped' };
     if (state.phase === 'waiting') clearTimeout(state.timer);
     else state.connection.destroy({ code: 'CONNECTION_LOST', message: 'The connection was stopped' });
-    this.#notify();
+    this.#reportPhase();
   }
 
   /**
@@ -129,75 +130,84 @@ export class TarantoolNode {
     const state = this.#state;
     return state.phase === 'ready'
       ? state.connection.call(fn, args, deadlineAt)
-      : Promise.reject(this.#notConnected(state));
+      : Promise.reject(this.#createNotConnectedError(state));
   }
 
-  /** Sends a request that needs no function. Like {@link call}, but resolves to every reply, also to an error. */
+  /** Sends a request that needs no Lua function, such as SELECT. Unlike {@link call}, it also resolves to an error reply. */
   request(request: PlainRequest, deadlineAt: number): Promise<PlainReply> {
     const state = this.#state;
     return state.phase === 'ready'
       ? state.connection.request(request, deadlineAt)
-      : Promise.reject(this.#notConnected(state));
+      : Promise.reject(this.#createNotConnectedError(state));
   }
 
-  /** `refused`: the passwords that this attempt has tried. */
-  #connect(attempt: number, password = this.#password, refused: readonly string[] = []): void {
-    const connection = Connection.open(
-      { connectTimeoutMs: defaultConnectTimeoutMs, ...this.#options, password },
-      {
-        onReady: () => {
-          this.#password = password;
-          this.#become({ phase: 'ready', epoch: ++this.#epoch, connection });
-        },
-        onDisconnect: (reason) => {
-          if (reason.code === 'ACCESS_DENIED') void this.#tryOtherPassword(reason, [...refused, password]);
-          else this.#retry(reason);
-        },
+  /** Opens a connection. `refusedPasswords` are the passwords that the node has already refused in this attempt. */
+  #connect(attempt: number, password = this.#password, refusedPasswords: readonly string[] = []): void {
+    const options = { connectTimeoutMs: defaultConnectTimeoutMs, ...this.#options, password };
+    const connection = Connection.open(options, {
+      onReady: () => {
+        this.#password = password;
+        this.#epoch += 1;
+        this.#setState({ phase: 'ready', epoch: this.#epoch, connection });
       },
-    );
-    this.#become({ phase: 'connecting', attempt, connection });
+      onDisconnect: (reason) => {
+        if (reason.code === 'ACCESS_DENIED') {
+          void this.#tryOtherPassword(reason, [...refusedPasswords, password]);
+        } else {
+          this.#scheduleReconnect(reason);
+        }
+      },
+    });
+    this.#setState({ phase: 'connecting', attempt, connection });
   }
 
-  /** An attempt fails only when the node has refused every password. */
-  async #tryOtherPassword(reason: DisconnectReason, refused: readonly string[]): Promise<void> {
+  /** Connects again immediately with an untried password. An attempt fails only when the node has refused every password. */
+  async #tryOtherPassword(reason: DisconnectReason, refusedPasswords: readonly string[]): Promise<void> {
     const state = this.#state;
     const passwords = await this.#options.readPasswords?.();
+    // `stop()` may have been called while the passwords were read.
     if (this.#state !== state) return;
-    const other = passwords?.find((password) => !refused.includes(password));
-    if (other !== undefined && state.phase === 'connecting') this.#connect(state.attempt, other, refused);
-    else this.#retry(reason);
+
+    const untriedPassword = passwords?.find((password) => !refusedPasswords.includes(password));
+    if (untriedPassword !== undefined && state.phase === 'connecting') {
+      this.#connect(state.attempt, untriedPassword, refusedPasswords);
+    } else {
+      this.#scheduleReconnect(reason);
+    }
   }
 
-  #retry(reason: DisconnectReason): void {
+  #scheduleReconnect(reason: DisconnectReason): void {
     const state = this.#state;
     if (state.phase === 'stopped') return;
+
+    // The count of attempts starts again after a connection that has worked.
     const attempt = state.phase === 'connecting' ? state.attempt + 1 : 1;
     const delayMs = backoffMs(attempt, this.#options.backoff ?? defaultBackoff, this.#options.random);
-    this.#become({
+    this.#setState({
       phase: 'waiting',
       attempt,
       retryAt: this.#options.clock.now() + delayMs,
-      reason: this.#error(reason),
+      reason: this.#createError(reason),
       timer: setTimeout(() => this.#connect(attempt), delayMs),
     });
   }
 
-  #become(state: State): void {
+  #setState(state: ConnectionState): void {
     this.#state = state;
-    this.#notify();
+    this.#reportPhase();
   }
 
-  #notify(): void {
+  #reportPhase(): void {
     this.#options.onPhase?.(this.phase);
   }
 
-  #notConnected(state: Exclude<State, { phase: 'ready' }>): NodeError {
+  #createNotConnectedError(state: Exclude<ConnectionState, { phase: 'ready' }>): NodeError {
     const message =
       state.phase === 'waiting' ? `Not connected: ${state.reason.message}` : `Not connected (${state.phase})`;
-    return this.#error({ code: 'NOT_CONNECTED', message });
+    return this.#createError({ code: 'NOT_CONNECTED', message });
   }
 
-  #error({ code, message, cause }: DisconnectReason): NodeError {
+  #createError({ code, message, cause }: DisconnectReason): NodeError {
     return new NodeError(code, { outcome: 'not-applied', node: this.#options.name, message, cause });
   }
 }
@@ -208,7 +218,7 @@ interface BackoffLimits {
 }
 
 /**
- * The delay before the `attempt`-th attempt in a row (from 1): random between `minMs` and a maximum that doubles each time up to
+ * Returns the delay before the `attempt`-th attempt in a row (from 1): random between `minMs` and a maximum that doubles each time up to
  * `maxMs`, so that many gateways do not reconnect at the same time.
  */
 export function backoffMs(attempt: number, limits: BackoffLimits, random: () => number): number {

@@ -8,27 +8,30 @@ import { NodeError, isNodeErrorCode } from './errors.js';
  * | status | meaning |
  * | --- | --- |
  * | `ok` | done; the other fields are the result |
- * | `rejected` | the data does not allow it, for the reason in `code`; nothing was changed |
- * | `not_applied` | this node cannot do it now; nothing was changed, and nothing will be |
- * | `unknown` | it is in the log, but no quorum has confirmed it |
+ * | `rejected` | the data does not allow the request, for the reason in `code`; nothing was changed |
+ * | `not_applied` | this node cannot serve the request now; nothing was changed, and nothing will be |
+ * | `unknown` | the write is in the write-ahead log, but no quorum has confirmed it |
  */
 export type Reply =
   | { readonly status: 'ok'; readonly [field: string]: unknown }
   | { readonly status: 'rejected'; readonly code: string; readonly [field: string]: unknown };
 
-/** Throws the {@link NodeError} that the function reports, or one with `BAD_REPLY` and an unknown outcome for any other value. */
+/**
+ * Returns the result of a Lua function if its status is `ok` or `rejected`. Otherwise throws a {@link NodeError}: the error that
+ * the function reports, or `BAD_REPLY` for a malformed result. `node` is the name of the node that has replied.
+ */
 export function parseReply(value: unknown, node: string): Reply {
-  if (!isObject(value)) throw badReply(node, `${kindOf(value)} instead of a map`);
-  if (isFinal(value)) return value;
+  if (!isObject(value)) throw createBadReplyError(node, `${describeType(value)} instead of a map`);
+  if (isOkOrRejected(value)) return value;
   switch (value['status']) {
     case 'rejected':
-      throw badReply(node, 'a rejection without a code');
+      throw createBadReplyError(node, 'a rejection without a code');
     case 'not_applied':
-      throw failure(value, { node, outcome: 'not-applied' });
+      throw createReportedError(value, { node, outcome: 'not-applied' });
     case 'unknown':
-      throw failure(value, { node, outcome: 'unknown' });
+      throw createReportedError(value, { node, outcome: 'unknown' });
     default:
-      throw badReply(node, `status ${describeValue(value['status'])}`);
+      throw createBadReplyError(node, `status ${describeValue(value['status'])}`);
   }
 }
 
@@ -36,13 +39,16 @@ const maxTextLength = 500;
 
 type LuaMap = Readonly<Record<string, unknown>>;
 
-function isFinal(value: LuaMap): value is Reply {
+function isOkOrRejected(value: LuaMap): value is Reply {
   const { status, code } = value;
   return status === 'ok' || (status === 'rejected' && typeof code === 'string');
 }
 
-/** An unknown code of a newer node becomes a part of the message. */
-function failure(value: LuaMap, options: { node: string; outcome: 'not-applied' | 'unknown' }): NodeError {
+/** Creates the error that a Lua function has reported. An unknown code, from a newer node, becomes a part of the message. */
+function createReportedError(
+  value: LuaMap,
+  options: { node: string; outcome: 'not-applied' | 'unknown' },
+): NodeError {
   const { code, message } = value;
   const text = typeof message === 'string' ? message.slice(0, maxTextLength) : 'No message';
   return isNodeErrorCode(code)
@@ -50,20 +56,25 @@ function failure(value: LuaMap, options: { node: string; outcome: 'not-applied' 
     : new NodeError('NODE_FAILURE', { ...options, message: `${text} (code ${describeValue(code)})` });
 }
 
-function badReply(node: string, what: string): NodeError {
-  return new NodeError('BAD_REPLY', { outcome: 'unknown', node, message: `The node replied with ${what}` });
+function createBadReplyError(node: string, description: string): NodeError {
+  return new NodeError('BAD_REPLY', {
+    outcome: 'unknown',
+    node,
+    message: `The node replied with ${description}`,
+  });
 }
 
-/** Strings and numbers as they are, any other value by its type. */
+/** Describes a value for an error message: a string or a number literally, any other value by its type. */
 function describeValue(value: unknown): string {
   if (typeof value === 'number' || value === undefined) return String(value);
-  return typeof value === 'string' ? JSON.stringify(value.slice(0, maxTextLength)) : kindOf(value);
+  return typeof value === 'string' ? JSON.stringify(value.slice(0, maxTextLength)) : describeType(value);
 }
 
-function kindOf(value: unknown): string {
+function describeType(value: unknown): string {
   if (value === null || value === undefined) return 'nothing';
   return Array.isArray(value) ? 'an array' : `a ${typeof value}`;
 }
 
+/** True if the reply is a rejection with this code. */
 export const isRejected = (reply: Reply, code: string): boolean =>
   reply.status === 'rejected' && reply.code === code;

@@ -1,15 +1,15 @@
 /** A member of a {@link SwapRemoveSet}. */
 export interface Indexed {
-  /** The position in the set, which alone writes it; -1 outside. */
+  /** The member's position in the set, or -1 while it is not in the set. Only the set changes this field. */
   index: number;
 }
 
 /**
  * An unordered set for thousands of insertions and removals per second.
  *
- * A `Set` allocates a new table every few dozen insertions. Once the `Set` is in the old generation, so are its discarded tables,
- * and they keep removed members alive until the next full garbage collection. This affected half of all replies, each copied
- * twice. An array does not retain removed members.
+ * A `Set` allocates a new table every few dozen insertions. Once the `Set` is in V8's old generation, so are its discarded tables,
+ * and they keep removed members alive until the next full garbage collection. With pending calls as members, the garbage collector
+ * would copy half of all replies twice. An array does not retain removed members.
  */
 export class SwapRemoveSet<T extends Indexed> {
   readonly #members: T[] = [];
@@ -23,7 +23,7 @@ export class SwapRemoveSet<T extends Indexed> {
     this.#members.push(member);
   }
 
-  /** Returns false if it is not a member. */
+  /** Removes a member by moving the last member into its position. Returns false if the set does not contain it. */
   delete(member: T): boolean {
     const { index } = member;
     if (this.#members[index] !== member) return false;
@@ -36,7 +36,7 @@ export class SwapRemoveSet<T extends Indexed> {
     return true;
   }
 
-  /** Returns a copy, so the set can change during iteration. */
+  /** Returns a copy of the members, so the set can change during iteration. */
   all(): readonly T[] {
     return [...this.#members];
   }

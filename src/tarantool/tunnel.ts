@@ -15,21 +15,23 @@ interface TunnelOptions {
 
 type RelayConnection = Pick<TarantoolNode, 'name' | 'start' | 'stop' | 'call'>;
 
-/** The most that the relay takes in one call. */
+/** The largest number of bytes that the relay accepts in one call. */
 const maxChunkBytes = 256 * 1024;
 /** The relay waits for the far end for at most 5 s in each call. */
 const callTimeoutMs = 7_000;
 
-const readReply = z.object({ bytes: z.string() });
-const writeReply = z.object({ written: z.number().int().min(0) });
+const readReplySchema = z.object({ bytes: z.string() });
+const writeReplySchema = z.object({ written: z.number().int().min(0) });
 
 /**
- * A byte stream to a node through another one, the relay: records/tunnel.lua. Each direction has one call in flight, which keeps
- * the bytes in order and passes back pressure on. Any failure destroys the stream, as with a socket.
+ * A byte stream to a node that the gateway cannot reach directly. Another node, the relay, holds the socket to it, and the gateway
+ * reads and writes that socket by calling a function of the relay (records/tunnel.lua). Each direction has one call in flight, which
+ * keeps the bytes in order and propagates backpressure. Any failure destroys the stream, as with a socket.
  */
 export class Tunnel extends Duplex {
   readonly #options: TunnelOptions;
   readonly #relay: RelayConnection;
+  /** Resolves when the relay has connected to the far end. */
   readonly #opened: Promise<unknown>;
 
   /** Connects. Never emits an event synchronously. */
@@ -42,15 +44,18 @@ export class Tunnel extends Duplex {
   private constructor(options: TunnelOptions) {
     super();
     this.#options = options;
+
     let onLogin: (() => void) | undefined;
     const login = new Promise<void>((resolve) => {
       onLogin = resolve;
     });
     this.#relay = options.connect((phase) => {
       if (phase.phase === 'ready') onLogin?.();
+      // `waiting` means that the connection to the relay has failed or closed.
       if (phase.phase === 'waiting') this.#fail(phase.reason);
     });
-    this.#opened = login.then(() => this.#call({ action: 'open', to: options.to }));
+
+    this.#opened = login.then(() => this.#callRelay({ action: 'open', to: options.to }));
     this.#opened.catch((error: unknown) => this.#fail(error));
   }
 
@@ -71,12 +76,12 @@ export class Tunnel extends Duplex {
     onDestroyed(error);
   }
 
-  /** Resolves to at least one byte. */
+  /** Polls the relay until the far end has sent at least one byte. */
   async #receive(): Promise<Buffer> {
     await this.#opened;
     for (;;) {
-      const reply = await this.#call({ action: 'read' });
-      const { bytes } = parseAs(readReply, reply, 'a reply of a tunnel');
+      const reply = await this.#callRelay({ action: 'read' });
+      const { bytes } = parseAs(readReplySchema, reply, 'a reply of a tunnel');
       if (bytes !== '') return Buffer.from(bytes, 'base64');
     }
   }
@@ -86,13 +91,15 @@ export class Tunnel extends Duplex {
     let offset = 0;
     while (offset < bytes.length) {
       const chunk = bytes.toString('base64', offset, offset + maxChunkBytes);
-      const reply = await this.#call({ action: 'write', bytes: chunk });
-      offset += parseAs(writeReply, reply, 'a reply of a tunnel').written;
+      const reply = await this.#callRelay({ action: 'write', bytes: chunk });
+      const { written } = parseAs(writeReplySchema, reply, 'a reply of a tunnel');
+      offset += written;
     }
   }
 
-  async #call(request: object): Promise<unknown> {
+  async #callRelay(request: object): Promise<unknown> {
     const deadlineAt = this.#options.clock.now() + callTimeoutMs;
+    // The status function also serves tunnels: it takes their requests as its second argument.
     const reply = await this.#relay.call('replicaset.status', [null, request], deadlineAt);
     if (reply.status === 'rejected') throw new Error(String(reply['message']));
     return reply;
