@@ -1,8 +1,8 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';
-import { Children, durationBuckets, prefix } from './prometheus.js';
+import { SeriesCache, durationBuckets, prefix } from './prometheus.js';
 
-/** Measures the calls of functions on nodes. Returns a function that stops it. */
+/** Measures the calls of stored functions on Tarantool nodes. Returns a function that stops measuring. */
 export function observeCalls(
   registry: Registry,
   cluster: ClusterSource<Pick<ReplicaSetSource, 'onCall'>>,
@@ -26,14 +26,16 @@ export function observeCalls(
     labelNames: ['shard', 'function'],
     registers: [registry],
   });
-  return cluster.attach((replicaSet, label) => {
-    const durationsOf = new Children((node: string, fn: string) =>
-      durations.labels({ ...label, node, function: fn }),
+
+  // The callback runs once for each shard, and returns the function that removes its listener.
+  return cluster.attach((replicaSet, shardLabel) => {
+    const durationSeries = new SeriesCache((node: string, fn: string) =>
+      durations.labels({ ...shardLabel, node, function: fn }),
     );
     return replicaSet.onCall(({ node, fn, attempt, durationMs, failure }) => {
-      durationsOf.get(node, fn).observe(durationMs / 1_000);
-      if (failure !== null) failures.inc({ ...label, node, reason: failure.code });
-      if (attempt > 1) retries.inc({ ...label, function: fn });
+      durationSeries.get(node, fn).observe(durationMs / 1_000);
+      if (failure !== null) failures.inc({ ...shardLabel, node, reason: failure.code });
+      if (attempt > 1) retries.inc({ ...shardLabel, function: fn });
     });
   });
 }

@@ -1,38 +1,60 @@
-/** The shards as metrics and traces read them. */
-export interface ClusterSource<R> {
-  /** Calls `attach` for each shard, also for later ones, and its result when that is removed. Returns a function that detaches all. */
-  attach(attach: (replicaSet: R, label: ShardLabel) => () => void): () => void;
-  /** Null without `sharding`. */
+/*
+ * What metrics and traces read from the cluster. These types repeat parts of types in src/shards, src/replicaset and src/tarantool,
+ * because this folder must not import those folders. A shard is one replica set: a leader and its followers. A cluster without
+ * sharding has one shard.
+ */
+
+export interface ClusterSource<ReplicaSet> {
+  /**
+   * Calls `onShard` for each current and future shard. `onShard` returns a cleanup function, which runs when its shard is removed.
+   * Returns a function that detaches from all shards.
+   */
+  attach(onShard: (replicaSet: ReplicaSet, label: ShardLabel) => () => void): () => void;
+  /** Returns the current distribution of the buckets. Null unless the cluster is sharded. */
   readonly readBuckets: (() => ObservedBuckets) | null;
 }
 
-/** Empty without `sharding`. */
+/** The label that names a shard in metrics and spans. Empty unless the cluster is sharded. */
 export type ShardLabel = { readonly shard?: string };
 
+/** The distribution of the buckets: numbered sets of rows, each of which moves between shards as a whole. */
 export interface ObservedBuckets {
   readonly shards: readonly {
     readonly name: string;
-    readonly buckets: Counts<'active' | 'sending' | 'receiving' | 'garbage'> | null;
+    /** The number of buckets in each state; null if the shard is unreachable. */
+    readonly buckets: NumberFields<'active' | 'sending' | 'receiving' | 'garbage'> | null;
   }[];
-  readonly missing: Counts<'size'>;
-  readonly duplicated: Counts<'size'>;
+  /** The buckets that no reachable shard reports. */
+  readonly missing: { readonly size: number };
+  /** The buckets that several shards report. */
+  readonly duplicated: { readonly size: number };
+  /** The number of buckets that must move until every shard has its share. */
   readonly toMove: number;
 }
 
+/**
+ * The state and the events of one replica set. Each `on…` method returns a function that removes the listener. A background
+ * listener does not keep an idle gateway from polling the nodes less often.
+ */
 export interface ReplicaSetSource {
+  /** The current state of the replica set, as the gateway knows it from polling the nodes. */
   readonly view: {
     readonly term: number;
+    /** The name of the writable leader; null if there is none. */
     readonly leader: string | null;
     readonly nodes: readonly ObservedNode[];
+    /** What keeps the stored spaces (tables) from being as config.yaml declares them. */
     readonly declarationProblems?: readonly unknown[] | undefined;
   };
   readonly counts: {
-    readonly requests: Counts<'completed' | 'expired' | 'cancelled' | 'failed' | 'refused' | 'inFlight'>;
-    readonly buffer: Counts<
+    readonly requests: NumberFields<
+      'completed' | 'expired' | 'cancelled' | 'failed' | 'refused' | 'inFlight'
+    >;
+    /** The queue of requests that wait for a node to become available. */
+    readonly buffer: NumberFields<
       'drained' | 'expired' | 'cancelled' | 'aborted' | 'refused' | 'waiting' | 'waitingBytes'
     >;
   };
-  /** Each of these returns a function that removes the listener. */
   onLeadership(
     listener: (event: ObservedLeadershipEvent) => void,
     options: { readonly isBackground: boolean },
@@ -42,32 +64,38 @@ export interface ReplicaSetSource {
   onWait(listener: (wait: FinishedWait) => void): () => void;
 }
 
-type Counts<Name extends string> = Readonly<Record<Name, number>>;
+type NumberFields<Name extends string> = Readonly<Record<Name, number>>;
 
+/** Why a running node can be sick: its disk is slow, or it lacks CPU time. A sick leader resigns. */
 export const sicknessReasons = ['slow-disk', 'starved'] as const;
 type SicknessReason = (typeof sicknessReasons)[number];
 
 export interface ObservedLeadershipEvent {
   readonly kind: 'ELECTED' | 'LOST';
-  /** Why the previous leader has resigned. */
+  /** Why the previous leader has resigned; absent if it has not. */
   readonly reason?: SicknessReason | undefined;
 }
 
+/** See `NodeHealth` in src/tarantool/node-health.ts. */
 export interface ObservedHealth {
+  /** Null while the node is healthy. `obstacle` says what keeps a sick leader from resigning. */
   readonly sickness: { readonly reason: SicknessReason; readonly obstacle: string | null } | null;
+  /** The last resignation that the node knows of. */
   readonly resignation: {
     readonly leader: string;
     readonly term: number;
     readonly reason: SicknessReason;
     readonly ageSeconds: number;
   } | null;
-  readonly delays: Counts<'pauseSeconds' | 'diskSeconds' | 'longPauses'>;
+  readonly delays: NumberFields<'pauseSeconds' | 'diskSeconds' | 'longPauses'>;
 }
 
 export interface ObservedNode {
   readonly name: string;
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
+  /** The node through which the gateway reaches this node; absent for a direct connection. */
   readonly via?: string | undefined;
+  /** What the node has last reported; null if nothing is known. `NodeStatus` in src/tarantool/node-status.ts describes the fields. */
   readonly status: {
     readonly memory: {
       readonly used: number;
@@ -75,7 +103,7 @@ export interface ObservedNode {
       readonly reserved?: number | undefined;
       readonly outcomes?: number | undefined;
     } | null;
-    readonly disk?: Counts<'free' | 'needed'> | undefined;
+    readonly disk?: NumberFields<'free' | 'needed'> | undefined;
     readonly handoverTerm?: number | undefined;
     readonly packageVersion?: string | undefined;
     readonly declaration?: { readonly hash: string; readonly ofGateways: readonly string[] } | undefined;
@@ -86,6 +114,7 @@ export interface ObservedNode {
       readonly upstream: { readonly status: string; readonly lagSeconds: number | null } | null;
     }[];
   } | null;
+  /** How far the node's clock is ahead of the gateway's; null if unknown. */
   readonly clocksAhead: { readonly wallMs: number } | null;
 }
 
@@ -93,15 +122,18 @@ export interface ObservedNode {
 export interface FinishedCall {
   readonly node: string;
   readonly fn: string;
-  /** Counts the calls of one request from 1. */
+  /** 1 for the first call of a request, 2 for its first retry, and so on. */
   readonly attempt: number;
   readonly durationMs: number;
+  /** Null if the call has not failed. `outcome` tells whether a failed call may have taken effect. */
   readonly failure: { readonly code: string; readonly outcome: string } | null;
 }
 
 /** The time that a request waited because no node could serve it. */
 export interface FinishedWait {
+  /** The kind of node that the request needed, such as the leader. */
   readonly target: string;
   readonly durationMs: number;
+  /** How the wait ended. */
   readonly result: string;
 }

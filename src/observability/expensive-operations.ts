@@ -1,4 +1,10 @@
-import { Kind, OperationTypeNode, type OperationDefinitionNode, type SelectionSetNode } from 'graphql';
+import {
+  Kind,
+  OperationTypeNode,
+  type OperationDefinitionNode,
+  type SelectionNode,
+  type SelectionSetNode,
+} from 'graphql';
 import type { Clock } from '../base/clock.js';
 import { kindOf } from '../base/operation-kind.js';
 import type {
@@ -9,109 +15,178 @@ import type {
   ReadDescription,
 } from './operation-observer.js';
 
-/** The totals of the operations with one signature. A subscription or live query has only reads. */
+/** The totals of the GraphQL operations with one signature. For subscriptions and live queries, only the reads are counted. */
 export interface OperationCost {
+  /** The text of the operation without any values: `query Staff { employees(filter) { totalCount } }`. */
   readonly signature: string;
   count: number;
   totalMs: number;
   maxMs: number;
   rowsExamined: number;
+  /** The database read that examined the most rows; null if no rows were examined. */
   largestRead: ReadDescription | null;
 }
 
-/** A quarter of an hour: totals since the start would hide what is slow now. */
-const [periodMs, periods] = [300_000, 3];
-/** Clients choose their documents. In a full period, a new signature replaces the cheapest. */
-const [maxSignatures, maxSignatureLength] = [200, 400];
-const maxListed = 20;
-/** About what a node examines. It ranks live queries, which have no duration. */
+type CostsBySignature = Map<string, OperationCost>;
+
+interface Period {
+  /** The time of the clock, in units of `periodMs`. */
+  readonly number: number;
+  readonly costs: CostsBySignature;
+}
+
+/** Costs are kept for three periods of five minutes: totals since the start would hide what is slow now. */
+const periodMs = 300_000;
+const keptPeriods = 3;
+/** Clients choose their documents, so the number and the length of signatures need limits. */
+const maxSignaturesPerPeriod = 200;
+const maxSignatureLength = 400;
+const maxListedOperations = 20;
+/** About how many rows a node examines in a millisecond. */
 const rowsPerMs = 1_000;
 
-const weightOf = ({ totalMs, rowsExamined }: OperationCost): number =>
-  Math.max(totalMs, rowsExamined / rowsPerMs);
-
-/** Sums up the recent operations of this gateway. It keeps no literals, aliases, variables or subjects. */
+/** Sums up the costs of the recent operations of this gateway. It keeps no literals, aliases, variables or identities of users. */
 export class ExpensiveOperations implements OperationObserver {
   readonly #clock: Clock;
-  readonly #signatures = new WeakMap<OperationDefinitionNode, string>();
-  /** A ring, by the number of the period. */
-  readonly #periods: { readonly number: number; readonly costs: Map<string, OperationCost> }[] = [];
+  readonly #signatureCache = new WeakMap<OperationDefinitionNode, string>();
+  /** A ring buffer, indexed by the number of the period modulo `keptPeriods`. */
+  readonly #periods: Period[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
+  /** Adds a finished database read to the cost of its operation. */
   readEnded({ definition }: ObservedOperation, read: ObservedRead): void {
     if (definition === null) return;
-    const cost = this.#costOf(definition);
+
+    const cost = this.#getOrAddCurrentCost(definition);
     cost.rowsExamined += read.rowsExamined;
-    if (isLarger(read, cost)) cost.largestRead = read.describe();
+    if (exceedsLargestRead(read, cost)) cost.largestRead = read.describe();
   }
 
+  /** Adds the duration of a query or a mutation, unless it was rejected before its execution. */
   completed({ definition, isAdmitted }: ObservedOperation, { durationMs }: OperationResult): void {
-    if (!isAdmitted || definition === null || kindOf(definition) === OperationTypeNode.SUBSCRIPTION) return;
-    const cost = this.#costOf(definition);
+    if (!isAdmitted || definition === null) return;
+    if (kindOf(definition) === OperationTypeNode.SUBSCRIPTION) return;
+
+    const cost = this.#getOrAddCurrentCost(definition);
     cost.count += 1;
     cost.totalMs += durationMs;
     cost.maxMs = Math.max(cost.maxMs, durationMs);
   }
 
-  /** The most expensive first. */
+  /** Returns the totals of the recent periods, the most expensive operation first. */
   list(): readonly OperationCost[] {
-    const recent = this.#periods.filter(({ number }) => number > this.#period - periods);
-    const sums = new Map<string, OperationCost>();
-    for (const cost of recent.flatMap(({ costs }) => [...costs.values()])) {
-      const sum = sums.get(cost.signature) ?? addEntry(sums, cost.signature);
-      for (const key of ['count', 'totalMs', 'rowsExamined'] as const) sum[key] += cost[key];
-      sum.maxMs = Math.max(sum.maxMs, cost.maxMs);
-      if (cost.largestRead !== null && isLarger(cost.largestRead, sum)) sum.largestRead = cost.largestRead;
+    const recentPeriods = this.#periods.filter(
+      ({ number }) => number > this.#currentPeriodNumber - keptPeriods,
+    );
+
+    const totals: CostsBySignature = new Map();
+    for (const period of recentPeriods) {
+      for (const cost of period.costs.values()) {
+        const total = getOrAddCost(totals, cost.signature);
+        addToTotal(total, cost);
+      }
     }
-    return [...sums.values()].toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, maxListed);
+
+    const ranking = [...totals.values()].toSorted((a, b) => estimateWorkMs(b) - estimateWorkMs(a));
+    return ranking.slice(0, maxListedOperations);
   }
 
-  get #period(): number {
+  get #currentPeriodNumber(): number {
     return Math.floor(this.#clock.now() / periodMs);
   }
 
-  #costOf(definition: OperationDefinitionNode): OperationCost {
-    let signature = this.#signatures.get(definition);
-    if (signature === undefined) this.#signatures.set(definition, (signature = signatureOf(definition)));
-    const number = this.#period;
-    let period = this.#periods[number % periods];
-    if (period?.number !== number) period = this.#periods[number % periods] = { number, costs: new Map() };
-    const { costs } = period;
-    if (costs.size >= maxSignatures && !costs.has(signature))
-      costs.delete([...costs.values()].reduce((a, b) => (weightOf(b) < weightOf(a) ? b : a)).signature);
-    return costs.get(signature) ?? addEntry(costs, signature);
+  /** Returns the entry of an operation in the current period. In a full period, a new entry replaces the cheapest. */
+  #getOrAddCurrentCost(definition: OperationDefinitionNode): OperationCost {
+    const signature = this.#getSignature(definition);
+    const { costs } = this.#getOrStartCurrentPeriod();
+    if (costs.size >= maxSignaturesPerPeriod && !costs.has(signature)) removeCheapest(costs);
+    return getOrAddCost(costs, signature);
+  }
+
+  #getSignature(definition: OperationDefinitionNode): string {
+    let signature = this.#signatureCache.get(definition);
+    if (signature === undefined) {
+      signature = printSignature(definition);
+      this.#signatureCache.set(definition, signature);
+    }
+    return signature;
+  }
+
+  #getOrStartCurrentPeriod(): Period {
+    const number = this.#currentPeriodNumber;
+    const slot = number % keptPeriods;
+    const storedPeriod = this.#periods[slot];
+    if (storedPeriod?.number === number) return storedPeriod;
+
+    const newPeriod: Period = { number, costs: new Map() };
+    this.#periods[slot] = newPeriod;
+    return newPeriod;
   }
 }
 
-const isLarger = (
-  { rowsExamined }: Pick<ObservedRead, 'rowsExamined'>,
-  { largestRead }: OperationCost,
-): boolean => rowsExamined > (largestRead?.rowsExamined ?? 0);
+/** Returns the value by which operations are ranked. Live queries have no duration, so examined rows count as time too. */
+function estimateWorkMs({ totalMs, rowsExamined }: OperationCost): number {
+  return Math.max(totalMs, rowsExamined / rowsPerMs);
+}
 
-function addEntry(costs: Map<string, OperationCost>, text: string): OperationCost {
-  // A copy: in V8, a slice keeps the whole document in memory.
-  const signature = Buffer.from(text).toString();
-  const cost = { signature, count: 0, totalMs: 0, maxMs: 0, rowsExamined: 0, largestRead: null };
-  costs.set(signature, cost);
+function exceedsLargestRead(read: Pick<ObservedRead, 'rowsExamined'>, cost: OperationCost): boolean {
+  return read.rowsExamined > (cost.largestRead?.rowsExamined ?? 0);
+}
+
+function addToTotal(total: OperationCost, cost: OperationCost): void {
+  total.count += cost.count;
+  total.totalMs += cost.totalMs;
+  total.rowsExamined += cost.rowsExamined;
+  total.maxMs = Math.max(total.maxMs, cost.maxMs);
+  if (cost.largestRead !== null && exceedsLargestRead(cost.largestRead, total)) {
+    total.largestRead = cost.largestRead;
+  }
+}
+
+function removeCheapest(costs: CostsBySignature): void {
+  const cheapest = [...costs.values()].reduce((a, b) => (estimateWorkMs(b) < estimateWorkMs(a) ? b : a));
+  costs.delete(cheapest.signature);
+}
+
+function getOrAddCost(costs: CostsBySignature, signature: string): OperationCost {
+  const existingCost = costs.get(signature);
+  if (existingCost !== undefined) return existingCost;
+
+  // The signature is built from substrings of a document. In V8, these keep the whole document in memory, but a copy does not.
+  const signatureCopy = Buffer.from(signature).toString();
+  const cost = {
+    signature: signatureCopy,
+    count: 0,
+    totalMs: 0,
+    maxMs: 0,
+    rowsExamined: 0,
+    largestRead: null,
+  };
+  costs.set(signatureCopy, cost);
   return cost;
 }
 
-/** `query Staff { employees(filter) { totalCount } }`. An argument has only its name: even the keys of a JSON literal are data. */
-function signatureOf(definition: OperationDefinitionNode): string {
-  const { name, selectionSet } = definition;
-  const text = `${kindOf(definition)}${name ? ` ${name.value}` : ''}${outlineOf(selectionSet)}`;
+function printSignature(definition: OperationDefinitionNode): string {
+  const name = definition.name ? ` ${definition.name.value}` : '';
+  const text = `${kindOf(definition)}${name}${printSelectionSet(definition.selectionSet)}`;
   return text.length > maxSignatureLength ? `${text.slice(0, maxSignatureLength)}…` : text;
 }
 
-function outlineOf(set: SelectionSetNode | undefined): string {
-  const parts = set?.selections.map((node) => {
-    if (node.kind === Kind.FRAGMENT_SPREAD) return `...${node.name.value}`;
-    if (node.kind === Kind.INLINE_FRAGMENT) return `...${outlineOf(node.selectionSet)}`;
-    const names = node.arguments?.map(({ name }) => name.value).join(', ');
-    return `${node.name.value}${names ? `(${names})` : ''}${outlineOf(node.selectionSet)}`;
-  });
-  return parts === undefined ? '' : ` { ${parts.join(' ')} }`;
+function printSelectionSet(selectionSet: SelectionSetNode | undefined): string {
+  if (selectionSet === undefined) return '';
+  const selections = selectionSet.selections.map(printSelection);
+  return ` { ${selections.join(' ')} }`;
+}
+
+function printSelection(selection: SelectionNode): string {
+  if (selection.kind === Kind.FRAGMENT_SPREAD) return `...${selection.name.value}`;
+  if (selection.kind === Kind.INLINE_FRAGMENT) return `...${printSelectionSet(selection.selectionSet)}`;
+
+  // Only the names of arguments are printed: even the keys of a JSON literal can be personal data.
+  const argumentNames = selection.arguments?.map(({ name }) => name.value) ?? [];
+  const argumentList = argumentNames.length > 0 ? `(${argumentNames.join(', ')})` : '';
+  return `${selection.name.value}${argumentList}${printSelectionSet(selection.selectionSet)}`;
 }

@@ -1,53 +1,61 @@
 import { type ObservedHealth, type ReplicaSetSource, sicknessReasons } from './cluster-source.js';
-import type { Description, Sample } from './prometheus.js';
+import type { MetricDescription, MetricSample } from './prometheus.js';
 import type { ResignationCounter } from './resignation-counter.js';
 
-type Source = Pick<ReplicaSetSource, 'view'>;
-
-interface HealthMetric extends Description {
+interface HealthMetric extends MetricDescription {
+  /** Returns the current samples for one replica set. Its `view` is the state of its nodes, as the gateway knows it. */
   readonly read: (
-    source: Source,
+    replicaSet: Pick<ReplicaSetSource, 'view'>,
     counters: { readonly resignations: ResignationCounter },
-  ) => readonly Sample[];
+  ) => readonly MetricSample[];
 }
 
-/** Reads the samples of each reachable node that reports its health. */
-function readEachNode(
-  read: (health: ObservedHealth, node: string) => readonly Sample[],
+/** Returns a `read` function that calls `sampleNode` for each reachable node that reports its health. */
+function createHealthReader(
+  sampleNode: (health: ObservedHealth, node: string) => readonly MetricSample[],
 ): HealthMetric['read'] {
   return ({ view }) =>
     view.nodes.flatMap(({ name, reach, status }) =>
-      reach === 'reachable' && status?.health !== undefined ? read(status.health, name) : [],
+      reach === 'reachable' && status?.health !== undefined ? sampleNode(status.health, name) : [],
     );
 }
 
-/** The metrics of sick nodes and detours, which each shard has. */
+/**
+ * The metrics about the health of the nodes in a replica set. A node is sick if its disk is slow or it lacks CPU time. A sick leader
+ * resigns, unless an obstacle prevents that.
+ */
 export const healthMetrics: readonly HealthMetric[] = [
   {
     name: 'node_sick',
     help: '1 while the node is sick for this reason, else 0',
     labelNames: ['node', 'reason'],
-    read: readEachNode(({ sickness }, node) =>
-      sicknessReasons.map((reason) => [Number(sickness?.reason === reason), { node, reason }]),
+    read: createHealthReader(({ sickness }, node) =>
+      sicknessReasons.map((reason) => ({
+        value: sickness?.reason === reason ? 1 : 0,
+        labels: { node, reason },
+      })),
     ),
   },
   {
     name: 'sick_leader_stays',
     help: '1 while an obstacle keeps a sick leader from resigning; absent otherwise',
     labelNames: ['node', 'reason', 'obstacle'],
-    read: readEachNode(({ sickness }, node) => {
+    read: createHealthReader(({ sickness }, node) => {
       if (sickness?.obstacle == null) return [];
-      return [[1, { node, reason: sickness.reason, obstacle: sickness.obstacle }]];
+      return [{ value: 1, labels: { node, reason: sickness.reason, obstacle: sickness.obstacle } }];
     }),
   },
   {
     name: 'resignations_total',
     help: 'Times that the node has resigned as a sick leader since this gateway started',
     labelNames: ['node', 'reason'],
-    // Each series begins with 0: otherwise increase() would miss the first resignation.
+    // Each series begins with 0: otherwise Prometheus's increase() would miss the first resignation.
     read: ({ view }, { resignations }) =>
       view.nodes.flatMap(({ name: node }) =>
-        sicknessReasons.map((reason): Sample => [resignations.count(node, reason), { node, reason }]),
+        sicknessReasons.map((reason) => ({
+          value: resignations.getCount(node, reason),
+          labels: { node, reason },
+        })),
       ),
   },
   {
@@ -55,26 +63,26 @@ export const healthMetrics: readonly HealthMetric[] = [
     help: '1 while this gateway reaches the node only through another one; absent otherwise',
     labelNames: ['node', 'via'],
     read: ({ view }) =>
-      view.nodes.flatMap(({ name, reach, via }): Sample[] =>
-        reach === 'reachable' && via !== undefined ? [[1, { node: name, via }]] : [],
+      view.nodes.flatMap(({ name, reach, via }): MetricSample[] =>
+        reach === 'reachable' && via !== undefined ? [{ value: 1, labels: { node: name, via } }] : [],
       ),
   },
   {
     name: 'node_longest_pause_seconds',
     help: 'Longest time of the last hour in which the node responded to nothing',
     labelNames: ['node'],
-    read: readEachNode(({ delays }, node) => [[delays.pauseSeconds, { node }]]),
+    read: createHealthReader(({ delays }, node) => [{ value: delays.pauseSeconds, labels: { node } }]),
   },
   {
     name: 'node_longest_disk_wait_seconds',
     help: 'Longest time of the last hour that a write to the log of the node waited for the disk',
     labelNames: ['node'],
-    read: readEachNode(({ delays }, node) => [[delays.diskSeconds, { node }]]),
+    read: createHealthReader(({ delays }, node) => [{ value: delays.diskSeconds, labels: { node } }]),
   },
   {
     name: 'node_long_pauses',
     help: 'Pauses of the node in the last hour that were longer than two heartbeats',
     labelNames: ['node'],
-    read: readEachNode(({ delays }, node) => [[delays.longPauses, { node }]]),
+    read: createHealthReader(({ delays }, node) => [{ value: delays.longPauses, labels: { node } }]),
   },
 ];

@@ -22,12 +22,13 @@ export class LogOutput implements DestinationStream {
   readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
   /** Bytes of the first queued line that are written already. */
-  #written = 0;
+  #writtenBytes = 0;
   /** True if the rest of a line was dropped, so the next line needs a line break. */
-  #isCut = false;
-  #retry: NodeJS.Timeout | null = null;
-  #dropped = 0;
-  #reported = 0;
+  #needsLineBreak = false;
+  #retryTimer: NodeJS.Timeout | null = null;
+  #droppedLines = 0;
+  /** How many of the dropped lines `onRecovered` has reported. */
+  #reportedLines = 0;
 
   /** `fd` must be non-blocking, unless it is a file. */
   constructor(fd: number) {
@@ -36,18 +37,18 @@ export class LogOutput implements DestinationStream {
 
   /** The number of dropped lines since the start. */
   get dropped(): number {
-    return this.#dropped;
+    return this.#droppedLines;
   }
 
   write(line: string): void {
     const bytes = Buffer.from(line);
     if (this.#queuedBytes + bytes.length > maxQueuedBytes) {
-      this.#dropped += 1;
+      this.#droppedLines += 1;
       return;
     }
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
-    if (this.#retry === null) this.#writeQueued();
+    if (this.#retryTimer === null) this.#writeQueued();
   }
 
   /** Resolves when the queue is empty or the timeout has passed. */
@@ -56,59 +57,82 @@ export class LogOutput implements DestinationStream {
     while (this.#queue.length > 0 && performance.now() < deadlineAt) await delay(retryMs);
   }
 
+  /** Writes lines until the queue is empty or the reader is busy. Any other error drops one line. */
   #writeQueued(): void {
-    let isWorking = false;
-    for (let [line] = this.#queue; line !== undefined; [line] = this.#queue) {
+    let didLastWriteSucceed = false;
+    while (this.#queue[0] !== undefined) {
+      const line = this.#queue[0];
       try {
-        if (this.#isCut) writeSync(this.#fd, '\n');
-        this.#isCut = false;
-        this.#written += writeSync(this.#fd, line, this.#written);
-        isWorking = true;
-        if (this.#written < line.length) continue;
+        this.#writeRestOfLine(line);
+        didLastWriteSucceed = true;
       } catch (error) {
-        if (isBusy(error)) return this.#retryLater();
-        isWorking = false;
-        this.#dropped += 1;
-        this.#isCut ||= this.#written > 0;
+        if (isReaderBusy(error)) {
+          this.#retryLater();
+          return;
+        }
+        didLastWriteSucceed = false;
+        this.#droppedLines += 1;
+        if (this.#writtenBytes > 0) this.#needsLineBreak = true;
       }
-      this.#written = 0;
+
+      this.#writtenBytes = 0;
       this.#queue.shift();
       this.#queuedBytes -= line.length;
     }
-    if (isWorking) this.#report();
+
+    if (didLastWriteSucceed) this.#reportDroppedLines();
+  }
+
+  /** Continues where an earlier attempt to write the line has stopped. Throws if a write fails. */
+  #writeRestOfLine(line: Buffer): void {
+    if (this.#needsLineBreak) {
+      writeSync(this.#fd, '\n');
+      this.#needsLineBreak = false;
+    }
+    do {
+      this.#writtenBytes += writeSync(this.#fd, line, this.#writtenBytes);
+    } while (this.#writtenBytes < line.length);
   }
 
   #retryLater(): void {
-    this.#retry ??= setTimeout(() => {
-      this.#retry = null;
+    this.#retryTimer ??= setTimeout(() => {
+      this.#retryTimer = null;
       this.#writeQueued();
     }, retryMs).unref();
   }
 
-  #report(): void {
-    const [dropped, reported] = [this.#dropped, this.#reported];
-    if (dropped === reported) return;
-    this.#reported = dropped;
-    this.onRecovered(dropped - reported);
-    // The report itself was dropped.
-    if (this.#dropped > dropped) this.#reported = reported;
+  /** Calls `onRecovered` if lines were dropped since the last report. */
+  #reportDroppedLines(): void {
+    const droppedBefore = this.#droppedLines;
+    const reportedBefore = this.#reportedLines;
+    if (droppedBefore === reportedBefore) return;
+
+    // The count is updated first, because `onRecovered` logs a line, which leads to this method again.
+    this.#reportedLines = droppedBefore;
+    this.onRecovered(droppedBefore - reportedBefore);
+
+    const wasReportDropped = this.#droppedLines > droppedBefore;
+    if (wasReportDropped) this.#reportedLines = reportedBefore;
   }
 }
 
-const isBusy = (error: unknown): boolean =>
+const isReaderBusy = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === 'EAGAIN';
 
 /**
- * Opens standard output in non-blocking mode. Pipes and terminals are opened a second time, because the mode of the inherited
+ * Returns a non-blocking descriptor of standard output. Pipes and terminals are opened a second time, because the mode of the inherited
  * descriptor is shared with other processes.
  */
 export function openStandardOutput(): number {
-  if (fstatSync(1).isFile()) return 1;
+  const stdoutFd = 1;
+  if (fstatSync(stdoutFd).isFile()) return stdoutFd;
+
   const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = constants;
   try {
-    return openSync('/proc/self/fd/1', O_WRONLY | O_NONBLOCK | O_NOCTTY);
+    return openSync(`/proc/self/fd/${stdoutFd}`, O_WRONLY | O_NONBLOCK | O_NOCTTY);
   } catch {
-    // A socket (systemd) or a pipe of another user: Node makes both non-blocking when `process.stdout` is first used.
+    // A socket (systemd) or a pipe of another user cannot be opened again.
+    // Node makes both non-blocking when `process.stdout` is first used.
     return process.stdout.fd;
   }
 }

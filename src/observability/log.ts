@@ -15,11 +15,13 @@ interface LogSettings {
   readonly logLevel: string;
 }
 
+/** A parsed log line of the level `error`. */
 export interface ErrorLine {
   readonly msg: string;
   readonly err?: { readonly stack?: string };
 }
 
+/** A logger and the output that it writes to. */
 export interface OpenLog {
   readonly logger: Logger;
   readonly output: LogOutput;
@@ -29,13 +31,17 @@ export interface OpenLog {
 export async function openLog(settings: LogSettings): Promise<OpenLog> {
   const output = new LogOutput(openStandardOutput());
   const destination = process.stdout.isTTY ? await makeReadable(output) : output;
-  return reportDropped(createLog(settings, destination), output);
+  const logger = createLog(settings, destination);
+  reportDroppedLines(logger, output);
+  return { logger, output };
 }
 
 /** A larger log file is emptied at the next start, as the logs of the nodes are. */
 const maxFileBytes = 10 * 1024 * 1024;
+/** pino begins each line with its level, and 50 is `error`. */
+const errorLinePrefix = '{"level":50,';
 
-/** `onError` also gets each line of the level `error`. */
+/** Logs to a file, a JSON object per line. `onError` also gets each line of the level `error`. */
 export function openLogFile(
   path: string,
   settings: LogSettings,
@@ -43,24 +49,27 @@ export function openLogFile(
 ): OpenLog {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (size > maxFileBytes) truncateSync(path);
+
   const output = new LogOutput(openSync(path, 'a'));
   const write = (line: string): void => {
     output.write(line);
-    if (line.startsWith('{"level":50,')) onError?.(JSON.parse(line));
+    if (line.startsWith(errorLinePrefix)) onError?.(JSON.parse(line));
   };
-  return reportDropped(createLog(settings, { write }), output);
-}
-
-function reportDropped(logger: Logger, output: LogOutput): OpenLog {
-  output.onRecovered = (dropped) => logger.error({ dropped }, 'Log lines were dropped');
+  const logger = createLog(settings, { write });
+  reportDroppedLines(logger, output);
   return { logger, output };
 }
 
-export function createLog({ logLevel }: LogSettings, destination: DestinationStream): Logger {
-  return pino({ level: logLevel, serializers: { err: withoutTuples } }, destination);
+/** Makes the logger report the number of lost lines whenever the output works again after a failure. */
+function reportDroppedLines(logger: Logger, output: LogOutput): void {
+  output.onRecovered = (dropped) => logger.error({ dropped }, 'Log lines were dropped');
 }
 
-/** Formats lines for a terminal. The library for it is loaded only there. */
+export function createLog({ logLevel }: LogSettings, destination: DestinationStream): Logger {
+  return pino({ level: logLevel, serializers: { err: serializeErrorWithoutTuples } }, destination);
+}
+
+/** Wraps a destination so that JSON lines are formatted for a terminal. Loads pino-pretty on demand. */
 export async function makeReadable(destination: DestinationStream): Promise<DestinationStream> {
   const { prettyFactory } = await import('pino-pretty');
   const colorize = (process.env['NO_COLOR'] ?? '') === '';
@@ -68,11 +77,11 @@ export async function makeReadable(destination: DestinationStream): Promise<Dest
   return { write: (line) => destination.write(format(line)) };
 }
 
-function withoutTuples(error: unknown): unknown {
+function serializeErrorWithoutTuples(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { message, stack, ...rest } = pino.stdSerializers.err(error);
   return { ...rest, message: cutTuples(message), stack: cutTuples(stack) };
 }
 
-/** Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
+/** Removes tuples (rows) from a message. Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
 export const cutTuples = (text: string): string => text.replaceAll(/\btuple - \[.*\]/g, 'tuple - [...]');

@@ -4,11 +4,11 @@ import { type Address, urlOf } from '../base/address.js';
 import { OperatorError, messageOf } from '../base/errors.js';
 import type { Metrics } from './metrics.js';
 
-type MetricsSource = Pick<Metrics, 'contentType' | 'text' | 'stop'>;
+type ServedMetrics = Pick<Metrics, 'contentType' | 'text' | 'stop'>;
 
 /** Serves `/metrics` at its own address, so that clients of the gateway cannot read it. */
 export class MetricsServer {
-  readonly #metrics: MetricsSource;
+  readonly #metrics: ServedMetrics;
   readonly #address: Address;
   readonly #server = createServer((request, response) => {
     if (request.method !== 'GET' || request.url !== '/metrics') {
@@ -21,12 +21,12 @@ export class MetricsServer {
     );
   });
 
-  constructor(metrics: MetricsSource, address: Address) {
+  constructor(metrics: ServedMetrics, address: Address) {
     this.#metrics = metrics;
     this.#address = address;
   }
 
-  /** Rejects with OperatorError if it cannot listen. */
+  /** Listens, and resolves to the URL of the metrics. Rejects with OperatorError if the server cannot listen. */
   async start(): Promise<{ readonly url: string }> {
     const { host, port } = this.#address;
     try {
@@ -41,6 +41,7 @@ export class MetricsServer {
     return { url: `${urlOf(this.#server, host)}/metrics` };
   }
 
+  /** Stops collecting metrics, and closes the server with all its connections. */
   async stop(): Promise<void> {
     this.#metrics.stop();
     if (!this.#server.listening) return;

@@ -1,6 +1,6 @@
 import { Registry, collectDefaultMetrics } from 'prom-client';
 import type { Clock } from '../base/clock.js';
-import { addBuckets } from './bucket-metrics.js';
+import { addBucketGauges } from './bucket-metrics.js';
 import { observeCalls } from './call-metrics.js';
 import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';
 import type { LogOutput } from './log-output.js';
@@ -8,12 +8,15 @@ import { type OperationMetrics, observeOperations } from './operation-metrics.js
 import { addCounter } from './prometheus.js';
 import { observeReplicaSets } from './replica-set-metrics.js';
 
+/** The state and the events of the cluster, from which metrics are computed. */
 export type MetricsSource = ClusterSource<Omit<ReplicaSetSource, 'onWait'>>;
 
 /** The metrics of one gateway in the text format of Prometheus. */
 export interface Metrics {
   readonly contentType: string;
+  /** The observer to which the gateway reports each GraphQL operation. */
   readonly operations: OperationMetrics;
+  /** Resolves to the response body for a scrape. */
   text(): Promise<string>;
   /** Removes all listeners. */
   stop(): void;
@@ -22,26 +25,31 @@ export interface Metrics {
 interface MetricsOptions {
   readonly clock: Clock;
   readonly logOutput: Pick<LogOutput, 'dropped'>;
+  /** The error codes whose counters start at 0, so that an alert sees the first error. */
   readonly errorCodes: readonly string[];
 }
 
+/** Registers all metrics, and starts to listen to the cluster. */
 export function createMetrics(
   source: MetricsSource,
   { clock, logOutput, errorCodes }: MetricsOptions,
 ): Metrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
+
   const stopReplicaSets = observeReplicaSets(registry, source, clock);
   const stopCalls = observeCalls(registry, source);
-  if (source.readBuckets !== null) addBuckets(registry, source.readBuckets);
+  // Only a sharded cluster has buckets.
+  if (source.readBuckets !== null) addBucketGauges(registry, source.readBuckets);
   addCounter(
     registry,
     {
       name: 'log_lines_dropped_total',
       help: 'Log lines that could not be written: the disk is full, or the reader of standard output is too slow',
     },
-    () => [[logOutput.dropped]],
+    () => [{ value: logOutput.dropped }],
   );
+
   return {
     contentType: registry.contentType,
     operations: observeOperations(registry, errorCodes),

@@ -9,17 +9,20 @@ import type { ObservedOperation, OperationObserver, OperationResult } from './op
 interface OperationLogOptions {
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Queries and mutations that take this long are logged; 0 for none. */
+  /** Queries and mutations that take this long are logged; 0 turns off the lines for slow operations and expensive reads. */
   readonly slowMs: number;
 }
 
 /** In an outage, thousands of operations fail alike. The metrics count all of them. */
-const maxLinesPerSecond = 20;
-/** A limit of their own: scans can go on all day, and must not suppress failures. */
-const maxReadsPerSecond = 5;
-/** Ten calls of a node for one page, and below the budget at which a filter is refused. */
-const minScannedRows = 5_000;
-/** Clients choose the names of their operations. */
+const maxOperationLinesPerSecond = 20;
+/** Expensive reads have a separate limit: they can go on all day, and must not suppress the lines about failures. */
+const maxReadLinesPerSecond = 5;
+/**
+ * A read that examines this many rows is expensive, however fast it is: it takes ten calls of a node. The number is below the limit
+ * at which a filter is refused, so the log warns first.
+ */
+const expensiveReadRows = 5_000;
+/** Clients choose the names of their operations, so names are truncated. */
 const maxNameLength = 100;
 
 /** Errors that the operator has to fix, not the client. */
@@ -32,48 +35,62 @@ const serviceErrors: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Logs operations that failed because of the service, slow ones, and expensive reads, up to a number of lines per second; all others at the
- * level `debug`. Never logs documents or variables: they can contain personal data.
+ * Returns an observer that logs GraphQL operations that were slow or failed because of the service, and expensive database reads,
+ * up to a number of lines per second. All other operations are logged at the level `debug`.
+ * It never logs documents or variables: they can contain personal data.
  */
 export function logOperations({ logger, clock, slowMs }: OperationLogOptions): OperationObserver {
-  const slowAfterMs = slowMs === 0 ? Infinity : slowMs;
-  const limitedTo = (linesPerSecond: number) => {
-    const limiter = new LogRateLimiter(clock, linesPerSecond);
-    return (level: 'info' | 'warn', details: () => object, message: string): void => {
-      if (!logger.isLevelEnabled(level)) return;
-      const suppressed = limiter.take();
-      if (suppressed === null) return;
-      logger[level]({ ...details(), ...(suppressed > 0 && withDeprecatedKeys({ suppressed })) }, message);
-    };
-  };
-  const [write, writeRead] = [limitedTo(maxLinesPerSecond), limitedTo(maxReadsPerSecond)];
+  const logsSlowOperations = slowMs !== 0;
+  const logOperation = createRateLimitedLog(logger, new LogRateLimiter(clock, maxOperationLinesPerSecond));
+  const logRead = createRateLimitedLog(logger, new LogRateLimiter(clock, maxReadLinesPerSecond));
 
   return {
     readEnded(operation, read, durationMs) {
-      if (slowMs === 0 || (durationMs < slowMs && read.rowsExamined < minScannedRows)) return;
-      const details = () => ({
+      const isCheap = durationMs < slowMs && read.rowsExamined < expensiveReadRows;
+      if (!logsSlowOperations || isCheap) return;
+
+      const buildDetails = () => ({
         ...describeOperation(operation),
         ...read.describe(),
         durationMs: Math.round(durationMs),
       });
-      writeRead('info', details, 'Expensive read');
+      logRead('info', buildDetails, 'Expensive read');
     },
+
     eventSent(operation, codes) {
-      if (codes.some((code) => serviceErrors.has(code)))
-        write('warn', () => ({ ...describeOperation(operation), codes }), 'Subscription event failed');
+      if (!hasServiceError(codes)) return;
+      logOperation('warn', () => ({ ...describeOperation(operation), codes }), 'Subscription event failed');
     },
+
     completed(operation, result) {
-      const { codes, durationMs } = result;
-      const details = () => ({ ...describeOperation(operation), ...describeResult(result) });
-      if (codes.some((code) => serviceErrors.has(code))) write('warn', details, 'Operation failed');
-      else if (durationMs >= slowAfterMs && !isSubscription(operation))
-        write('info', details, 'Slow operation');
-      else if (logger.isLevelEnabled('debug')) logger.debug(details(), 'Operation completed');
+      const buildDetails = () => ({ ...describeOperation(operation), ...describeResult(result) });
+      const isSlow = logsSlowOperations && result.durationMs >= slowMs;
+      if (hasServiceError(result.codes)) {
+        logOperation('warn', buildDetails, 'Operation failed');
+      } else if (isSlow && !isSubscription(operation)) {
+        logOperation('info', buildDetails, 'Slow operation');
+      } else if (logger.isLevelEnabled('debug')) {
+        logger.debug(buildDetails(), 'Operation completed');
+      }
     },
   };
 }
 
-/** The log fields that identify an operation. */
+const hasServiceError = (codes: readonly string[]): boolean => codes.some((code) => serviceErrors.has(code));
+
+/** Returns a function that logs a line if the limiter allows it. The details are built only for a line that is written. */
+function createRateLimitedLog(logger: Logger, limiter: LogRateLimiter) {
+  return (level: 'info' | 'warn', buildDetails: () => object, message: string): void => {
+    if (!logger.isLevelEnabled(level)) return;
+    if (!limiter.tryAdmitLine()) return;
+
+    const suppressed = limiter.takeSuppressedCount();
+    const suppressionDetails = suppressed > 0 ? withDeprecatedKeys({ suppressed }) : {};
+    logger[level]({ ...buildDetails(), ...suppressionDetails }, message);
+  };
+}
+
+/** Returns the log fields that identify an operation. */
 export function describeOperation(operation: ObservedOperation): object {
   const { requestId, transport, definition, text, subject } = operation;
   return {
@@ -82,7 +99,7 @@ export function describeOperation(operation: ObservedOperation): object {
     subject,
     kind: definition?.operation ?? null,
     operation: definition?.name?.value.slice(0, maxNameLength) ?? null,
-    // The same hash as in persisted queries.
+    // SHA-256 is also the hash of persisted queries, so the two can be matched.
     documentHash: text === null ? null : createHash('sha256').update(text).digest('hex'),
   };
 }
@@ -98,28 +115,33 @@ const isSubscription = ({ definition }: ObservedOperation): boolean =>
 /** Limits log lines per second and counts the suppressed ones. */
 class LogRateLimiter {
   readonly #clock: Clock;
-  readonly #max: number;
-  #second = 0;
-  #written = 0;
+  readonly #linesPerSecond: number;
+  #currentSecond = 0;
+  #writtenThisSecond = 0;
   #suppressed = 0;
 
-  constructor(clock: Clock, max: number) {
-    this.#max = max;
+  constructor(clock: Clock, linesPerSecond: number) {
+    this.#linesPerSecond = linesPerSecond;
     this.#clock = clock;
   }
 
-  /** Returns how many lines were suppressed since the last one; null if this one must be, too. */
-  take(): number | null {
+  /** Counts a line as written and returns true, or above the limit counts it as suppressed and returns false. */
+  tryAdmitLine(): boolean {
     const second = Math.floor(this.#clock.now() / 1_000);
-    if (second !== this.#second) {
-      this.#second = second;
-      this.#written = 0;
+    if (second !== this.#currentSecond) {
+      this.#currentSecond = second;
+      this.#writtenThisSecond = 0;
     }
-    if (this.#written >= this.#max) {
+    if (this.#writtenThisSecond >= this.#linesPerSecond) {
       this.#suppressed++;
-      return null;
+      return false;
     }
-    this.#written++;
+    this.#writtenThisSecond++;
+    return true;
+  }
+
+  /** Returns the number of suppressed lines, and resets it. */
+  takeSuppressedCount(): number {
     const suppressed = this.#suppressed;
     this.#suppressed = 0;
     return suppressed;

@@ -2,21 +2,70 @@ import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { kindOf } from '../base/operation-kind.js';
 import type { OperationObserver } from './operation-observer.js';
-import { addCounter, Children, durationBuckets, prefix } from './prometheus.js';
+import { addCounter, SeriesCache, durationBuckets, prefix } from './prometheus.js';
 
 /** `unknown` if the operation was rejected before its type was known. */
-type Kind = OperationTypeNode | 'unknown';
+type KindLabel = OperationTypeNode | 'unknown';
 
 export interface OperationMetrics extends OperationObserver {
-  /** As `errorCodes`, for spaces that are declared later. */
+  /** Starts the counters of more error codes at 0. A reloaded configuration can bring new codes. */
   addErrorCodes(codes: readonly string[]): void;
 }
 
 /**
- * Counts operations. No label has a value that clients choose, or they could fill the memory of Prometheus.
+ * Returns an observer that counts GraphQL operations.
+ * No label has a value that clients choose, or they could fill the memory of Prometheus.
  * The counters of `errorCodes` start at 0, so that an alert sees the first error.
  */
 export function observeOperations(registry: Registry, errorCodes: readonly string[]): OperationMetrics {
+  const { operations, durations, subscriptions, errors, mutations, repetitions } = registerMetrics(registry);
+  const countExaminedRows = registerExaminedRowsCounter(registry);
+  const operationSeries = new SeriesCache((transport: string, kind: KindLabel) =>
+    operations.labels({ transport, kind }),
+  );
+  const durationSeries = new SeriesCache((transport: string, kind: KindLabel) =>
+    durations.labels({ transport, kind }),
+  );
+
+  function addErrorCodes(codes: readonly string[]): void {
+    for (const code of codes) errors.inc({ code }, 0);
+  }
+
+  function countErrors(codes: readonly string[]): void {
+    for (const code of codes) errors.inc({ code });
+  }
+
+  addErrorCodes(errorCodes);
+  for (const outcome of mutationOutcomes) mutations.inc({ outcome }, 0);
+
+  return {
+    addErrorCodes,
+    started({ transport, definition }) {
+      const isSubscription = definition !== null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
+      if (isSubscription) subscriptions.inc({ transport });
+    },
+    eventSent: (_operation, codes) => countErrors(codes),
+    examined: countExaminedRows,
+    repeated: (mutationName) => repetitions.inc({ operation: mutationName }),
+    requestRejected: (code) => errors.inc({ code }),
+    completed({ transport, definition, isAdmitted }, { codes, durationMs }) {
+      const kind = definition === null ? 'unknown' : kindOf(definition);
+      operationSeries.get(transport, kind).inc();
+      countErrors(codes);
+
+      // The other metrics count only operations that have passed all checks and were executed.
+      if (!isAdmitted) return;
+      if (kind === OperationTypeNode.SUBSCRIPTION) {
+        subscriptions.dec({ transport });
+        return;
+      }
+      if (kind === OperationTypeNode.MUTATION) mutations.inc({ outcome: decideMutationOutcome(codes) });
+      durationSeries.get(transport, kind).observe(durationMs / 1_000);
+    },
+  };
+}
+
+function registerMetrics(registry: Registry) {
   const operations = new Counter({
     name: `${prefix}operations_total`,
     help: 'Completed and rejected operations; kind is unknown if the document could not be read',
@@ -54,78 +103,54 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     labelNames: ['operation'],
     registers: [registry],
   });
-  const examined = new Map<string, number>();
-  addCounter(
-    registry,
-    {
-      name: 'rows_examined_total',
-      help: 'Rows that the nodes have examined for lists, counts and groups',
-      labelNames: ['space'],
-    },
-    () => [...examined].map(([space, rows]) => [rows, { space }]),
-  );
-  const addErrorCodes = (codes: readonly string[]) => {
-    for (const code of codes) errors.inc({ code }, 0);
-  };
-  addErrorCodes(errorCodes);
-  for (const outcome of mutationOutcomes) mutations.inc({ outcome }, 0);
+  return { operations, durations, subscriptions, errors, mutations, repetitions };
+}
 
-  const operationsOf = new Children((transport: string, kind: Kind) =>
-    operations.labels({ transport, kind }),
-  );
-  const durationsOf = new Children((transport: string, kind: Kind) => durations.labels({ transport, kind }));
-  const countErrors = (codes: readonly string[]) => {
-    for (const code of codes) errors.inc({ code });
+/** Returns a function that adds to the number of examined rows of a space (table). */
+function registerExaminedRowsCounter(registry: Registry): (space: string, rows: number) => void {
+  const rowsBySpace = new Map<string, number>();
+  const description = {
+    name: 'rows_examined_total',
+    help: 'Rows that the nodes have examined for lists, counts and groups',
+    labelNames: ['space'],
   };
+  const readSamples = () => [...rowsBySpace].map(([space, rows]) => ({ value: rows, labels: { space } }));
+  addCounter(registry, description, readSamples);
 
-  return {
-    addErrorCodes,
-    started({ transport, definition }) {
-      if (definition !== null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION)
-        subscriptions.inc({ transport });
-    },
-    eventSent: (_operation, codes) => countErrors(codes),
-    examined: (space, rows) => void examined.set(space, (examined.get(space) ?? 0) + rows),
-    repeated: (operation) => repetitions.inc({ operation }),
-    requestRejected: (code) => errors.inc({ code }),
-    completed({ transport, definition, isAdmitted }, { codes, durationMs }) {
-      const kind = definition === null ? 'unknown' : kindOf(definition);
-      operationsOf.get(transport, kind).inc();
-      countErrors(codes);
-      if (!isAdmitted) return;
-      if (kind === OperationTypeNode.MUTATION) mutations.inc({ outcome: mutationOutcomeOf(codes) });
-      if (kind === OperationTypeNode.SUBSCRIPTION) subscriptions.dec({ transport });
-      else durationsOf.get(transport, kind).observe(durationMs / 1_000);
-    },
+  return (space, rows) => {
+    const earlierRows = rowsBySpace.get(space) ?? 0;
+    rowsBySpace.set(space, earlierRows + rows);
   };
 }
 
 /**
  * | outcome | meaning |
  * | --- | --- |
- * | `applied` | all of it, even if the client may not read some fields of the response |
- * | `rejected` | the data or the input does not allow it; what was rejected changed nothing |
- * | `not_applied` | the cluster could not do it in time; what failed changed nothing |
- * | `unknown` | no node confirmed whether it took effect |
+ * | `applied` | the whole mutation took effect, even if the client may not read some fields of the response |
+ * | `rejected` | the data or the input does not allow the mutation; what was rejected changed nothing |
+ * | `not_applied` | the cluster could not apply the mutation in time; what failed changed nothing |
+ * | `unknown` | no node confirmed whether the mutation took effect |
  * | `failed` | a defect |
  */
 const mutationOutcomes = ['applied', 'rejected', 'not_applied', 'unknown', 'failed'] as const;
 
 type MutationOutcome = (typeof mutationOutcomes)[number];
 
-/** An operation can have several mutations: the worst outcome comes first. */
-const outcomeByCode: readonly (readonly [code: string, outcome: MutationOutcome])[] = [
-  ['OUTCOME_UNKNOWN', 'unknown'],
-  ['INTERNAL_SERVER_ERROR', 'failed'],
-  ['CLUSTER_UNAVAILABLE', 'not_applied'],
-  ['OVERLOADED', 'not_applied'],
-  ['DEADLINE_EXCEEDED', 'not_applied'],
-  ['CONFLICT', 'not_applied'],
+/** Ordered from the worst outcome: if an operation has several failed mutations, the first match counts. */
+const failureOutcomes: readonly { readonly code: string; readonly outcome: MutationOutcome }[] = [
+  { code: 'OUTCOME_UNKNOWN', outcome: 'unknown' },
+  { code: 'INTERNAL_SERVER_ERROR', outcome: 'failed' },
+  { code: 'CLUSTER_UNAVAILABLE', outcome: 'not_applied' },
+  { code: 'OVERLOADED', outcome: 'not_applied' },
+  { code: 'DEADLINE_EXCEEDED', outcome: 'not_applied' },
+  { code: 'CONFLICT', outcome: 'not_applied' },
 ];
 
-function mutationOutcomeOf(codes: readonly string[]): MutationOutcome {
-  const [, outcome] = outcomeByCode.find(([code]) => codes.includes(code)) ?? [];
-  if (outcome !== undefined) return outcome;
+/** `codes` are the codes of all errors in the response; empty after a success. */
+function decideMutationOutcome(codes: readonly string[]): MutationOutcome {
+  const worstFailure = failureOutcomes.find(({ code }) => codes.includes(code));
+  if (worstFailure !== undefined) return worstFailure.outcome;
+
   // An executed mutation was permitted, so FORBIDDEN concerns fields of its response.
   return codes.every((code) => code === 'FORBIDDEN') ? 'applied' : 'rejected';
 }

@@ -3,7 +3,7 @@ import type { OperationDefinitionNode } from 'graphql';
 /** Request headers, of which `traceparent` and `tracestate` name a trace (https://www.w3.org/TR/trace-context/). */
 export type TraceContext = Readonly<Record<string, string | string[] | undefined>>;
 
-/** One operation as observers see it; its fields are filled in while it is processed. */
+/** One GraphQL operation as observers see it; its fields are filled in while it is processed. */
 export interface ObservedOperation {
   readonly requestId: string;
   readonly transport: string;
@@ -11,13 +11,13 @@ export interface ObservedOperation {
   readonly subject: string;
   /** Null on transports without headers. */
   readonly traceContext: TraceContext | null;
-  /** Monotonic. */
+  /** When the operation was received, on the monotonic clock. */
   readonly startedAt: number;
-  /** Null until the document is known. */
+  /** The GraphQL document; null until it is known. */
   readonly text: string | null;
   /** Null until the document is parsed and validated. */
   readonly definition: OperationDefinitionNode | null;
-  /** True once every check has passed. */
+  /** True once the operation has passed every check, such as limits and permissions, and may be executed. */
   readonly isAdmitted: boolean;
 }
 
@@ -27,20 +27,25 @@ export interface OperationResult {
   readonly codes: readonly string[];
 }
 
-/** A page, a count or groups, by the names of config.yaml and without values: docs/slow-requests.md. */
+/** Describes a database read by the names in config.yaml, without any values. See docs/slow-requests.md. */
 export interface ReadDescription {
+  /** The space (table) that was read. */
   readonly space: string;
+  /** The kind of read: a page of rows, a count, or an aggregation. */
   readonly read: string;
   readonly filter: readonly string[];
   readonly order: readonly string[];
   readonly rowsExamined: number;
+  /** An index that would make the read cheaper; null if the nodes suggest none. */
   readonly missingIndex: {
     readonly space: string;
     readonly fields: readonly string[];
+    /** What to add to config.yaml to get the index. */
     readonly declare: string;
   } | null;
 }
 
+/** A finished database read. Its description is built only on demand. */
 export interface ObservedRead {
   readonly rowsExamined: number;
   describe(): ReadDescription;
@@ -52,22 +57,25 @@ export interface ReadObserver {
   reportRead(read: ObservedRead, durationMs: number): void;
 }
 
-/** Follows every operation on every transport: each is received once and completed once. Must not throw. */
+/** Follows every operation on every transport: each is received once and completed once. No callback may throw. */
 export interface OperationObserver {
-  /** Its document is not known yet. */
+  /** Called when an operation arrives, before its document is known. */
   readonly received?: (operation: ObservedOperation) => void;
-  /** All checks have passed and its execution begins. Not called for rejected operations. */
+  /** Called when all checks have passed and the execution begins. Not called for rejected operations. */
   readonly started?: (operation: ObservedOperation) => void;
-  /** A subscription sends an event, with the codes of its errors. */
+  /** Called when a subscription sends an event, with the codes of its errors. */
   readonly eventSent?: (operation: ObservedOperation, codes: readonly string[]) => void;
-  /** The own mutation of this name runs again, because what it has read has changed. */
+  /** Called when the custom mutation of this name runs again, because the rows that it has read have changed. */
   readonly repeated?: (name: string) => void;
-  /** A node has replied to one call of a read. */
+  /** Called for each reply of a node to a read, with the number of rows that the node has examined. */
   readonly examined?: (space: string, rows: number) => void;
-  /** A read that has examined rows has its result, or has failed. A shared live query reads on after `completed`. */
+  /**
+   * Called when a read that has examined rows succeeds or fails. This can follow `completed`: a live query that other clients share
+   * continues to read.
+   */
   readonly readEnded?: (operation: ObservedOperation, read: ObservedRead, durationMs: number) => void;
-  /** The response is ready, the client has cancelled, or the subscription has ended. */
+  /** Called when the response is ready, the client has cancelled, or the subscription has ended. */
   readonly completed?: (operation: ObservedOperation, result: OperationResult) => void;
-  /** A request or a WebSocket was rejected with this code before it became an operation. */
+  /** Called when a request or a WebSocket was rejected with this code before it became an operation. */
   readonly requestRejected?: (code: string) => void;
 }

@@ -1,47 +1,59 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import { deprecatedMetrics } from '../base/deprecated-names.js';
 
-/** All metrics of the gateway begin with it; those without it describe the process and come from prom-client. */
+/** The prefix of all metrics of the gateway. Metrics without this prefix describe the process and come from prom-client. */
 export const prefix = 'employee_gateway_';
 
-/** In seconds, from one read in a node's memory to the default REQUEST_TIMEOUT_MS. */
+/** The buckets of duration histograms, in seconds: from one read in a node's memory to the default REQUEST_TIMEOUT_MS. */
 export const durationBuckets = [
   0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-export type Sample = readonly [value: number, labels?: Readonly<Record<string, string>>];
+/** The current value of one series of a metric. */
+export interface MetricSample {
+  readonly value: number;
+  readonly labels?: Readonly<Record<string, string>>;
+}
 
-export interface Description {
+export interface MetricDescription {
+  /** The name without the prefix. */
   readonly name: string;
   readonly help: string;
   readonly labelNames?: string[];
 }
 
-/** Adds a gauge whose samples are read at each scrape, also under its deprecated name. */
-export function addGauge(registry: Registry, description: Description, read: () => readonly Sample[]): void {
-  registry.registerMetric(new Gauge(readAtScrape(description, read)));
-  for (const [deprecated, name] of Object.entries(deprecatedMetrics)) {
-    const copy = { ...description, name: deprecated, help: `Deprecated: use ${prefix}${name}` };
-    if (name === description.name) addGauge(registry, copy, read);
+/** Adds a gauge whose samples are read at each scrape. A renamed gauge is also added under its deprecated name. */
+export function addGauge(
+  registry: Registry,
+  description: MetricDescription,
+  read: () => readonly MetricSample[],
+): void {
+  registry.registerMetric(new Gauge(buildMetricConfig(description, read)));
+
+  for (const [deprecatedName, currentName] of Object.entries(deprecatedMetrics)) {
+    if (currentName !== description.name) continue;
+    const help = `Deprecated: use ${prefix}${currentName}`;
+    addGauge(registry, { ...description, name: deprecatedName, help }, read);
   }
 }
 
 /** Adds a counter whose totals are read at each scrape. */
 export function addCounter(
   registry: Registry,
-  description: Description,
-  read: () => readonly Sample[],
+  description: MetricDescription,
+  read: () => readonly MetricSample[],
 ): void {
-  registry.registerMetric(new Counter(readAtScrape(description, read)));
+  registry.registerMetric(new Counter(buildMetricConfig(description, read)));
 }
 
-const readAtScrape = (description: Description, read: () => readonly Sample[]) => ({
+/** Returns options for prom-client, which calls `collect` at each scrape. That replaces all series with the result of `read`. */
+const buildMetricConfig = (description: MetricDescription, read: () => readonly MetricSample[]) => ({
   ...description,
   name: `${prefix}${description.name}`,
   registers: [],
   collect(this: Counter | Gauge) {
     this.reset();
-    for (const [value, labels = {}] of read()) {
+    for (const { value, labels = {} } of read()) {
       if (this instanceof Gauge) this.set(labels, value);
       else this.inc(labels, value);
     }
@@ -49,25 +61,27 @@ const readAtScrape = (description: Description, read: () => readonly Sample[]) =
 });
 
 /**
- * The child of a metric for each pair of label values. prom-client finds a child by an object of labels, which takes longer
- * than counting. Children are never removed, so label values must be few.
+ * Caches the series of a metric (a "child" in prom-client) for each pair of label values. prom-client finds a series by an object of
+ * labels, which takes longer than counting. Series are never removed, so label values must be few.
  */
-export class Children<First, Second, Child> {
-  readonly #create: (first: First, second: Second) => Child;
-  readonly #children = new Map<First, Map<Second, Child>>();
+export class SeriesCache<FirstLabel, SecondLabel, Series> {
+  readonly #createSeries: (first: FirstLabel, second: SecondLabel) => Series;
+  readonly #byFirstLabel = new Map<FirstLabel, Map<SecondLabel, Series>>();
 
-  constructor(create: (first: First, second: Second) => Child) {
-    this.#create = create;
+  constructor(createSeries: (first: FirstLabel, second: SecondLabel) => Series) {
+    this.#createSeries = createSeries;
   }
 
-  get(first: First, second: Second): Child {
-    return this.#children.get(first)?.get(second) ?? this.#add(first, second);
+  /** Returns the series with these label values, and creates it on first use. */
+  get(first: FirstLabel, second: SecondLabel): Series {
+    return this.#byFirstLabel.get(first)?.get(second) ?? this.#add(first, second);
   }
 
-  #add(first: First, second: Second): Child {
-    const child = this.#create(first, second);
-    const siblings = this.#children.get(first) ?? new Map<Second, Child>();
-    this.#children.set(first, siblings.set(second, child));
-    return child;
+  #add(first: FirstLabel, second: SecondLabel): Series {
+    const series = this.#createSeries(first, second);
+    const bySecondLabel = this.#byFirstLabel.get(first) ?? new Map<SecondLabel, Series>();
+    bySecondLabel.set(second, series);
+    this.#byFirstLabel.set(first, bySecondLabel);
+    return series;
   }
 }

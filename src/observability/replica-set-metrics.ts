@@ -2,227 +2,252 @@ import type { Registry } from 'prom-client';
 import type { Clock } from '../base/clock.js';
 import { withDeprecatedKeys } from '../base/deprecated-names.js';
 import type { ClusterSource, ObservedNode, ReplicaSetSource, ShardLabel } from './cluster-source.js';
+import { countElections, type ElectionCounter } from './election-counter.js';
 import { healthMetrics } from './health-metrics.js';
-import { addCounter, addGauge, type Description, type Sample } from './prometheus.js';
+import { addCounter, addGauge, type MetricDescription, type MetricSample } from './prometheus.js';
 import { countResignations, type ResignationCounter } from './resignation-counter.js';
 
-type Source = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership' | 'onView'>;
+/** `view` is the current state of the nodes, as the gateway knows it. `counts` are the totals of the gateway's requests. */
+type ObservedReplicaSet = Pick<ReplicaSetSource, 'view' | 'counts' | 'onLeadership' | 'onView'>;
+type ObservedStatus = NonNullable<ObservedNode['status']>;
 
-/** What is counted for one shard between scrapes. */
-interface Counters {
-  readonly elections: Elections;
+/** Counters of the events that happen between scrapes. */
+interface EventCounters {
+  readonly elections: ElectionCounter;
   readonly resignations: ResignationCounter;
 }
 
-interface Metric extends Description {
-  readonly read: (source: Source, counters: Counters) => readonly Sample[];
+interface ObservedShard {
+  readonly label: ShardLabel;
+  readonly counters: EventCounters;
 }
 
-/** Adds the metrics that each shard has. Returns a function that removes their listeners. */
+interface ReplicaSetMetric extends MetricDescription {
+  /** Returns the current samples for one replica set, without the label `shard`. */
+  readonly read: (replicaSet: ObservedReplicaSet, counters: EventCounters) => readonly MetricSample[];
+}
+
+/** Adds the metrics that each replica set (shard) of the cluster has. Returns a function that removes their listeners. */
 export function observeReplicaSets(
   registry: Registry,
-  cluster: ClusterSource<Source>,
+  cluster: ClusterSource<ObservedReplicaSet>,
   clock: Clock,
 ): () => void {
-  const shards = new Map<Source, { readonly label: ShardLabel; readonly counters: Counters }>();
-  for (const { read, labelNames = [], ...description } of metrics) {
-    const add = description.name.endsWith('_total') ? addCounter : addGauge;
-    add(registry, { ...description, labelNames: ['shard', ...labelNames] }, () =>
-      [...shards].flatMap(([source, { label, counters }]) =>
-        read(source, counters).map(([value, labels]): Sample => [value, { ...label, ...labels }]),
-      ),
-    );
+  const shards = new Map<ObservedReplicaSet, ObservedShard>();
+
+  for (const metric of metrics) {
+    const { name, help, labelNames = [] } = metric;
+    const description = { name, help, labelNames: ['shard', ...labelNames] };
+    const addMetric = name.endsWith('_total') ? addCounter : addGauge;
+    addMetric(registry, description, () => sampleAllShards(metric, shards));
   }
-  return cluster.attach((source, label) => {
-    const elections = countElections(source, clock);
-    const resignations = countResignations(source, clock);
-    shards.set(source, { label, counters: { elections, resignations } });
+
+  // The callback runs once for each shard, and returns the cleanup for the removal of that shard.
+  return cluster.attach((replicaSet, label) => {
+    const elections = countElections(replicaSet, clock);
+    const resignations = countResignations(replicaSet, clock);
+    shards.set(replicaSet, { label, counters: { elections, resignations } });
     return () => {
-      shards.delete(source);
+      shards.delete(replicaSet);
       elections.stop();
       resignations.stop();
     };
   });
 }
 
-type Elections = ReturnType<typeof countElections>;
-
-function countElections(source: Source, clock: Clock) {
-  const changes = { LOST: 0, ELECTED: 0 };
-  let failovers = 0;
-  let ledTerm = source.view.leader === null ? null : source.view.term;
-  let lastLeader = source.view.leader;
-  let totalMs = 0;
-  let leaderlessSince = source.view.leader === null ? clock.now() : null;
-  const leaderlessMs = () => totalMs + (leaderlessSince === null ? 0 : clock.now() - leaderlessSince);
-  const stop = source.onLeadership(
-    ({ kind, reason }) => {
-      const { leader, term } = source.view;
-      const isOnlyAnotherWay = kind === 'ELECTED' && leader === lastLeader && term === ledTerm;
-      if (isOnlyAnotherWay) return;
-      lastLeader = leader;
-      changes[kind] += 1;
-      totalMs = leaderlessMs();
-      leaderlessSince = kind === 'LOST' ? clock.now() : null;
-      if (kind === 'LOST') return;
-      const hasResigned = reason !== undefined && term !== ledTerm;
-      if (ledTerm !== null && (hasResigned || hasFailedOver(source, ledTerm))) failovers += 1;
-      ledTerm = term;
-    },
-    { isBackground: true },
-  );
-  return { changes, failovers: () => failovers, leaderlessMs, stop };
+function sampleAllShards(
+  metric: ReplicaSetMetric,
+  shards: ReadonlyMap<ObservedReplicaSet, ObservedShard>,
+): MetricSample[] {
+  const samples: MetricSample[] = [];
+  for (const [replicaSet, shard] of shards) {
+    for (const { value, labels } of metric.read(replicaSet, shard.counters)) {
+      samples.push({ value, labels: { ...shard.label, ...labels } });
+    }
+  }
+  return samples;
 }
 
-/** In the same term, the gateway has only reconnected. */
-const hasFailedOver = ({ view }: Source, ledTerm: number): boolean =>
-  view.term > ledTerm && !view.nodes.some(({ status }) => (status?.handoverTerm ?? -1) >= ledTerm);
+function listReachableNodes({ view }: ObservedReplicaSet): ObservedNode[] {
+  return view.nodes.filter(({ reach }) => reach === 'reachable');
+}
 
-const reachable = ({ view }: Source) => view.nodes.filter(({ reach }) => reach === 'reachable');
+/** Returns a `read` function with one sample for each reachable node, except where `getValue` returns undefined. */
+function createStatusReader(
+  getValue: (status: ObservedStatus) => number | undefined,
+): ReplicaSetMetric['read'] {
+  return (replicaSet) =>
+    listReachableNodes(replicaSet).flatMap(({ name, status }) => {
+      const value = status === null ? undefined : getValue(status);
+      return value === undefined ? [] : [{ value, labels: { node: name } }];
+    });
+}
 
-/** A sample for each reachable node that reports the value. */
-const byNode = (valueOf: (status: NonNullable<ObservedNode['status']>) => number | null | undefined) => ({
-  labelNames: ['node'],
-  read: (source: Source) =>
-    reachable(source).flatMap(({ name, status }): Sample[] => {
-      const value = status && valueOf(status);
-      return value == null ? [] : [[value, { node: name }]];
-    }),
-});
+/** Returns the replication streams from each peer into each reachable node, with their labels. */
+function listUpstreams(replicaSet: ObservedReplicaSet) {
+  return listReachableNodes(replicaSet).flatMap(({ name, status }) => {
+    const links = status?.replication ?? [];
+    return links.map(({ peer, upstream }) => ({ upstream, labels: { node: name, peer } }));
+  });
+}
 
-const upstreams = (source: Source) =>
-  reachable(source).flatMap(({ name, status }) =>
-    (status?.replication ?? []).map(({ peer, upstream }) => ({ upstream, labels: { node: name, peer } })),
-  );
-
-/** A name that ends in `_total` is a counter. */
-const metrics: readonly Metric[] = [
+/**
+ * A metric whose name ends in `_total` is a counter; all others are gauges. The declaration is the part of config.yaml that defines
+ * the spaces (tables). Nodes and gateways identify it by its hash.
+ */
+const metrics: readonly ReplicaSetMetric[] = [
   {
     name: 'leadership_changes_total',
     help: 'Leaders that this gateway saw lost and elected',
     labelNames: ['kind'],
     read: (_, { elections }) =>
-      Object.entries(elections.changes).map(([kind, count]) => [count, { kind: kind.toLowerCase() }]),
+      Object.entries(elections.changes).map(([kind, count]) => ({
+        value: count,
+        labels: { kind: kind.toLowerCase() },
+      })),
   },
   {
     name: 'failovers_total',
     help: 'Elections that this gateway saw after a leader failed or resigned: not after a transfer or a shutdown',
-    read: (_, { elections }) => [[elections.failovers()]],
+    read: (_, { elections }) => [{ value: elections.getFailoverCount() }],
   },
   {
     name: 'leaderless_seconds_total',
     help: 'Time without a writable leader, up to now',
-    read: (_, { elections }) => [[elections.leaderlessMs() / 1000]],
+    read: (_, { elections }) => [{ value: elections.getLeaderlessMs() / 1000 }],
   },
   {
     name: 'term',
     help: 'Highest term that a leader or a majority has confirmed',
-    read: ({ view }) => [[view.term]],
+    read: ({ view }) => [{ value: view.term }],
   },
   {
     name: 'node_is_leader',
     help: '1 for the writable leader, 0 for other nodes',
     labelNames: ['node'],
-    read: ({ view }) => view.nodes.map(({ name }) => [Number(name === view.leader), { node: name }]),
+    read: ({ view }) =>
+      view.nodes.map(({ name }) => ({ value: Number(name === view.leader), labels: { node: name } })),
   },
   {
     name: 'declaration_problems',
     help: 'Parts of the declared spaces that the leader cannot carry out, because the data contradicts them',
-    read: ({ view }) => [[view.declarationProblems?.length ?? 0]],
+    read: ({ view }) => [{ value: view.declarationProblems?.length ?? 0 }],
   },
   {
     name: 'node_info',
     help: 'Always 1, with the version of the package and the hash of the declaration; empty if the node reports none',
     labelNames: ['node', 'version', 'declaration'],
-    read: (source) =>
-      reachable(source).map(({ name, status }) => [
-        1,
-        { node: name, version: status?.packageVersion ?? '', declaration: status?.declaration?.hash ?? '' },
-      ]),
+    read: (replicaSet) =>
+      listReachableNodes(replicaSet).map(({ name, status }) => {
+        const version = status?.packageVersion ?? '';
+        const declaration = status?.declaration?.hash ?? '';
+        return { value: 1, labels: { node: name, version, declaration } };
+      }),
   },
   {
     name: 'other_declarations',
     help: 'Declarations of gateways that differ from that of a node which they call',
-    read: (source) => [
-      [new Set(reachable(source).flatMap(({ status }) => status?.declaration?.ofGateways ?? [])).size],
-    ],
+    read: (replicaSet) => {
+      const hashes = listReachableNodes(replicaSet).flatMap(
+        ({ status }) => status?.declaration?.ofGateways ?? [],
+      );
+      return [{ value: new Set(hashes).size }];
+    },
   },
   {
     name: 'node_reachable',
     help: '1 if this gateway can reach the node, also by a detour, else 0',
     labelNames: ['node'],
-    read: ({ view }) => view.nodes.map(({ name, reach }) => [Number(reach === 'reachable'), { node: name }]),
+    read: ({ view }) =>
+      view.nodes.map(({ name, reach }) => ({ value: Number(reach === 'reachable'), labels: { node: name } })),
   },
   {
     name: 'replication_up',
     help: '1 if the node replicates from the peer, else 0',
     labelNames: ['node', 'peer'],
-    read: (source) =>
-      upstreams(source).map(({ upstream, labels }) => [Number(upstream?.status === 'follow'), labels]),
+    read: (replicaSet) =>
+      listUpstreams(replicaSet).map(({ upstream, labels }) => ({
+        value: Number(upstream?.status === 'follow'),
+        labels,
+      })),
   },
   {
     name: 'replication_lag_seconds',
     help: 'Age of the last row that the node received from the peer',
     labelNames: ['node', 'peer'],
-    read: (source) =>
-      upstreams(source).flatMap(({ upstream, labels }) =>
-        typeof upstream?.lagSeconds === 'number' ? [[upstream.lagSeconds, labels]] : [],
+    read: (replicaSet) =>
+      listUpstreams(replicaSet).flatMap(({ upstream, labels }) =>
+        typeof upstream?.lagSeconds === 'number' ? [{ value: upstream.lagSeconds, labels }] : [],
       ),
   },
   {
     name: 'node_memory_used_ratio',
     help: 'Share of memtx.memory in the slabs of rows and indexes',
-    ...byNode(({ memory }) => memory && memory.used / memory.limit),
+    labelNames: ['node'],
+    read: createStatusReader(({ memory }) => (memory === null ? undefined : memory.used / memory.limit)),
   },
   {
     name: 'node_memory_reserved_ratio',
     help: 'Share of memtx.memory that is used, or was freed and can be fragmented: quota_used_ratio of Tarantool',
-    ...byNode(({ memory }) => memory?.reserved && memory.reserved / memory.limit),
+    labelNames: ['node'],
+    read: createStatusReader(({ memory }) =>
+      memory?.reserved === undefined ? undefined : memory.reserved / memory.limit,
+    ),
   },
   {
     name: 'node_outcomes_used_ratio',
     help: 'Size of the stored results of writes, as a share of the size at which new writes are refused',
-    ...byNode(({ memory }) => memory?.outcomes),
+    labelNames: ['node'],
+    read: createStatusReader(({ memory }) => memory?.outcomes),
   },
   {
     name: 'node_disk_free_bytes',
     help: 'Free space in the fullest data directory of the node',
-    ...byNode(({ disk }) => disk?.free),
+    labelNames: ['node'],
+    read: createStatusReader(({ disk }) => disk?.free),
   },
   {
     name: 'node_disk_needed_bytes',
     help: 'Space for the next snapshot of the node, and for its logs until then',
-    ...byNode(({ disk }) => disk?.needed),
+    labelNames: ['node'],
+    read: createStatusReader(({ disk }) => disk?.needed),
   },
   {
     name: 'node_clock_skew_seconds',
     help: "How far the node's clock is ahead of this gateway's; negative if it is behind",
     labelNames: ['node'],
-    read: (source) =>
-      reachable(source).flatMap(({ name, clocksAhead }) =>
-        clocksAhead === null ? [] : [[clocksAhead.wallMs / 1000, { node: name }]],
+    read: (replicaSet) =>
+      listReachableNodes(replicaSet).flatMap(({ name, clocksAhead }) =>
+        clocksAhead === null ? [] : [{ value: clocksAhead.wallMs / 1000, labels: { node: name } }],
       ),
   },
   {
     name: 'node_fiber_failures_total',
     help: 'Uncaught errors in the background fibers of the node since its start',
-    ...byNode(({ fiberFailures }) => fiberFailures?.reduce((sum, { count }) => sum + count, 0)),
+    labelNames: ['node'],
+    read: createStatusReader(({ fiberFailures }) =>
+      fiberFailures?.reduce((sum, { count }) => sum + count, 0),
+    ),
   },
   ...healthMetrics,
   {
     name: 'requests_total',
     help: 'Requests to the replica set, by result',
+    // The label `result` is also exported under its deprecated name.
     labelNames: Object.keys(withDeprecatedKeys({ result: '' })),
     read: ({ counts }) => {
       const { completed, expired, cancelled, failed, refused } = counts.requests;
       const results = { completed, expired, cancelled, failed, refused };
-      return Object.entries(results).map(([result, count]) => [count, withDeprecatedKeys({ result })]);
+      return Object.entries(results).map(([result, count]) => ({
+        value: count,
+        labels: withDeprecatedKeys({ result }),
+      }));
     },
   },
   {
     name: 'requests_in_flight',
     help: 'Requests to the replica set without a result yet, queued ones included',
-    read: ({ counts }) => [[counts.requests.inFlight]],
+    read: ({ counts }) => [{ value: counts.requests.inFlight }],
   },
   {
     name: 'buffered_requests_total',
@@ -231,17 +256,17 @@ const metrics: readonly Metric[] = [
     read: ({ counts }) => {
       const { drained, expired, cancelled, aborted, refused } = counts.buffer;
       const outcomes = { drained, expired, cancelled, aborted, refused };
-      return Object.entries(outcomes).map(([outcome, count]) => [count, { outcome }]);
+      return Object.entries(outcomes).map(([outcome, count]) => ({ value: count, labels: { outcome } }));
     },
   },
   {
     name: 'waiting_requests',
     help: 'Requests that wait for a node',
-    read: ({ counts }) => [[counts.buffer.waiting]],
+    read: ({ counts }) => [{ value: counts.buffer.waiting }],
   },
   {
     name: 'waiting_bytes',
     help: 'Size of the arguments of requests that wait for a node',
-    read: ({ counts }) => [[counts.buffer.waitingBytes]],
+    read: ({ counts }) => [{ value: counts.buffer.waitingBytes }],
   },
 ];

@@ -3,41 +3,55 @@ import type { ObservedHealth, ReplicaSetSource } from './cluster-source.js';
 
 type Resignation = NonNullable<ObservedHealth['resignation']>;
 
-/** Each node reports one resignation, so only the last few can be reported again. */
+export interface ResignationCounter {
+  /** Returns how often a node has resigned as leader for this reason since counting began. */
+  readonly getCount: (leader: string, reason: Resignation['reason']) => number;
+  readonly stop: () => void;
+}
+
+/** Each node reports only the last resignation that it knows of, so older resignations need not be remembered. */
 const maxRemembered = 100;
 
 /**
- * Counts the resignations that nodes report, each one once. Events of leadership are not used: they can come before the reason is
- * known.
+ * Starts to count resignations: a leader with a slow disk or too little CPU time gives up its leadership. Several nodes report
+ * the same resignation in every status, but it is counted once. Leadership events are not used, because they can come before the
+ * reason is known.
  */
-export function countResignations(source: Pick<ReplicaSetSource, 'view' | 'onView'>, clock: Clock) {
+export function countResignations(
+  replicaSet: Pick<ReplicaSetSource, 'view' | 'onView'>,
+  clock: Clock,
+): ResignationCounter {
   const startedAt = clock.now();
   const counts = new Map<string, number>();
-  let remembered: readonly Resignation[] = [];
+  const seenResignations: Resignation[] = [];
 
-  function add(resignation: Resignation): void {
+  function getCount(leader: string, reason: Resignation['reason']): number {
+    return counts.get(buildKey(leader, reason)) ?? 0;
+  }
+
+  function countIfNew(resignation: Resignation): void {
     const { leader, term, reason, ageSeconds } = resignation;
-    if (remembered.some((known) => known.leader === leader && known.term === term)) return;
-    remembered = [...remembered, resignation].slice(-maxRemembered);
-    // The restart of a gateway must not repeat an alert.
-    const isBeforeStart = clock.now() - 1000 * ageSeconds < startedAt;
-    if (!isBeforeStart) counts.set(`${leader} ${reason}`, count(leader, reason) + 1);
+    const wasSeen = seenResignations.some((seen) => seen.leader === leader && seen.term === term);
+    if (wasSeen) return;
+    seenResignations.push(resignation);
+    if (seenResignations.length > maxRemembered) seenResignations.shift();
+
+    // Earlier resignations are ignored, so that the restart of a gateway does not repeat an alert.
+    const resignedAt = clock.now() - 1000 * ageSeconds;
+    if (resignedAt < startedAt) return;
+
+    counts.set(buildKey(leader, reason), getCount(leader, reason) + 1);
   }
 
-  function count(leader: string, reason: Resignation['reason']): number {
-    return counts.get(`${leader} ${reason}`) ?? 0;
+  function countReportedResignations(): void {
+    for (const { status } of replicaSet.view.nodes) {
+      const resignation = status?.health?.resignation;
+      if (resignation != null) countIfNew(resignation);
+    }
   }
 
-  const stop = source.onView(
-    () => {
-      for (const { status } of source.view.nodes) {
-        const resignation = status?.health?.resignation;
-        if (resignation != null) add(resignation);
-      }
-    },
-    { isBackground: true },
-  );
-  return { count, stop };
+  const stop = replicaSet.onView(countReportedResignations, { isBackground: true });
+  return { getCount, stop };
 }
 
-export type ResignationCounter = ReturnType<typeof countResignations>;
+const buildKey = (leader: string, reason: Resignation['reason']): string => `${leader} ${reason}`;

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import {
+  type Attributes,
   type Context,
   defaultTextMapGetter,
   diag,
@@ -7,6 +8,7 @@ import {
   ROOT_CONTEXT,
   type Span,
   SpanKind,
+  type SpanOptions,
   SpanStatusCode,
   type TextMapPropagator,
   trace,
@@ -33,6 +35,7 @@ import type {
 import type { ObservedOperation, OperationObserver } from './operation-observer.js';
 
 export interface Tracing {
+  /** The observer to which the gateway reports each GraphQL operation. */
   readonly operations: OperationObserver;
   /** Sends the remaining spans, for up to {@link flushTimeoutMs}. */
   stop(): Promise<void>;
@@ -42,16 +45,18 @@ export interface TracingOptions {
   /** The OTLP/HTTP endpoint of a collector. */
   readonly url: string;
   readonly logger: Logger;
+  /** Reports each finished call to a database node, and each finished wait for an available node. */
   readonly source: ClusterSource<Pick<ReplicaSetSource, 'onCall' | 'onWait'>>;
 }
 
-/** Less than the time after which src/cli/serve.ts forces the exit: a collector can be silent. */
+/** A collector may never respond. This timeout ends before src/cli/serve.ts forces the process to exit. */
 const flushTimeoutMs = 2_000;
 const maxNameLength = 100;
 
 /**
- * Starts to send spans. The packages read the other standard variables themselves (OTEL_SERVICE_NAME, OTEL_TRACES_SAMPLER,
- * OTEL_BSP_*, OTEL_EXPORTER_OTLP_*). They are optional dependencies, so this module is loaded only if tracing is on.
+ * Starts to send spans. The OpenTelemetry packages read the standard environment variables themselves (OTEL_SERVICE_NAME,
+ * OTEL_TRACES_SAMPLER, OTEL_BSP_*, OTEL_EXPORTER_OTLP_*).
+ * The packages are optional dependencies, so this module is loaded only if tracing is on.
  */
 export function startTracing({ url, logger, source }: TracingOptions): Tracing {
   logExportProblems(logger);
@@ -94,7 +99,7 @@ interface OperationTracesOptions extends Pick<TracingOptions, 'source'> {
 /**
  * Creates a span for each operation, with a child for each time that it waited for a node and for each call to a node. The
  * asynchronous context carries the parent, so the request path has no code for tracing. A call that several operations share
- * belongs to the trace of the first one.
+ * belongs to the trace of the first operation.
  *
  * No attribute contains a document or variables: they can contain personal data.
  */
@@ -102,89 +107,115 @@ export function traceOperations({ tracer, propagator, source }: OperationTracesO
   readonly observer: OperationObserver;
   readonly stop: () => void;
 } {
-  const spans = new WeakMap<ObservedOperation, Span>();
-  const current = new AsyncLocalStorage<Context>();
+  const spans = new OperationSpans(tracer, propagator);
 
-  /** Starts the span of something that has just finished; null if it belongs to no operation. */
-  function startSpan(
-    name: string,
-    durationMs: number,
-    options: Parameters<Tracer['startSpan']>[1],
-  ): Span | null {
-    const parent = current.getStore();
-    if (parent === undefined) return null;
-    return tracer.startSpan(name, { ...options, startTime: performance.now() - durationMs }, parent);
+  // `attach` runs its callback once for each shard.
+  const stopTracingCalls = source.attach((replicaSet, label) =>
+    replicaSet.onCall((call) => spans.recordCall(call, label)),
+  );
+  const stopTracingWaits = source.attach((replicaSet, label) =>
+    replicaSet.onWait((wait) => spans.recordWait(wait, label)),
+  );
+
+  return {
+    observer: {
+      received: (operation) => spans.start(operation),
+      started: (operation) => spans.makeCurrent(operation),
+      completed: (operation, { codes }) => spans.end(operation, codes),
+    },
+    stop: () => {
+      stopTracingCalls();
+      stopTracingWaits();
+    },
+  };
+}
+
+/** Holds the spans of the operations in flight, and adds child spans to them. */
+class OperationSpans {
+  readonly #tracer: Tracer;
+  readonly #propagator: TextMapPropagator;
+  readonly #spans = new WeakMap<ObservedOperation, Span>();
+  /** Has the span of the operation for which the current code runs. */
+  readonly #currentContext = new AsyncLocalStorage<Context>();
+
+  constructor(tracer: Tracer, propagator: TextMapPropagator) {
+    this.#tracer = tracer;
+    this.#propagator = propagator;
   }
 
-  function traceCall({ node, fn, attempt, durationMs, failure }: FinishedCall, { shard }: ShardLabel): void {
-    const span = startSpan(fn, durationMs, {
-      kind: SpanKind.CLIENT,
-      attributes: {
-        'db.system.name': 'tarantool',
-        'db.operation.name': fn,
-        'employee_gateway.shard': shard,
-        'employee_gateway.node': node,
-        'employee_gateway.attempt': attempt,
-        'employee_gateway.outcome': failure === null ? 'answered' : failure.outcome,
-        ...(failure !== null && { 'error.type': failure.code }),
-      },
+  /** Starts the span of an operation, within the client's trace if the request headers name a trace. */
+  start(operation: ObservedOperation): void {
+    const headers = operation.traceContext ?? {};
+    const parent = this.#propagator.extract(ROOT_CONTEXT, headers, defaultTextMapGetter);
+
+    const attributes = {
+      'employee_gateway.transport': operation.transport,
+      'employee_gateway.request_id': operation.requestId,
+    };
+    const options = { kind: SpanKind.SERVER, startTime: operation.startedAt, attributes };
+    const span = this.#tracer.startSpan('operation', options, parent);
+    this.#spans.set(operation, span);
+  }
+
+  /** Makes the span of an operation the parent of the calls and waits that follow in this asynchronous context. */
+  makeCurrent(operation: ObservedOperation): void {
+    const span = this.#spans.get(operation);
+    if (span !== undefined) this.#currentContext.enterWith(trace.setSpan(ROOT_CONTEXT, span));
+  }
+
+  end(operation: ObservedOperation, errorCodes: readonly string[]): void {
+    const span = this.#spans.get(operation);
+    if (span === undefined) return;
+
+    const { definition } = operation;
+    if (definition !== null) {
+      // The span is named by the type of the operation: collectors group spans by name, and clients can choose any operation name.
+      span.updateName(definition.operation);
+      span.setAttribute('graphql.operation.type', definition.operation);
+      if (definition.name !== undefined) {
+        span.setAttribute('graphql.operation.name', definition.name.value.slice(0, maxNameLength));
+      }
+    }
+
+    if (errorCodes.length > 0) {
+      span.setAttribute('employee_gateway.error_codes', [...new Set(errorCodes)]);
+      span.setStatus({ code: SpanStatusCode.ERROR });
+    }
+    span.end(performance.now());
+  }
+
+  recordCall({ node, fn, attempt, durationMs, failure }: FinishedCall, { shard }: ShardLabel): void {
+    const attributes: Attributes = {
+      'db.system.name': 'tarantool',
+      'db.operation.name': fn,
+      'employee_gateway.shard': shard,
+      'employee_gateway.node': node,
+      'employee_gateway.attempt': attempt,
+      'employee_gateway.outcome': failure === null ? 'answered' : failure.outcome,
+    };
+    if (failure !== null) attributes['error.type'] = failure.code;
+
+    const span = this.#startBackdatedChild(fn, durationMs, { kind: SpanKind.CLIENT, attributes });
+    if (span === null) return;
+    if (failure !== null) span.setStatus({ code: SpanStatusCode.ERROR });
+    span.end(performance.now());
+  }
+
+  recordWait({ target, durationMs, result }: FinishedWait, { shard }: ShardLabel): void {
+    const attributes = withDeprecatedKeys({
+      'employee_gateway.shard': shard,
+      'employee_gateway.target': target,
+      'employee_gateway.result': result,
     });
-    if (failure !== null) span?.setStatus({ code: SpanStatusCode.ERROR });
+    const span = this.#startBackdatedChild(`wait for ${target}`, durationMs, { attributes });
     span?.end(performance.now());
   }
 
-  function traceWait({ target, durationMs, result }: FinishedWait, { shard }: ShardLabel): void {
-    startSpan(`wait for ${target}`, durationMs, {
-      attributes: withDeprecatedKeys({
-        'employee_gateway.shard': shard,
-        'employee_gateway.target': target,
-        'employee_gateway.result': result,
-      }),
-    })?.end(performance.now());
+  /** Starts a span for work that began `durationMs` ago. Returns null if the work belongs to no operation. */
+  #startBackdatedChild(name: string, durationMs: number, options: SpanOptions): Span | null {
+    const parent = this.#currentContext.getStore();
+    if (parent === undefined) return null;
+    const startTime = performance.now() - durationMs;
+    return this.#tracer.startSpan(name, { ...options, startTime }, parent);
   }
-
-  const stopCalls = source.attach((replicaSet, label) => replicaSet.onCall((call) => traceCall(call, label)));
-  const stopWaits = source.attach((replicaSet, label) => replicaSet.onWait((wait) => traceWait(wait, label)));
-
-  const observer: OperationObserver = {
-    received(operation) {
-      const carrier = operation.traceContext ?? {};
-      const parent = propagator.extract(ROOT_CONTEXT, carrier, defaultTextMapGetter);
-      const { startedAt, transport, requestId } = operation;
-      const attributes = {
-        'employee_gateway.transport': transport,
-        'employee_gateway.request_id': requestId,
-      };
-      const options = { kind: SpanKind.SERVER, startTime: startedAt, attributes };
-      spans.set(operation, tracer.startSpan('operation', options, parent));
-    },
-    started(operation) {
-      const span = spans.get(operation);
-      if (span !== undefined) current.enterWith(trace.setSpan(ROOT_CONTEXT, span));
-    },
-    completed(operation, { codes }) {
-      const span = spans.get(operation);
-      if (span === undefined) return;
-      const { definition } = operation;
-      if (definition !== null) {
-        // Clients choose the names of operations, and collectors group spans by name.
-        span.updateName(definition.operation);
-        span.setAttribute('graphql.operation.type', definition.operation);
-        if (definition.name !== undefined)
-          span.setAttribute('graphql.operation.name', definition.name.value.slice(0, maxNameLength));
-      }
-      if (codes.length > 0) {
-        span.setAttribute('employee_gateway.error_codes', [...new Set(codes)]);
-        span.setStatus({ code: SpanStatusCode.ERROR });
-      }
-      span.end(performance.now());
-    },
-  };
-  return {
-    observer,
-    stop: () => {
-      stopCalls();
-      stopWaits();
-    },
-  };
 }
