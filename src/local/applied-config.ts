@@ -1,12 +1,16 @@
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Under `start`, nodes read this copy of the last good config.yaml, so that they can restart while the file has a mistake. */
-export const appliedConfigIn = (dataDir: string): string => join(dataDir, 'applied-config.yaml');
+/**
+ * Returns the path of the applied configuration: a copy of the last valid config.yaml. The nodes of `employee-gateway start` read
+ * this copy, so that they can restart while config.yaml itself has a mistake.
+ */
+export const getAppliedConfigPath = (dataDir: string): string => join(dataDir, 'applied-config.yaml');
 
-/** Replaces the copy in one step. It can contain passwords. */
+/** Replaces the applied configuration atomically. Only the owner may read the file, because it can contain passwords. */
 export async function writeAppliedConfig(dataDir: string, text: string): Promise<void> {
-  const path = appliedConfigIn(dataDir);
-  await writeFile(`${path}.new`, text, { mode: 0o600 });
-  await rename(`${path}.new`, path);
+  const path = getAppliedConfigPath(dataDir);
+  const temporaryPath = `${path}.new`;
+  await writeFile(temporaryPath, text, { mode: 0o600 });
+  await rename(temporaryPath, path);
 }

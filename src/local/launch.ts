@@ -15,29 +15,30 @@ import { timeoutSignal } from '../base/clock.js';
 import { planRestoration, type RestoreChoices } from '../admin/backup/restore-nodes.js';
 import { checkIsolation } from '../admin/backup/targets.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
-import type { ExitedNode, LocalNodes } from './local-nodes.js';
-import { describeFailedNode, describeNodeExit, hasFailed, renderSummary } from './messages.js';
+import type { LocalNodes } from './local-nodes.js';
+import { describeFailedNode, describeNodeExit, hasExitedWithError, renderSummary } from './messages.js';
 import { NodeControl } from './node-control.js';
-import { secondsSinceCommand } from './npm-parent.js';
-import { checkLogin, checkOwnership } from './preflight.js';
+import { measureSecondsSinceCommand } from './npm-parent.js';
+import { checkLogin, checkClusterIsLocal } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
-import { describeLateStart, namedViewsOf, reportShards } from './shard-reports.js';
+import { describeLateStart, listShardViews, reportShards } from './shard-reports.js';
 import { type TarantoolBinary, findTarantool } from '../node-setup/tarantool-binary.js';
 
 /** A first start takes two or three seconds. */
 const startTimeoutMs = 60_000;
 /** Followers are reachable shortly after the leader; the summary does not wait longer for them. */
 const followersTimeoutMs = 3_000;
-/** As in deploy/systemd. */
+/** The delay before a failed node is restarted. The units in deploy/systemd have the same delay. */
 const restartDelayMs = 1_000;
 
-/** What runs beside the nodes: the gateway, or only an observer. */
+/** What runs beside the nodes: the gateway, or only an observer that polls their state. */
 interface ClusterService {
+  /** The replica sets of the cluster, each with a view: the last known state of its nodes. */
   readonly shards: ObservedShards;
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
-  /** With it, saved files of the project are applied. */
+  /** The gateway to reload when a file of the project is saved; absent for an observer. */
   readonly gateway?: ReloadableGateway;
   /** Resolves when every shard has a writable leader. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
@@ -45,7 +46,7 @@ interface ClusterService {
 }
 
 export interface ClusterServiceFactory {
-  /** Where the service will listen; null for nowhere. */
+  /** Returns the address on which the gateway will listen; null for an observer. */
   readonly listensOn: (settings: Settings) => Address | null;
   readonly open: (
     configuration: Configuration,
@@ -57,7 +58,7 @@ export interface ClusterServiceFactory {
 /** How this process is asked to stop. */
 interface Shutdown {
   readonly signal: AbortSignal;
-  /** Called when it must exit at once. */
+  /** Called when the process must exit immediately. The launcher sets this callback to kill the nodes. */
   onForced: () => void;
 }
 
@@ -66,19 +67,20 @@ export interface StartBackup extends RestoreChoices {
   readonly folder: string;
 }
 
-interface Launch {
+interface LaunchContext {
   readonly configuration: Configuration;
   readonly plan: NodePlan;
   readonly factory: ClusterServiceFactory;
   readonly tarantool: TarantoolBinary;
   readonly terminal: Terminal;
   readonly shutdown: Shutdown;
+  /** The cleanup steps, which run in reverse order when the launch ends. */
   readonly releases: DisposeStack;
   readonly backup: StartBackup | undefined;
 }
 
 /**
- * Starts the nodes of the configuration on this machine, and a service for them; prints a summary; then runs until shutdown.
+ * Starts the Tarantool nodes of the configuration on this machine, and a service for them; prints a summary; then runs until shutdown.
  * Stops in this order: the service, the followers, the leaders. Resolves to the exit code.
  */
 export async function launch(
@@ -86,28 +88,28 @@ export async function launch(
   factory: ClusterServiceFactory,
   { backup }: { backup?: StartBackup | undefined } = {},
 ): Promise<number> {
-  // Into the environment of the process, which operations and nodes read, too.
+  // .env is loaded into the environment of the process, because custom operations and nodes read it too.
   const dotEnvWarnings = await loadDotEnv(process.env);
   const terminal = openTerminal(process.stdout, process.env);
-  for (const warning of dotEnvWarnings) terminal.say(terminal.paint('yellow', warning));
+  printWarnings(terminal, dotEnvWarnings);
+
   const configuration = await readConfiguration(process.env);
-  checkOwnership(configuration, backup?.folder);
+  checkClusterIsLocal(configuration, backup?.folder);
   checkLogin(configuration);
+
   const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
-  const isServer = plan.gateway !== null;
-  const warnings = [...configuration.warnings, ...(isServer ? checkAccessMode(configuration) : [])];
-  // Before the start can fail, so that an editor can show the mistake in an operation.
-  if (isServer)
-    await writeSpaceTypes(configuration.cluster).catch((error: unknown) => warnings.push(messageOf(error)));
-  for (const warning of warnings) terminal.say(terminal.paint('yellow', warning));
+  const gatewayWarnings = plan.gateway === null ? [] : await prepareGateway(configuration);
+  printWarnings(terminal, [...configuration.warnings, ...gatewayWarnings]);
+
   const tarantool = await findTarantool({
     wanted: configuration.settings.tarantool,
     searchPath: process.env['PATH'] ?? '',
     install: () => installTarantoolPackage(terminal, shutdown.signal),
   });
+
   const releases = new DisposeStack();
   try {
-    await run({ configuration, plan, factory, tarantool, terminal, shutdown, releases, backup });
+    await runCluster({ configuration, plan, factory, tarantool, terminal, shutdown, releases, backup });
     return 0;
   } finally {
     const released = releases.releaseAll();
@@ -119,119 +121,198 @@ export async function launch(
   }
 }
 
-async function run(context: Launch): Promise<void> {
+function printWarnings(terminal: Terminal, warnings: readonly string[]): void {
+  for (const warning of warnings) terminal.say(terminal.paint('yellow', warning));
+}
+
+/** Checks the access settings of the gateway, and generates the TypeScript types for the project's code. Resolves to warnings. */
+async function prepareGateway(configuration: Configuration): Promise<readonly string[]> {
+  const warnings = [...checkAccessMode(configuration)];
+  try {
+    // The types are written before a mistake in the project's code can fail the start, so that an editor can show that mistake.
+    await writeSpaceTypes(configuration.cluster);
+  } catch (error) {
+    warnings.push(messageOf(error));
+  }
+  return warnings;
+}
+
+/** Starts the nodes and the service, and resolves at shutdown. The caller stops them through `context.releases`. */
+async function runCluster(context: LaunchContext): Promise<void> {
   const { configuration, plan, factory, tarantool, terminal, shutdown, releases } = context;
-  const restore = await planBackup(context);
+  const restoreBackup = await planBackupRestoration(context);
   const nodes = await prepareNodes(plan, { tarantool, terminal, releases });
-  await restore?.();
+  await restoreBackup?.();
   shutdown.signal.throwIfAborted();
+
+  // The leaders are stopped last, but they are unknown until the service is open.
   let shards: ObservedShards | null = null;
-  releases.push(() => nodes.stop({ last: shards === null ? [] : lastLeaders(shards) }));
+  releases.push(() => {
+    const leaders = shards === null ? [] : listLatestLeaders(shards);
+    return nodes.stop({ last: leaders });
+  });
   shutdown.onForced = () => nodes.kill();
-  // Until the cluster is ready, the exit of a node ends the start.
-  const failed = new AbortController();
-  const fail = async (node: ExitedNode) => failed.abort(await describeFailedNode(node));
-  const stopFailing = nodes.onLost((node) => void fail(node));
+
+  // Until the cluster is ready, the exit of a node fails the start.
+  const nodeExit = watchForNodeExit(nodes);
   await nodes.start();
 
-  const service = await factory.open(
-    configuration,
-    new NodeControl(nodes, (line) => terminal.say(line)),
-    terminal,
-  );
+  const nodeControl = new NodeControl(nodes, (line) => terminal.say(line));
+  const service = await factory.open(configuration, nodeControl, terminal);
   releases.push(() => service.stop());
   shards = service.shards;
-  await waitUntilReady(service, failed.signal, context);
-  const seconds = secondsSinceCommand();
+
+  await waitUntilReady(service, nodeExit.signal, context);
+  const startupSeconds = measureSecondsSinceCommand();
   await waitForFollowers(service, shutdown);
-  failed.signal.throwIfAborted();
-  const { dataDir } = configuration.settings;
-  const views = namedViewsOf(shards);
-  const { pages } = webFeaturesOf(configuration.settings);
-  const summary = { url: service.url, pages, views, pids: nodes.pids, tarantool, dataDir, seconds };
-  terminal.say(renderSummary(summary, terminal.paint));
-  releases.push(reportShards(shards, { terminal, configPath: configuration.cluster.path }));
-  releases.push(superviseNodes(nodes, context));
-  stopFailing();
+  nodeExit.signal.throwIfAborted();
+  printSummary(context, { service, nodes, startupSeconds });
+
+  const stopReporting = reportShards(shards, { terminal, configPath: configuration.cluster.path });
+  releases.push(stopReporting);
+  const stopSupervising = superviseNodes(nodes, context);
+  releases.push(stopSupervising);
+  nodeExit.stopWatching();
+
   await runUntilShutdown(service, context);
 }
 
-async function planBackup({ backup, configuration, tarantool, terminal, shutdown: { signal } }: Launch) {
+/** Returns a signal that is aborted, with an error for the user, when a node exits unexpectedly. */
+function watchForNodeExit(nodes: LocalNodes): { signal: AbortSignal; stopWatching: () => void } {
+  const controller = new AbortController();
+  const stopWatching = nodes.onLost((node) => {
+    void describeFailedNode(node).then((error) => controller.abort(error));
+  });
+  return { signal: controller.signal, stopWatching };
+}
+
+function printSummary(
+  { configuration, tarantool, terminal }: LaunchContext,
+  { service, nodes, startupSeconds }: { service: ClusterService; nodes: LocalNodes; startupSeconds: number },
+): void {
+  const summary = {
+    url: service.url,
+    pages: webFeaturesOf(configuration.settings).pages,
+    views: listShardViews(service.shards),
+    pids: nodes.pids,
+    tarantool,
+    dataDir: configuration.settings.dataDir,
+    seconds: startupSeconds,
+  };
+  terminal.say(renderSummary(summary, terminal.paint));
+}
+
+/** Resolves to a function that restores the data of the nodes from the backup; to null without a backup. */
+async function planBackupRestoration({
+  backup,
+  configuration,
+  tarantool,
+  terminal,
+  shutdown,
+}: LaunchContext) {
   if (backup === undefined) return null;
   const { cluster, settings } = configuration;
   await checkIsolation(cluster);
-  const names = cluster.nodes.map(({ name }) => name);
-  return planRestoration(names, {
+
+  const nodeNames = cluster.nodes.map(({ name }) => name);
+  return planRestoration(nodeNames, {
     ...backup,
     cluster,
     dataDir: settings.dataDir,
     tarantool,
     terminal,
-    signal,
+    signal: shutdown.signal,
   });
 }
 
+/** Resolves at shutdown. Until then, reloads the gateway, if there is one, whenever a file of the project is saved. */
 async function runUntilShutdown(
   { shards, gateway }: ClusterService,
-  { configuration, terminal, shutdown: { signal } }: Launch,
+  { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
-  if (gateway !== undefined)
-    await new ProjectWatcher({ configuration, shards, gateway, terminal, signal }).run();
-  else if (!signal.aborted) await once(signal, 'abort');
+  const { signal } = shutdown;
+  if (gateway !== undefined) {
+    const watcher = new ProjectWatcher({ configuration, shards, gateway, terminal, signal });
+    await watcher.run();
+  } else if (!signal.aborted) {
+    await once(signal, 'abort');
+  }
 }
 
-const lastLeaders = (shards: ObservedShards): readonly string[] =>
-  viewsOf(shards).flatMap((view) => view.leader ?? view.previousLeader ?? []);
+/** Returns the leader of each shard, or its previous leader if it has none now. */
+function listLatestLeaders(shards: ObservedShards): readonly string[] {
+  const leaders = viewsOf(shards).map((view) => view.leader ?? view.previousLeader);
+  return leaders.filter((leader) => leader !== null);
+}
 
 /** Rejects with OperatorError when a node exits, or if there is no leader in time. */
 async function waitUntilReady(
   service: ClusterService,
-  failed: AbortSignal,
-  { configuration, terminal, shutdown }: Launch,
+  nodeExited: AbortSignal,
+  { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
-  const limit = timeoutSignal(startTimeoutMs);
+  const timeout = timeoutSignal(startTimeoutMs);
   try {
-    const ready = service.ready(AbortSignal.any([shutdown.signal, failed, limit]));
+    const ready = service.ready(AbortSignal.any([shutdown.signal, nodeExited, timeout]));
     await terminal.during('Waiting for a leader', ready);
   } catch (error) {
-    failed.throwIfAborted();
-    throw limit.aborted
-      ? describeLateStart(service.shards, startTimeoutMs, configuration.settings.dataDir)
-      : error;
+    nodeExited.throwIfAborted();
+    if (timeout.aborted) {
+      throw describeLateStart(service.shards, startTimeoutMs, configuration.settings.dataDir);
+    }
+    throw error;
   }
 }
 
 async function waitForFollowers({ shards }: ClusterService, shutdown: Shutdown): Promise<void> {
-  const limit = timeoutSignal(followersTimeoutMs, shutdown.signal);
-  await waitForViews(shards, ({ nodes }) => nodes.every(({ reach }) => reach === 'reachable'), limit).catch(
-    () => {},
-  );
+  const timeout = timeoutSignal(followersTimeoutMs, shutdown.signal);
+  try {
+    await waitForViews(shards, ({ nodes }) => nodes.every(({ reach }) => reach === 'reachable'), timeout);
+  } catch {
+    // A late follower does not fail the start.
+  }
 }
 
 /**
- * Prints exits of nodes, and restarts nodes that failed. On SIGUSR2 it starts all nodes of config.yaml
- * that are not running. Returns a function that ends this.
+ * Prints exits of nodes, and restarts nodes that failed. On SIGUSR2, starts all nodes of config.yaml that are not running.
+ * Returns a function that ends the supervision.
  */
-function superviseNodes(nodes: LocalNodes, context: Launch): () => void {
+function superviseNodes(nodes: LocalNodes, context: LaunchContext): () => void {
   const { terminal, shutdown } = context;
-  const reportError = (error: unknown) => {
+
+  function reportError(error: unknown): void {
     if (!shutdown.signal.aborted) terminal.say(String(error));
-  };
-  const start = async (names: readonly string[]) => {
-    for (const { name, pid } of await nodes.start(names)) terminal.say(`Started ${name} (process ${pid})`);
-  };
-  const restartFailed = async (name: string) => {
+  }
+
+  async function startNodes(names: readonly string[]): Promise<void> {
+    const processes = await nodes.start(names);
+    for (const { name, pid } of processes) terminal.say(`Started ${name} (process ${pid})`);
+  }
+
+  async function restartAfterDelay(name: string): Promise<void> {
     await delay(restartDelayMs, undefined, { signal: shutdown.signal });
-    await start([name]);
-  };
+    await startNodes([name]);
+  }
+
+  async function startConfiguredNodes(): Promise<void> {
+    let names: readonly string[];
+    try {
+      names = await addNewNodes(nodes, context);
+    } catch (error) {
+      // A mistake in config.yaml does not keep the known nodes from starting.
+      reportError(error);
+      names = nodes.names;
+    }
+    await startNodes(names);
+  }
+
   const stopReportingExits = nodes.onLost((node) => {
     terminal.say(describeNodeExit(node, process.pid));
-    if (hasFailed(node)) void restartFailed(node.process.name).catch(reportError);
+    if (hasExitedWithError(node)) void restartAfterDelay(node.process.name).catch(reportError);
   });
-  // A mistake in config.yaml does not keep the known nodes from starting.
-  const startAll = async () => start((await addNewNodes(nodes, context).catch(reportError)) ?? nodes.names);
-  const onSignal = () => void startAll().catch(reportError);
+  const onSignal = () => void startConfiguredNodes().catch(reportError);
   process.on('SIGUSR2', onSignal);
+
   return () => {
     process.off('SIGUSR2', onSignal);
     stopReportingExits();

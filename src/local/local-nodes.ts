@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ParentDeathWrapper } from './parent-death-signal.js';
 import type { NodeCommand } from '../node-setup/node-command.js';
 import { type NodeExit, type NodeProcess, startNode } from './node-process.js';
@@ -9,24 +8,27 @@ export interface ExitedNode {
   readonly exit: NodeExit;
 }
 
-/** Transferring leadership and closing the log takes far less. The SIGKILL that follows loses no acknowledged write. */
+/**
+ * The time from SIGTERM to SIGKILL. A node needs far less to transfer its leadership and close its log, and even SIGKILL loses no
+ * acknowledged write.
+ */
 const stopTimeoutMs = 5_000;
 
-/** The nodes of a config.yaml, as processes of this machine. */
+/** The Tarantool nodes of a config.yaml, as processes of this machine. */
 export class LocalNodes {
   readonly #commands: Map<string, NodeCommand>;
-  readonly #wrapper: ParentDeathWrapper;
+  readonly #parentDeathWrapper: ParentDeathWrapper;
   readonly #exitListeners = new Set<(lost: ExitedNode) => void>();
   readonly #processes = new Map<string, NodeProcess>();
-  /** Processes that must not exit. */
-  readonly #wanted = new Set<NodeProcess>();
+  /** The processes that were not asked to stop. Only their exits are reported. */
+  readonly #expectedToRun = new Set<NodeProcess>();
 
-  constructor(commands: readonly NodeCommand[], wrapper: ParentDeathWrapper) {
+  constructor(commands: readonly NodeCommand[], parentDeathWrapper: ParentDeathWrapper) {
     this.#commands = new Map(commands.map((command) => [command.name, command]));
-    this.#wrapper = wrapper;
+    this.#parentDeathWrapper = parentDeathWrapper;
   }
 
-  /** Adds a node without starting it, or replaces the command of one for its next start. */
+  /** Adds a node without starting it, or replaces the command of a known node for its next start. */
   add(command: NodeCommand): void {
     this.#commands.set(command.name, command);
   }
@@ -43,11 +45,10 @@ export class LocalNodes {
 
   /** Process ids of the running nodes, by name. */
   get pids(): ReadonlyMap<string, number> {
-    const running = [...this.#processes].filter(([, process]) => !process.hasExited());
-    return new Map(running.map(([name, { pid }]) => [name, pid]));
+    return new Map(this.#listRunning().map(({ name, pid }) => [name, pid]));
   }
 
-  /** The latest process of a node; undefined before its first start. */
+  /** Returns the latest process of a node; undefined before its first start. */
   process(name: string): NodeProcess | undefined {
     return this.#processes.get(name);
   }
@@ -58,54 +59,63 @@ export class LocalNodes {
     return () => this.#exitListeners.delete(listener);
   }
 
-  /** Starts those of the nodes that are not running. Resolves to their processes. */
+  /** Starts the named nodes, except for nodes that are running or unknown. Resolves to the new processes. */
   async start(names: readonly string[] = this.names): Promise<readonly NodeProcess[]> {
-    const starting = names.flatMap((name) => {
+    const starts: Promise<NodeProcess>[] = [];
+    for (const name of names) {
       const command = this.#commands.get(name);
-      return command === undefined || this.#processes.get(name)?.hasExited() === false
-        ? []
-        : [this.#start(command)];
-    });
-    return Promise.all(starting);
+      if (command !== undefined && !this.#isRunning(name)) starts.push(this.#startProcess(command));
+    }
+    return Promise.all(starts);
   }
 
-  /** Stops all nodes, `last` after the others. Resolves when they have exited. */
+  /** Stops all nodes; the nodes named in `last` only after the others have exited. Resolves when all have exited. */
   async stop({ last = [] }: { last?: readonly string[] } = {}): Promise<void> {
-    const running = [...this.#processes.values()].filter((process) => !process.hasExited());
-    await Promise.all(
-      running.filter(({ name }) => !last.includes(name)).map((process) => this.#stop(process)),
-    );
-    await Promise.all(running.map((process) => this.#stop(process)));
+    const runningNodes = this.#listRunning();
+    const firstNodes = runningNodes.filter(({ name }) => !last.includes(name));
+    await Promise.all(firstNodes.map((node) => this.#stopProcess(node)));
+    // Stopping a node again has no effect.
+    await Promise.all(runningNodes.map((node) => this.#stopProcess(node)));
   }
 
+  /** Kills all nodes, without waiting for them or reporting their exits. */
   kill(): void {
-    this.#wanted.clear();
-    for (const process of this.#processes.values()) process.signal('SIGKILL');
+    this.#expectedToRun.clear();
+    for (const node of this.#processes.values()) node.signal('SIGKILL');
   }
 
-  async #start(command: NodeCommand): Promise<NodeProcess> {
-    const process = await startNode(command, this.#wrapper);
-    this.#processes.set(command.name, process);
-    this.#wanted.add(process);
-    void this.#watch(process);
-    return process;
+  #isRunning(name: string): boolean {
+    const node = this.#processes.get(name);
+    return node !== undefined && !node.hasExited();
   }
 
-  async #watch(process: NodeProcess): Promise<void> {
-    const exit = await process.exited;
-    if (!this.#wanted.delete(process)) return;
-    for (const listener of this.#exitListeners) listener({ process, exit });
+  #listRunning(): NodeProcess[] {
+    return [...this.#processes.values()].filter((node) => !node.hasExited());
   }
 
-  async #stop(process: NodeProcess): Promise<void> {
-    this.#wanted.delete(process);
-    process.signal('SIGTERM');
-    // A frozen process handles SIGTERM when it continues.
-    process.signal('SIGCONT');
-    const timer = new AbortController();
-    const timeout = delay(stopTimeoutMs, 'timeout', { signal: timer.signal }).catch(() => 'timeout');
-    if ((await Promise.race([process.exited, timeout])) === 'timeout') process.signal('SIGKILL');
-    timer.abort();
-    await process.exited;
+  async #startProcess(command: NodeCommand): Promise<NodeProcess> {
+    const node = await startNode(command, this.#parentDeathWrapper);
+    this.#processes.set(command.name, node);
+    this.#expectedToRun.add(node);
+    void this.#reportUnexpectedExit(node);
+    return node;
+  }
+
+  async #reportUnexpectedExit(node: NodeProcess): Promise<void> {
+    const exit = await node.exited;
+    const wasExpectedToRun = this.#expectedToRun.delete(node);
+    if (!wasExpectedToRun) return;
+    for (const listener of this.#exitListeners) listener({ process: node, exit });
+  }
+
+  async #stopProcess(node: NodeProcess): Promise<void> {
+    this.#expectedToRun.delete(node);
+    node.signal('SIGTERM');
+    // A process that was frozen by SIGSTOP handles SIGTERM only when it continues.
+    node.signal('SIGCONT');
+
+    const killTimer = setTimeout(() => node.signal('SIGKILL'), stopTimeoutMs);
+    await node.exited;
+    clearTimeout(killTimer);
   }
 }

@@ -10,67 +10,104 @@ import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
 
 /*
- * Locks of data directories and addresses. A lock is a unix socket in Linux's abstract namespace: the kernel removes it with the
- * process, so it is never stale. It tells clients the id of the process, and its project. On other systems, Tarantool's lock on
- * its log directory must suffice.
+ * Locks of the data directories and addresses of local nodes. A lock is a unix socket in Linux's abstract namespace: the kernel
+ * removes it with the process, so it is never stale. The socket sends "<pid> <project folder>" to each client that connects.
+ * On other systems, Tarantool's own lock on its log directory must suffice.
  */
 
-interface LockOwner {
+interface LockOptions {
   readonly cluster: ClusterDefinition;
+  /** The cleanup steps, to which the release of the lock is added. */
   readonly releases: DisposeStack;
 }
 
-/** Locks a data directory, so that no other process starts nodes in it. Rejects with OperatorError if it is locked. */
-export async function lockDirectory(directory: string, owner: LockOwner): Promise<void> {
+/** The process that holds a lock. */
+interface LockHolder {
+  readonly pid: string;
+  /** The folder of its config.yaml. Undefined if the process runs version 0.4, which sends only its id. */
+  readonly projectFolder: string | undefined;
+}
+
+/** A frozen holder accepts connections but sends nothing. */
+const holderTimeoutMs = 1_000;
+
+/** Locks a data directory, so that no other process starts nodes in it. Rejects with OperatorError if it is already locked. */
+export async function lockDirectory(directory: string, options: LockOptions): Promise<void> {
   const key = await realpath(directory);
-  if (await tryLock(key, owner)) return;
+  const isAcquired = await tryLock(key, options);
+  if (isAcquired) return;
+
   const holder = await readHolder(key);
-  const stop =
+  const ownFolder = await resolveProjectFolder(options.cluster);
+  const stopAdvice =
     holder === null
       ? ': stop it'
       : ` (process ${holder.pid}): stop it with Ctrl-C in its terminal or with "kill ${holder.pid}"`;
-  const isOwn = holder?.project === (await projectOf(owner.cluster));
+  const isSameProject = holder?.projectFolder === ownFolder;
+  const serveAdvice = isSameProject ? 'connect to them with employee-gateway serve, ' : '';
   throw new OperatorError(`The nodes in ${directory} are already running`, [
-    `another employee-gateway start runs them${stop}, ${isOwn ? 'connect to them with employee-gateway serve, ' : ''}or set DATA_DIR and other ports`,
+    `another employee-gateway start runs them${stopAdvice}, ${serveAdvice}or set DATA_DIR and other ports`,
   ]);
 }
 
-/** Locks a data directory by its real path, or an address. Resolves to false if it is locked. */
-export async function tryLock(key: string, { cluster, releases }: LockOwner): Promise<boolean> {
+/** Takes the lock of `key`: the real path of a data directory, or an address. Resolves to false if the lock is already held. */
+export async function tryLock(key: string, { cluster, releases }: LockOptions): Promise<boolean> {
   if (process.platform !== 'linux') return true;
-  const holder = `${process.pid} ${await projectOf(cluster)}`;
-  const server = createServer((socket) => socket.on('error', () => {}).end(holder));
+
+  const projectFolder = await resolveProjectFolder(cluster);
+  const server = createServer((socket) => {
+    // A client that disconnects early must not crash this process.
+    socket.on('error', () => {});
+    socket.end(`${process.pid} ${projectFolder}`);
+  });
   releases.push(() => void server.close());
-  return once(server.unref().listen(socketOf(key)), 'listening').then(
-    () => true,
-    (error: NodeJS.ErrnoException) => (error.code === 'EADDRINUSE' ? false : Promise.reject(error)),
-  );
+  server.unref();
+  server.listen(buildSocketPath(key));
+
+  try {
+    await once(server, 'listening');
+    return true;
+  } catch (error) {
+    if (isAddressInUse(error)) return false;
+    throw error;
+  }
 }
 
-/** All new projects have the same addresses and passwords, so the nodes of one accept the commands of another. */
+const isAddressInUse = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
+
+/**
+ * Resolves to one warning if another project has locked the address of a node, else to an empty list. All new projects have the
+ * same addresses and passwords, so a command would otherwise use the nodes of the other project unnoticed.
+ */
 export async function warnOfOtherProject(cluster: ClusterDefinition): Promise<readonly string[]> {
-  const own = await projectOf(cluster);
+  const ownFolder = await resolveProjectFolder(cluster);
   for (const address of cluster.nodes.map(formatAddress)) {
-    const project = (await readHolder(address))?.project ?? own;
-    if (project !== own)
-      return [
-        `${address} is a node of another project, ${project}, and has its data: stop it, or change the ports in ${cluster.path}`,
-      ];
+    const holder = await readHolder(address);
+    const holderFolder = holder?.projectFolder;
+    if (holderFolder === undefined || holderFolder === ownFolder) continue;
+    return [
+      `${address} is a node of another project, ${holderFolder}, and has its data: stop it, or change the ports in ${cluster.path}`,
+    ];
   }
   return [];
 }
 
-const projectOf = ({ path }: ClusterDefinition): Promise<string> => realpath(dirname(path));
+const resolveProjectFolder = ({ path }: ClusterDefinition): Promise<string> => realpath(dirname(path));
 
-const socketOf = (key: string): string =>
-  `\0employee-gateway-${createHash('sha256').update(key).digest('hex').slice(0, 32)}`;
+/** The key is hashed because socket names are short. The leading NUL selects the abstract namespace. */
+function buildSocketPath(key: string): string {
+  const hash = createHash('sha256').update(key).digest('hex');
+  return `\0employee-gateway-${hash.slice(0, 32)}`;
+}
 
-/** Null without a reply. Version 0.4 sends no project. */
-async function readHolder(key: string): Promise<{ pid: string; project: string | undefined } | null> {
-  // A frozen process accepts connections but sends nothing.
-  const reply = await text(connect({ path: socketOf(key), signal: AbortSignal.timeout(1_000) })).catch(
-    () => '',
-  );
-  const [, pid, project] = /^(\d+)(?: (.+))?$/s.exec(reply) ?? [];
-  return pid === undefined ? null : { pid, project };
+/** Asks the holder of a lock to identify itself. Resolves to null if the lock is free, or the holder does not reply. */
+async function readHolder(key: string): Promise<LockHolder | null> {
+  const socket = connect({ path: buildSocketPath(key), signal: AbortSignal.timeout(holderTimeoutMs) });
+  const reply = await text(socket).catch(() => '');
+
+  // The reply is "<pid> <project folder>", or only "<pid>".
+  const match = /^(?<pid>\d+)(?: (?<projectFolder>.+))?$/s.exec(reply);
+  const { pid, projectFolder } = match?.groups ?? {};
+  return pid === undefined ? null : { pid, projectFolder };
 }

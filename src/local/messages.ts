@@ -1,3 +1,4 @@
+/* The messages that `npm start` prints about the Tarantool nodes that it runs on this machine. */
 import { OperatorError } from '../base/errors.js';
 import { pageNames, type PageName } from '../http/pages/page-names.js';
 import { isElection } from '../leadership/elections.js';
@@ -10,8 +11,9 @@ import type { ExitedNode } from './local-nodes.js';
 import type { NodeExit } from './node-process.js';
 import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
 
-export interface NamedView extends ReplicaSetView {
-  /** Null without sharding. */
+/** The last known state of a replica set, with the name under which the output shows it. */
+export interface NamedShardView extends ReplicaSetView {
+  /** The name of the shard; null unless the cluster is sharded. */
   readonly shard: string | null;
 }
 
@@ -21,12 +23,12 @@ export interface Summary {
   readonly url: string | null;
   /** The pages that the gateway serves. Default: all. */
   readonly pages?: readonly PageName[];
-  readonly views: readonly NamedView[];
+  readonly views: readonly NamedShardView[];
   /** Process ids by node. */
   readonly pids: ReadonlyMap<string, number>;
   readonly tarantool: TarantoolBinary;
   readonly dataDir: string;
-  /** From the command to the first response. */
+  /** The time from entering the command until the cluster was ready. */
   readonly seconds: number;
 }
 
@@ -36,69 +38,93 @@ const pageLinks: Readonly<Record<PageName, { readonly title: string; readonly pa
   playground: { title: 'Playground', path: '/playground' },
 };
 
-/** A row for each page: its URL, or the settings that turn it on. */
-function describePages(url: string, served: readonly PageName[]): string[][] {
-  const settings = 'set WEB_UIS=on and INTROSPECTION=on';
-  if (served.length === 0) return [['Pages', `off: for the console, GraphiQL and Playground, ${settings}`]];
-  return pageNames.map((name) => {
-    const { title, path } = pageLinks[name];
-    return [title, served.includes(name) ? url + path : `off: add ${name} to WEB_UIS`];
-  });
+/** One line of the summary. A row with an empty heading continues the row above it. */
+interface SummaryRow {
+  readonly heading: string;
+  readonly text: string;
 }
 
-/** The output of `npm start` when the cluster is ready. */
-export function renderSummary(
-  { url, pages = pageNames, views, pids, tarantool, dataDir, seconds }: Summary,
-  paint: Paint,
-): string {
+/** Returns the output of `npm start` when the cluster is ready. `paint` adds terminal colors. */
+export function renderSummary(summary: Summary, paint: Paint): string {
+  const { url, pages = pageNames, views, pids, tarantool, dataDir, seconds } = summary;
+  const gatewayRows = url === null ? [] : describeGateway(url, pages);
   const rows = [
-    ...(url === null
-      ? []
-      : [
-          ...describePages(url, pages),
-          ['GraphQL', `${url}/graphql`],
-          ['WebSocket', `${url.replace('http', 'ws')}/graphql`],
-          ['Readiness', `${url}/readyz`],
-        ]),
+    ...gatewayRows,
     ...describeNodes(views, pids),
-    ['Tarantool', describeTarantool(tarantool)],
-    ['Data', dataDir],
+    describeLeaders(views),
+    { heading: 'Tarantool', text: describeTarantool(tarantool) },
+    { heading: 'Data', text: dataDir },
   ];
-  const lines = alignColumns(rows).map((line, index) => {
-    const heading = rows[index]?.[0] ?? '';
-    return `  ${heading === '' ? '' : paint('bold', heading)}${line.slice(heading.length)}`;
-  });
+
   return [
     paint('green', `Ready after ${seconds.toFixed(1)} s`),
     '',
-    ...lines,
+    ...renderRows(rows, paint),
     '',
     `Ctrl-C stops everything; the data stays in ${dataDir}`,
   ].join('\n');
 }
 
-function describeNodes(views: Summary['views'], pids: Summary['pids']): string[][] {
-  const lines = alignColumns(
-    views.flatMap(({ nodes, leader }) =>
-      nodes.map(({ name, uri, status }) => [
-        name,
-        uri,
-        name === leader ? 'leader' : (status?.role ?? 'starting'),
-        pids.has(name) ? `process ${pids.get(name)}` : 'not running',
-      ]),
-    ),
-  );
-  const headings = views.flatMap(({ shard, nodes }) =>
-    nodes.map((_, index) => (index === 0 ? (shard ?? 'Nodes') : '')),
-  );
-  const leaders = views.map(({ leader, term }) => (leader === null ? 'none' : `${leader}, term ${term}`));
+/** Makes the headings bold only after the alignment, because escape codes would count as width. */
+function renderRows(rows: readonly SummaryRow[], paint: Paint): string[] {
+  const lines = alignColumns(rows.map(({ heading, text }) => [heading, text]));
+  return lines.map((line, index) => {
+    const heading = rows[index]?.heading ?? '';
+    const boldHeading = heading === '' ? '' : paint('bold', heading);
+    return `  ${boldHeading}${line.slice(heading.length)}`;
+  });
+}
+
+function describeGateway(url: string, servedPages: readonly PageName[]): SummaryRow[] {
   return [
-    ...lines.map((line, index) => [headings[index] ?? '', line]),
-    [views.length === 1 ? 'Leader' : 'Leaders', leaders.join('; ')],
+    ...describePages(url, servedPages),
+    { heading: 'GraphQL', text: `${url}/graphql` },
+    { heading: 'WebSocket', text: `${url.replace('http', 'ws')}/graphql` },
+    { heading: 'Readiness', text: `${url}/readyz` },
   ];
 }
 
-/** For a start, and for each change afterwards. */
+/** Returns a row for each web page: its URL, or the settings that turn it on. */
+function describePages(url: string, servedPages: readonly PageName[]): SummaryRow[] {
+  if (servedPages.length === 0) {
+    const text = 'off: for the console, GraphiQL and Playground, set WEB_UIS=on and INTROSPECTION=on';
+    return [{ heading: 'Pages', text }];
+  }
+  return pageNames.map((name) => {
+    const { title, path } = pageLinks[name];
+    const text = servedPages.includes(name) ? url + path : `off: add ${name} to WEB_UIS`;
+    return { heading: title, text };
+  });
+}
+
+/** Returns a row for each node. Only the first node of each shard has a heading. */
+function describeNodes(views: readonly NamedShardView[], pids: Summary['pids']): SummaryRow[] {
+  const headings: string[] = [];
+  const table: string[][] = [];
+  for (const { shard, nodes, leader } of views) {
+    const shardHeading = shard ?? 'Nodes';
+    for (const [index, { name, uri, status }] of nodes.entries()) {
+      const reportedRole = status?.role ?? 'starting';
+      const role = name === leader ? 'leader' : reportedRole;
+      const processText = pids.has(name) ? `process ${pids.get(name)}` : 'not running';
+      headings.push(index === 0 ? shardHeading : '');
+      table.push([name, uri, role, processText]);
+    }
+  }
+  return alignColumns(table).map((text, index) => ({ heading: headings[index] ?? '', text }));
+}
+
+function describeLeaders(views: readonly NamedShardView[]): SummaryRow {
+  const leaders = views.map(({ leader, term }) => (leader === null ? 'none' : `${leader}, term ${term}`));
+  return { heading: views.length === 1 ? 'Leader' : 'Leaders', text: leaders.join('; ') };
+}
+
+function describeTarantool({ engine, version, path }: TarantoolBinary): string {
+  const warning = engine === 'tarantool3' ? '' : ', for development only: use Tarantool 3 in production';
+  return `${version} (${path})${warning}`;
+}
+
+/** Lists what keeps the spaces (tables) from being as config.yaml declares them. An empty list means that all is solved. */
 export function describeDeclarationProblems(
   problems: readonly DeclarationProblem[],
   configPath: string,
@@ -111,42 +137,46 @@ export function describeDeclarationProblems(
   ].join('\n');
 }
 
-const describeTarantool = ({ engine, version, path }: TarantoolBinary): string =>
-  `${version} (${path})${engine === 'tarantool3' ? '' : ', for development only: use Tarantool 3 in production'}`;
-
 /**
  * True if a node ended by an error, as Tarantool 3 does when its disk is full: such a node is restarted. A killed node stays
  * down, so that a failover can be tried.
  */
-export const hasFailed = ({ exit }: ExitedNode): boolean => exit.signal === null && exit.code !== 0;
+export const hasExitedWithError = ({ exit }: ExitedNode): boolean => exit.signal === null && exit.code !== 0;
 
 export function describeNodeExit(node: ExitedNode, launcherPid: number): string {
   const { process, exit } = node;
-  const next = hasFailed(node) ? 'Restarting it' : `To restart it: kill -USR2 ${launcherPid}`;
-  return `${process.name} (process ${process.pid}) ${describeExit(exit)}. ${next}`;
+  const nextStep = hasExitedWithError(node) ? 'Restarting it' : `To restart it: kill -USR2 ${launcherPid}`;
+  return `${process.name} (process ${process.pid}) ${describeExit(exit)}. ${nextStep}`;
 }
 
 const describeExit = ({ code, signal }: NodeExit): string =>
   signal === null ? `exited with code ${code}` : `was ended by ${signal}`;
 
-export async function describeFailedNode({
-  process: { name, logPath, lastLogLines },
-  exit,
-}: ExitedNode): Promise<OperatorError> {
-  const lines = await lastLogLines().catch(() => '');
-  const log =
-    lines === '' ? ' and logged nothing' : `. Last lines of ${logPath}:\n${lines.replace(/^/gm, '    ')}`;
-  return new OperatorError(`${name} ${describeExit(exit)} during the start${log}`, []);
+/** Builds the error for a node that has exited during the start, with the end of its log. */
+export async function describeFailedNode({ process, exit }: ExitedNode): Promise<OperatorError> {
+  const failure = `${process.name} ${describeExit(exit)} during the start`;
+  const logLines = await process.lastLogLines().catch(() => '');
+  if (logLines === '') return new OperatorError(`${failure} and logged nothing`, []);
+
+  const indentedLines = logLines.replace(/^/gm, '    ');
+  return new OperatorError(`${failure}. Last lines of ${process.logPath}:\n${indentedLines}`, []);
 }
 
-/** With the places in the project's own files, but not those in packages or in Node. */
-export const stackInProject = (stack: string | undefined): readonly string[] =>
-  stack?.split('\n').filter((line) => !/^ +at .*(?:node_modules\/|node:)/.test(line)) ?? [];
+/** Matches a line of a stack trace that points into a package or into Node itself. */
+const libraryFramePattern = /^ +at .*(?:node_modules\/|node:)/;
 
-export const describeLoggedError = ({ msg, err }: ErrorLine, logPath: string): string =>
-  [`${msg} (see ${logPath})`, ...stackInProject(err?.stack)].join('\n  ');
+/** Returns the lines of a stack trace, without the frames in packages or in Node. */
+export function stackInProject(stack: string | undefined): readonly string[] {
+  const lines = stack?.split('\n') ?? [];
+  return lines.filter((line) => !libraryFramePattern.test(line));
+}
 
-/** `history` is the one that has the event. */
+export function describeLoggedError({ msg, err }: ErrorLine, logPath: string): string {
+  const lines = [`${msg} (see ${logPath})`, ...stackInProject(err?.stack)];
+  return lines.join('\n  ');
+}
+
+/** Describes the loss of a leader, an election, or a new connection to the same leader. `history` must include `event`. */
 export function describeLeadershipChange(
   event: LeadershipEvent,
   history: readonly LeadershipEvent[],
@@ -154,8 +184,12 @@ export function describeLeadershipChange(
   const { kind, leader, previousLeader, term, leaderlessMs, reason, via } = event;
   const cause = reason === undefined ? '' : `; ${previousLeader} had ${describeSicknessReason(reason)}`;
   if (kind === 'LOST') return `Lost leader ${previousLeader}${cause}`;
-  const way = via === undefined ? '' : `, reached through ${via}`;
-  const pause = leaderlessMs === null ? '' : `, after ${leaderlessMs} ms without a leader`;
-  if (isElection(event, history)) return `New leader ${leader}, term ${term}${way}${pause}${cause}`;
-  return `Same leader ${leader}, term ${term}${way || ', reached directly'}${leaderlessMs === 0 ? '' : pause}`;
+
+  const detour = via === undefined ? '' : `, reached through ${via}`;
+  const outage = leaderlessMs === null ? '' : `, after ${leaderlessMs} ms without a leader`;
+  if (isElection(event, history)) return `New leader ${leader}, term ${term}${detour}${outage}${cause}`;
+
+  const route = via === undefined ? ', reached directly' : detour;
+  const nonzeroOutage = leaderlessMs === 0 ? '' : outage;
+  return `Same leader ${leader}, term ${term}${route}${nonzeroOutage}`;
 }

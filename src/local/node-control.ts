@@ -6,8 +6,22 @@ import type { NodeProcess } from './node-process.js';
 
 /** A signal takes effect in a millisecond, on a busy machine later. */
 const signalTimeoutMs = 2_000;
+const pollIntervalMs = 2;
 
-/** Sends signals to the nodes, for the buttons of the console. */
+type ProcessState = LocalNode['state'];
+type SignalAction = Exclude<LocalAction, 'start'>;
+/** `refusal` tells the user why the action was not carried out. */
+type ActionResult = 'done' | { readonly refusal: string };
+
+const signalsByAction: Readonly<
+  Record<SignalAction, { signal: NodeJS.Signals; expectedState: ProcessState }>
+> = {
+  kill: { signal: 'SIGKILL', expectedState: 'ended' },
+  freeze: { signal: 'SIGSTOP', expectedState: 'frozen' },
+  resume: { signal: 'SIGCONT', expectedState: 'running' },
+};
+
+/** Starts, kills, freezes and resumes the Tarantool nodes on this machine, for the buttons of the web console. */
 export class NodeControl implements LocalNodeControl {
   readonly #nodes: LocalNodes;
   readonly #print: (line: string) => void;
@@ -17,57 +31,70 @@ export class NodeControl implements LocalNodeControl {
     this.#print = print;
   }
 
+  /** Resolves to the name and the process state of each node. */
   async list(): Promise<readonly LocalNode[]> {
-    return Promise.all(
-      this.#nodes.names.map(async (name) => ({ name, state: await stateOf(this.#nodes.process(name)) })),
-    );
+    const nodes = this.#nodes.names.map(async (name) => {
+      const state = await readProcessState(this.#nodes.process(name));
+      return { name, state };
+    });
+    return Promise.all(nodes);
   }
 
-  async act(name: string, action: LocalAction): Promise<'done' | { readonly refusal: string }> {
+  /** Carries out an action on a node, and resolves when it has taken effect. */
+  async act(name: string, action: LocalAction): Promise<ActionResult> {
     if (!this.#nodes.names.includes(name)) return { refusal: `Unknown node ${name}` };
-    const process = this.#nodes.process(name);
-    const state = await stateOf(process);
-    if (action === 'start') {
-      if (state !== 'ended') return { refusal: `${name} is running` };
-      await process?.exited;
-      const [started] = await this.#nodes.start([name]);
-      if (started !== undefined) this.#print(`Started ${name} (process ${started.pid})`);
-      return 'done';
-    }
-    if (process === undefined || state === 'ended') return { refusal: `${name} is not running` };
-    const { signal, becomes } = signals[action];
-    process.signal(signal);
-    if (!(await reaches(process, becomes))) return { refusal: `${signal} had no effect on ${name}` };
-    if (action !== 'kill') this.#print(`Sent ${signal} to ${name} (process ${process.pid})`);
+    return action === 'start' ? this.#startNode(name) : this.#signalNode(name, action);
+  }
+
+  async #startNode(name: string): Promise<ActionResult> {
+    const oldProcess = this.#nodes.process(name);
+    const state = await readProcessState(oldProcess);
+    if (state !== 'ended') return { refusal: `${name} is running` };
+
+    // The kernel can report the end before the exit event arrives. Until that event, `start` would skip the node as running.
+    await oldProcess?.exited;
+    const [newProcess] = await this.#nodes.start([name]);
+    if (newProcess !== undefined) this.#print(`Started ${name} (process ${newProcess.pid})`);
+    return 'done';
+  }
+
+  async #signalNode(name: string, action: SignalAction): Promise<ActionResult> {
+    const node = this.#nodes.process(name);
+    const state = await readProcessState(node);
+    if (node === undefined || state === 'ended') return { refusal: `${name} is not running` };
+
+    const { signal, expectedState } = signalsByAction[action];
+    node.signal(signal);
+    const hadEffect = await waitForState(node, expectedState);
+    if (!hadEffect) return { refusal: `${signal} had no effect on ${name}` };
+
+    // The launcher already prints the exit of a killed node.
+    if (action !== 'kill') this.#print(`Sent ${signal} to ${name} (process ${node.pid})`);
     return 'done';
   }
 }
 
-const signals: Readonly<
-  Record<Exclude<LocalAction, 'start'>, { signal: NodeJS.Signals; becomes: LocalNode['state'] }>
-> = {
-  kill: { signal: 'SIGKILL', becomes: 'ended' },
-  freeze: { signal: 'SIGSTOP', becomes: 'frozen' },
-  resume: { signal: 'SIGCONT', becomes: 'running' },
-};
-
-/** True if the process gets into the state in time. */
-async function reaches(process: NodeProcess, state: LocalNode['state']): Promise<boolean> {
-  const limit = performance.now() + signalTimeoutMs;
-  while ((await stateOf(process)) !== state) {
-    if (performance.now() > limit) return false;
-    await delay(2);
+/** Resolves to true when the process has the state, or to false after the timeout. */
+async function waitForState(node: NodeProcess, state: ProcessState): Promise<boolean> {
+  const deadlineAt = performance.now() + signalTimeoutMs;
+  while ((await readProcessState(node)) !== state) {
+    if (performance.now() > deadlineAt) return false;
+    await delay(pollIntervalMs);
   }
   return true;
 }
 
-/** As the kernel reports it, because other processes can send signals, too. */
-async function stateOf(process: NodeProcess | undefined): Promise<LocalNode['state']> {
-  if (process === undefined || process.hasExited()) return 'ended';
-  // proc(5): the process id, the name of the program in parentheses, the state.
-  const stat = await readFile(`/proc/${process.pid}/stat`, 'utf8').catch(() => '');
-  const state = stat.charAt(stat.lastIndexOf(')') + 2);
-  if (state === 'T') return 'frozen';
-  // A zombie has closed its connections, but Node has not been notified yet.
-  return state === '' || state === 'Z' ? 'ended' : 'running';
+/** Asks the kernel for the state, because other processes can send signals too. `node` is undefined before its first start. */
+async function readProcessState(node: NodeProcess | undefined): Promise<ProcessState> {
+  if (node === undefined || node.hasExited()) return 'ended';
+  const stat = await readFile(`/proc/${node.pid}/stat`, 'utf8').catch(() => '');
+  if (stat === '') return 'ended';
+
+  // The file has "pid (name) state ...": see proc(5).
+  const stateLetter = stat.charAt(stat.lastIndexOf(')') + ') '.length);
+  // T: stopped by a signal.
+  if (stateLetter === 'T') return 'frozen';
+  // Z: a zombie has closed its connections, but its exit event has not arrived yet.
+  if (stateLetter === 'Z') return 'ended';
+  return 'running';
 }

@@ -5,127 +5,165 @@ import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../base/errors.js';
 import { NodeSteps } from '../admin/node-steps.js';
-import { makePlan, stages } from '../admin/release/plan.js';
+import { makePlan, type Plan, stages } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
 import { parseAs } from '../tarantool/node-status.js';
-import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
+import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { evaluateIn } from './node-console.js';
-import { aboutShard, namedViewsOf } from './shard-reports.js';
+import { prefixWithShard, listShardViews } from './shard-reports.js';
 
 interface NodeReloaderOptions {
   readonly shards: ObservedShards;
   readonly dataDir: string;
-  /** Of the shutdown. */
+  /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
 }
 
-/** A save does not wait for a node that is down: `catchUp` reloads it. Nodes agree within a second of their reload. */
-const timeouts = { absenceMs: 0, agreementMs: 10_000, replicationMs: 20_000 };
+const timeouts = {
+  /** A release does not wait for a node that is down: `reloadOutdatedNodes` reloads that node later. */
+  absenceMs: 0,
+  /** The wait until all nodes report the new configuration, which normally takes less than a second. */
+  agreementMs: 10_000,
+  /** The wait until the followers have the changes of their leader. */
+  replicationMs: 20_000,
+};
 
-const fieldNames = z.array(z.string());
+const fieldNamesSchema = z.array(z.string());
 
-/** Switches the gateway, after `reloadNodes` has resolved. */
+/** Reloads the gateway. It calls `reloadNodes`, and switches to the new configuration after that has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
 
-/** Releases a saved config.yaml. Calls must not overlap. */
+/**
+ * Applies a saved config.yaml to the running local Tarantool nodes by a release: a planned rollout, first to the nodes and then to
+ * the gateway. The nodes read a copy of the file in the data directory, the applied configuration. Calls must not overlap.
+ */
 export class NodeReloader {
+  /** Runs administrative Lua functions on the nodes. */
   readonly #nodes: NodeSteps;
   readonly #dataDir: string;
   /** Nodes that have yet to read the applied configuration. */
-  #outdated = new Set<string>();
-  /** The text that `apply` completed last. */
-  #text: string | null = null;
+  #outdatedNodes = new Set<string>();
+  /** The config.yaml of the last successful `apply`; null before the first. */
+  #appliedText: string | null = null;
 
   constructor({ shards, dataDir, signal }: NodeReloaderOptions) {
     this.#nodes = new NodeSteps(shards, { evaluate: evaluateIn(dataDir), signal });
     this.#dataDir = dataDir;
   }
 
-  /** Resolves to warnings when `cluster`, parsed from `text`, is served. Rejects with OperatorError, and restores the last one. */
+  /**
+   * Applies `cluster`, which was parsed from `text`, to the nodes and the gateway. Resolves to warnings for the user. If the nodes
+   * or the gateway refuse the change, restores the previous configuration and rejects with OperatorError.
+   */
   async apply(
     cluster: ClusterDefinition,
     text: string,
     reloadGateway: ReloadGateway,
   ): Promise<readonly string[]> {
-    if (text === this.#text) return reloadGateway(async () => {}).then(() => []);
-    const lastText = await readConfigText(appliedConfigIn(this.#dataDir));
-    checkReloadable(cluster, [lastText, text]);
+    if (text === this.#appliedText) {
+      // Only the project's code can have changed, so the nodes need no reload.
+      await reloadGateway(async () => {});
+      return [];
+    }
+
+    const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
+    checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
     const plan = await makePlan(this.#nodes, cluster);
-    let isWritten = false;
-    const beforeReload = async () => {
-      isWritten = true;
-      await writeAppliedConfig(this.#dataDir, text);
-    };
+
+    let needsRestoreOnFailure = false;
     const release = new Release({
       nodes: this.#nodes,
       hash: cluster.declaration.hash,
       plan,
-      beforeReload,
+      beforeReload: async () => {
+        needsRestoreOnFailure = true;
+        await writeAppliedConfig(this.#dataDir, text);
+      },
       timeouts,
     });
     try {
       await reloadGateway(() => release.begin());
       await release.switchGateways();
     } catch (error) {
-      if (isWritten) await this.#restore(lastText);
+      if (needsRestoreOnFailure) await this.#restore(previousText);
       throw error;
     }
-    [this.#text, this.#outdated] = [text, new Set(release.outdated)];
-    if (plan.steps.some(({ stage }) => stage === stages.allAgree)) await release.finish();
-    const erasures = plan.steps.flatMap((step) =>
-      step.work === 'erase' ? `ERASES values: ${step.subject}: ${step.text}` : [],
-    );
-    const widenings = plan.widenings.map((line) => `More access: ${line}`);
-    return [...plan.warnings, ...widenings, ...erasures];
+    this.#outdatedNodes = new Set(release.outdated);
+    this.#appliedText = text;
+
+    // Some steps can run only after all nodes and gateways have the new configuration.
+    const hasFinalSteps = plan.steps.some(({ stage }) => stage === stages.allAgree);
+    if (hasFinalSteps) await release.finish();
+    return listWarnings(plan);
   }
 
-  /** Resolves to a line for each field that the nodes erase by the file with which they have started. Rejects with OperatorError. */
-  async describeFirstErasures(): Promise<readonly string[]> {
+  /**
+   * Resolves to a warning for each field whose values the nodes erase, because the config.yaml with which they have started lists
+   * the field as removed. Rejects with OperatorError.
+   */
+  async describeErasuresAtStart(): Promise<readonly string[]> {
     const replies = await Promise.all(
       this.#nodes.shards.all.map((shard) => this.#nodes.onLeader(shard, 'release.erasures')),
     );
-    const fields = new Set(replies.flatMap(({ result }) => parseAs(fieldNames, result, 'a list of fields')));
-    return [...fields].map((field) => `ERASES values: ${field} is listed as removed`);
+    const fields = replies.flatMap(({ result }) => parseAs(fieldNamesSchema, result, 'a list of fields'));
+    const distinctFields = [...new Set(fields)];
+    return distinctFields.map((field) => `ERASES values: ${field} is listed as removed`);
   }
 
-  /** Reloads nodes that were frozen or starting during `apply`, once each. Rejects with OperatorError. */
-  async catchUp(): Promise<void> {
-    for (const name of this.#outdated) {
+  /** Reloads the nodes that missed an `apply` and are reachable now. Each node gets one attempt. Rejects with OperatorError. */
+  async reloadOutdatedNodes(): Promise<void> {
+    for (const name of this.#outdatedNodes) {
       if (!this.#nodes.isReachable(name)) continue;
-      this.#outdated.delete(name);
+      this.#outdatedNodes.delete(name);
       await this.#nodes.whileReachable(name, 'release.reload');
     }
   }
 
+  /** Writes an earlier configuration back, and makes all nodes read it. */
   async #restore(text: string): Promise<void> {
     await writeAppliedConfig(this.#dataDir, text);
-    this.#outdated = new Set(nodesOf(this.#nodes.shards).map(({ name }) => name));
-    await this.catchUp().catch(() => {});
+    this.#outdatedNodes = new Set(nodesOf(this.#nodes.shards).map(({ name }) => name));
+    // The caller reports the original failure, which an error here must not hide.
+    await this.reloadOutdatedNodes().catch(() => {});
   }
+}
+
+/** Returns the warnings of a plan, and a line for each change that widens access or erases data. */
+function listWarnings(plan: Plan): string[] {
+  const accessWarnings = plan.widenings.map((line) => `More access: ${line}`);
+  const erasingSteps = plan.steps.filter((step) => step.work === 'erase');
+  const erasureWarnings = erasingSteps.map((step) => `ERASES values: ${step.subject}: ${step.text}`);
+  return [...plan.warnings, ...accessWarnings, ...erasureWarnings];
 }
 
 /** @throws OperatorError if a shard has no leader */
 function assertLeaders(shards: ObservedShards): void {
-  const leaderless = namedViewsOf(shards).find(({ leader }) => leader === null);
-  if (leaderless === undefined) return;
-  throw new OperatorError(aboutShard(leaderless.shard, 'There is no leader'), [
+  const leaderlessView = listShardViews(shards).find(({ leader }) => leader === null);
+  if (leaderlessView === undefined) return;
+  throw new OperatorError(prefixWithShard(leaderlessView.shard, 'There is no leader'), [
     'the change is applied after the next election',
   ]);
 }
 
-/** A reload accepts options with which a node cannot restart, or which cost the quorum or the login of the gateway. */
-function checkReloadable({ path }: ClusterDefinition, texts: readonly [last: string, next: string]): void {
-  const [last, next] = texts.map((text) => withoutRoleSettings(parseTarantoolYaml(text).value));
-  if (isDeepStrictEqual(last, next)) return;
+/**
+ * Allows changes only in `roles_cfg`, which has the settings of the application. Tarantool would reload other options too, even
+ * values with which a node cannot restart, or which break the quorum or the login of the gateway.
+ * @throws OperatorError if another option has changed
+ */
+function checkReloadable(path: string, { previousText, text }: { previousText: string; text: string }): void {
+  const previousOptions = omitRoleSettings(parseTarantoolYaml(previousText).value);
+  const newOptions = omitRoleSettings(parseTarantoolYaml(text).value);
+  if (isDeepStrictEqual(previousOptions, newOptions)) return;
   throw new OperatorError(`Options outside of roles_cfg have changed in ${path}`, [
     `stop, and start again; a new node also starts with kill -USR2 ${process.pid}`,
   ]);
 }
 
-function withoutRoleSettings(scope: unknown): unknown {
+/** Returns a copy of parsed YAML without the key `roles_cfg`, also in nested maps. */
+function omitRoleSettings(scope: unknown): unknown {
   if (!isMap(scope)) return scope;
-  const others = Object.entries(scope).filter(([key]) => key !== 'roles_cfg');
-  return Object.fromEntries(others.map(([key, value]) => [key, withoutRoleSettings(value)]));
+  const otherEntries = Object.entries(scope).filter(([key]) => key !== 'roles_cfg');
+  return Object.fromEntries(otherEntries.map(([key, value]) => [key, omitRoleSettings(value)]));
 }

@@ -1,56 +1,77 @@
+/* Finds and watches the npm process that runs this process as a script, with or without a shell between the two. */
 import { readFileSync } from 'node:fs';
 import { uptime } from 'node:os';
 
 /** Fields of `/proc/<pid>/stat`, see proc(5). */
 interface ProcessStat {
   readonly name: string;
-  readonly parent: number;
+  readonly parentPid: number;
   /** Seconds after the boot of the machine. */
   readonly startedAt: number;
 }
 
-const pollMs = 500;
+const pollIntervalMs = 500;
 
-/** The npm that runs this process as a script, with or without a shell between the two. Null without one, or without `/proc`. */
+/** Positions in `/proc/<pid>/stat`, counted from the first field after the name. */
+const parentPidIndex = 1;
+const startTicksIndex = 19;
+const ticksPerSecond = 100;
+
+const isNpmScript = (): boolean => process.env['npm_lifecycle_event'] !== undefined;
+
+/** Returns null if npm has not started this process, or if the system has no `/proc`. */
 function findNpm(): ProcessStat | null {
-  if (process.env['npm_lifecycle_event'] === undefined) return null;
+  if (!isNpmScript()) return null;
   const parent = readStat(process.ppid);
-  return parent !== null && isShell(parent) ? readStat(parent.parent) : parent;
+  if (parent === null) return null;
+  return isShell(parent) ? readStat(parent.parentPid) : parent;
 }
 
-/** Seconds since the command was entered. Under npm this includes the build that npm runs first. */
-export function secondsSinceCommand(): number {
+/** Returns the seconds since the user entered the command. Under npm this includes the build that npm runs first. */
+export function measureSecondsSinceCommand(): number {
   const npm = findNpm();
-  return npm === null ? performance.now() / 1000 : uptime() - npm.startedAt;
+  if (npm === null) return performance.now() / 1000;
+  return uptime() - npm.startedAt;
 }
 
-/** Calls back when the npm that runs this process has exited, because its SIGKILL is not forwarded. Returns a function that stops watching. */
+/**
+ * Calls `onExit` at each poll after npm has exited. Polling is needed because npm cannot forward a SIGKILL to this process.
+ * Returns a function that stops watching.
+ */
 export function watchNpm(onExit: () => void): () => void {
-  if (process.env['npm_lifecycle_event'] === undefined) return () => {};
-  const parents = readParents();
-  const timer = setInterval(() => readParents() !== parents && onExit(), pollMs).unref();
+  if (!isNpmScript()) return () => {};
+
+  // When npm or its shell exits, its child gets another parent.
+  const initialPids = readAncestorPids();
+  const timer = setInterval(() => {
+    if (readAncestorPids() !== initialPids) onExit();
+  }, pollIntervalMs);
+  timer.unref();
   return () => clearInterval(timer);
 }
 
-/** The parent, and npm if the parent is its shell. Changes when one of them exits, because orphans get another parent. */
-function readParents(): string {
+/** Returns the id of the parent process, and of the grandparent if the parent is a shell, as a string for comparison. */
+function readAncestorPids(): string {
   const parent = readStat(process.ppid);
-  return [process.ppid, parent !== null && isShell(parent) ? parent.parent : ''].join();
+  if (parent !== null && isShell(parent)) return `${process.ppid},${parent.parentPid}`;
+  return String(process.ppid);
 }
 
+/** True for sh, bash, dash and similar names, and for busybox. */
 const isShell = ({ name }: ProcessStat): boolean => /^(?:[a-z]*sh|busybox)$/.test(name);
 
+/** Returns null if the process does not exist, or if the system has no `/proc`. */
 function readStat(pid: number): ProcessStat | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // "pid (name) state ppid ...": the name can contain parentheses and spaces.
+    // The file has "pid (name) state ppid ...". The name can contain parentheses and spaces.
+    const nameStart = stat.indexOf('(') + 1;
     const nameEnd = stat.lastIndexOf(')');
-    const fields = stat.slice(nameEnd + 2).split(' ');
+    const fieldsAfterName = stat.slice(nameEnd + ') '.length).split(' ');
     return {
-      name: stat.slice(stat.indexOf('(') + 1, nameEnd),
-      parent: Number(fields[1]),
-      // The 22nd field, in hundredths of a second.
-      startedAt: Number(fields[19]) / 100,
+      name: stat.slice(nameStart, nameEnd),
+      parentPid: Number(fieldsAfterName[parentPidIndex]),
+      startedAt: Number(fieldsAfterName[startTicksIndex]) / ticksPerSecond,
     };
   } catch {
     return null;

@@ -4,6 +4,8 @@ import type { Address } from '../base/address.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
 
 /**
+ * Whether this process could listen on an address.
+ *
  * - `taken`: another process listens there.
  * - `impossible`: the address is not one of this machine, or a privilege is missing. `reason` is a system error code.
  */
@@ -12,7 +14,13 @@ type PortState =
   | { readonly kind: 'taken'; readonly byTarantool: boolean }
   | { readonly kind: 'impossible'; readonly reason: string };
 
-/** Listens on the address for a moment. Rejects only if this process cannot open a socket. */
+/** Tarantool sends its greeting as soon as a client connects. Most other servers send nothing. */
+const greetingTimeoutMs = 500;
+
+/**
+ * Tests an address by listening on it for a moment. The host `*` means all interfaces. Rejects only if this process has reached
+ * its limit of open files.
+ */
 export async function probePort({ host, port }: Address): Promise<PortState> {
   const server = createServer();
   try {
@@ -22,18 +30,23 @@ export async function probePort({ host, port }: Address): Promise<PortState> {
     await once(server, 'close');
     return { kind: 'free' };
   } catch (error) {
-    if (explainOpenFileLimit(error) !== null) throw error;
+    const hasTooManyOpenFiles = explainOpenFileLimit(error) !== null;
+    if (hasTooManyOpenFiles) throw error;
+
     const code = error instanceof Error && 'code' in error ? String(error.code) : String(error);
     if (code !== 'EADDRINUSE') return { kind: 'impossible', reason: code };
-    return { kind: 'taken', byTarantool: await hasTarantoolGreeting({ host, port }) };
+
+    const byTarantool = await hasTarantoolGreeting({ host, port });
+    return { kind: 'taken', byTarantool };
   }
 }
 
-/** Tarantool sends a greeting when a client connects. */
+/** Connects to the address, and resolves to true if the server identifies itself as Tarantool. */
 async function hasTarantoolGreeting({ host, port }: Address): Promise<boolean> {
   const socket = createConnection({ host: host === '*' ? '127.0.0.1' : host, port });
   try {
-    const [greeting]: unknown[] = await once(socket, 'data', { signal: AbortSignal.timeout(500) });
+    const signal = AbortSignal.timeout(greetingTimeoutMs);
+    const [greeting]: unknown[] = await once(socket, 'data', { signal });
     return Buffer.isBuffer(greeting) && greeting.toString('latin1').startsWith('Tarantool');
   } catch {
     return false;

@@ -1,3 +1,4 @@
+/* The checks that run before `employee-gateway start` starts Tarantool nodes on this machine. */
 import { existsSync } from 'node:fs';
 import { type Address, formatAddress } from '../base/address.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
@@ -12,36 +13,42 @@ import { probePort } from './ports.js';
 import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
 
 /**
- * New, empty nodes would take the addresses of nodes that are down, or join their replica set.
+ * Refuses to start nodes for a cluster that runs elsewhere: new, empty nodes would take the addresses of its nodes that are down,
+ * or join their replica set. `backupFolder` is given if the nodes will get their data from a backup.
  * @throws ConfigError if the configuration describes the cluster of another application
  */
-export function checkOwnership(
-  { cluster: { isPlain, spaces, nodes, path }, settings }: Configuration,
-  backup?: string,
-): void {
+export function checkClusterIsLocal({ cluster, settings }: Configuration, backupFolder?: string): void {
+  const createError = (reason: string) =>
+    new ConfigError(`${cluster.path} describes a cluster that runs elsewhere`, [
+      `${reason}. Run employee-gateway serve, which starts no nodes`,
+    ]);
+
+  // Such nodes do not run the Lua application of this package.
+  if (cluster.isPlain) throw createError('its roles lack roles.records');
+
+  // An existing space is a table that another application has created, so empty nodes would not have it.
+  const usesExistingSpaces = cluster.spaces.some(({ isExisting }) => isExisting);
   const hasData =
-    backup !== undefined || nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
-  const isAdopted = spaces.some(({ isExisting }) => isExisting) && !hasData;
-  if (!isPlain && !isAdopted) return;
-  const reason = isPlain
-    ? 'its roles lack roles.records'
-    : `it has existing spaces, and its nodes have no data in ${settings.dataDir}`;
-  throw new ConfigError(`${path} describes a cluster that runs elsewhere`, [
-    `${reason}. Run employee-gateway serve, which starts no nodes`,
-  ]);
+    backupFolder !== undefined ||
+    cluster.nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
+  if (usesExistingSpaces && !hasData) {
+    throw createError(`it has existing spaces, and its nodes have no data in ${settings.dataDir}`);
+  }
 }
 
 /**
- * Nodes on this machine get their users from the same configuration as the gateway.
- * @throws ConfigError if they would reject its login
+ * Compares the login of the gateway with the users in config.yaml, which local nodes create.
+ * @throws ConfigError if the nodes would reject the login
  */
 export function checkLogin({ cluster, login }: Configuration): void {
-  const configured = cluster.users.get(login.user);
-  // Null: the nodes read the password from elsewhere.
-  if (configured === null || configured === login.password) return;
+  const configuredPassword = cluster.users.get(login.user);
+  // Null means that the nodes read the password from elsewhere, so it cannot be compared. Undefined means an unknown user.
+  if (configuredPassword === null || configuredPassword === login.password) return;
+
+  const knownUsers = [...cluster.users.keys()].join(', ');
   const problem =
-    configured === undefined
-      ? `it is not in ${cluster.path}: set TARANTOOL_USER to one of ${[...cluster.users.keys()].join(', ')}`
+    configuredPassword === undefined
+      ? `it is not in ${cluster.path}: set TARANTOOL_USER to one of ${knownUsers}`
       : `TARANTOOL_PASSWORD differs from the password in ${cluster.path}: unset TARANTOOL_PASSWORD, or change it there`;
   throw new ConfigError(`The nodes would reject user ${JSON.stringify(login.user)}`, [problem]);
 }
@@ -58,55 +65,68 @@ export function checkPaths(dataDir: string, { engine }: TarantoolBinary): void {
     ]);
 }
 
-export interface Plan {
+interface StartPlan {
   readonly cluster: ClusterDefinition;
   readonly dataDir: string;
   readonly tarantool: TarantoolBinary;
   /** Where the gateway will listen; null when the nodes are started alone. */
   readonly gateway: Address | null;
-  /** Gets the locks of the addresses. */
+  /** The cleanup steps, to which the release of each address lock is added. */
   readonly releases: DisposeStack;
 }
 
-/** Checks ports and data directories before anything starts. Rejects with OperatorError, which lists all problems. */
-export async function checkPlan(plan: Plan): Promise<void> {
+/** Checks ports and data directories, and locks the addresses of the nodes. Rejects with OperatorError, which lists all problems. */
+export async function checkStartAndLockPorts(plan: StartPlan): Promise<void> {
   const { cluster, dataDir, tarantool, gateway } = plan;
-  const findings = await Promise.all([
-    gateway === null ? null : checkGatewayPort(gateway),
-    ...cluster.nodes.flatMap(({ name, listen }) =>
-      listen.map((address) => checkNodePort(name, address, plan)),
-    ),
-    ...cluster.nodes.map(({ name }) => findObstacle(nodeDirectory(dataDir, name), tarantool)),
-  ]);
+  const gatewayCheck = gateway === null ? null : checkGatewayPort(gateway);
+  const portChecks = cluster.nodes.flatMap(({ name, listen }) =>
+    listen.map((address) => lockAndCheckNodePort(name, address, plan)),
+  );
+  const directoryChecks = cluster.nodes.map(({ name }) =>
+    findObstacle(nodeDirectory(dataDir, name), tarantool),
+  );
+
+  const findings = await Promise.all([gatewayCheck, ...portChecks, ...directoryChecks]);
   const problems = findings.filter((finding) => finding !== null);
   if (problems.length > 0) throw new OperatorError('Cannot start', problems);
 }
 
+/** Resolves to the reason why the gateway cannot listen on the address, or to null if it can. */
 async function checkGatewayPort(address: Address): Promise<string | null> {
+  // With port 0, the system picks a free port.
   if (address.port === 0) return null;
+
   const state = await probePort(address);
-  const place = formatAddress(address);
+  const addressText = formatAddress(address);
   if (state.kind === 'free') return null;
   return state.kind === 'taken'
-    ? `the address ${place} of the gateway is in use: stop the other process, or set PORT to a free port`
-    : `the gateway cannot listen on ${place} (${state.reason}): set HOST to an address of this machine, and PORT to a port that you are allowed to use`;
+    ? `the address ${addressText} of the gateway is in use: stop the other process, or set PORT to a free port`
+    : `the gateway cannot listen on ${addressText} (${state.reason}): set HOST to an address of this machine, and PORT to a port that you are allowed to use`;
 }
 
-/** Does not advise `serve` for a port that is in use: the nodes there can have the data of another project. */
-async function checkNodePort(name: string, address: Address, plan: Plan): Promise<string | null> {
-  const place = formatAddress(address);
-  const first = plan.cluster.nodes.find(({ listen }) => listen.map(formatAddress).includes(place));
-  if (first?.name !== name)
-    return `${first?.name} and ${name} both listen on ${place}: start runs all nodes on this machine, so each needs its own port`;
-  const otherNode = `another Tarantool has ${place}, the address of ${name}: stop it, or change this port in ${plan.cluster.path}`;
-  // The port of another project's node is free while that node starts, or is down.
-  if (!(await tryLock(place, plan))) return otherNode;
+/**
+ * Locks the address of a node. Resolves to the reason why the node cannot listen there, or to null if it can. For a port in use,
+ * the message does not suggest connecting with `employee-gateway serve`: the nodes there can have the data of another project.
+ */
+async function lockAndCheckNodePort(name: string, address: Address, plan: StartPlan): Promise<string | null> {
+  const addressText = formatAddress(address);
+  const firstListener = plan.cluster.nodes.find(({ listen }) =>
+    listen.map(formatAddress).includes(addressText),
+  );
+  if (firstListener?.name !== name)
+    return `${firstListener?.name} and ${name} both listen on ${addressText}: start runs all nodes on this machine, so each needs its own port`;
+
+  const otherTarantoolProblem = `another Tarantool has ${addressText}, the address of ${name}: stop it, or change this port in ${plan.cluster.path}`;
+  // Probing is not enough: the port of another project's node is free while that node starts or is down, but it stays locked.
+  const isLockAcquired = await tryLock(addressText, plan);
+  if (!isLockAcquired) return otherTarantoolProblem;
+
   const state = await probePort(address);
   if (state.kind === 'free') return null;
   if (state.kind === 'impossible') {
-    return `${name} cannot listen on ${place} (${state.reason}): start runs all nodes of CLUSTER_CONFIG on this machine; for nodes on other machines use employee-gateway serve`;
+    return `${name} cannot listen on ${addressText} (${state.reason}): start runs all nodes of CLUSTER_CONFIG on this machine; for nodes on other machines use employee-gateway serve`;
   }
   return state.byTarantool
-    ? otherNode
-    : `the address ${place} of ${name} is in use: stop the other process, or change the address in CLUSTER_CONFIG`;
+    ? otherTarantoolProblem
+    : `the address ${addressText} of ${name} is in use: stop the other process, or change the address in CLUSTER_CONFIG`;
 }

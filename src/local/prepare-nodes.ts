@@ -5,61 +5,76 @@ import type { Configuration } from '../config/configuration.js';
 import type { DisposeStack } from '../base/dispose-stack.js';
 import { OperatorError } from '../base/errors.js';
 import type { Terminal } from '../base/terminal.js';
-import { appliedConfigIn, writeAppliedConfig } from './applied-config.js';
+import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { checkDataAccess, createNodeDirectories } from '../node-setup/data-directory.js';
 import { LocalNodes } from './local-nodes.js';
 import { lockDirectory } from './locks.js';
 import { breaksLuaPath, nodeCommand } from '../node-setup/node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
-import { checkPaths, checkPlan } from './preflight.js';
+import { checkPaths, checkStartAndLockPorts } from './preflight.js';
 import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
 import { checkVshard, validatesWithVshard } from '../node-setup/vshard.js';
 
-/** What is going to run: the nodes of a configuration, and the gateway at an address, unless that is null. */
+/** What is going to run: the Tarantool nodes of a configuration, and optionally the gateway. */
 export interface NodePlan {
   readonly configuration: Configuration;
+  /** The address on which the gateway will listen; null if the nodes run alone. */
   readonly gateway: Address | null;
 }
 
-interface PrepareDeps {
+interface PrepareOptions {
   readonly tarantool: TarantoolBinary;
   readonly terminal: Terminal;
+  /** The cleanup steps, to which the release of each lock is added. */
   readonly releases: DisposeStack;
 }
 
 /**
- * Checks that the nodes can start, and locks their data directory and addresses until `releases` are released. Starts nothing. Rejects with
- * OperatorError.
+ * Checks that the nodes can start, and locks their data directory and addresses. Resolves to the nodes, which are not started yet.
+ * Rejects with OperatorError.
  */
 export async function prepareNodes(
   { configuration, gateway }: NodePlan,
-  { tarantool, terminal, releases }: PrepareDeps,
+  { tarantool, terminal, releases }: PrepareOptions,
 ): Promise<LocalNodes> {
   const { cluster, settings } = configuration;
   const { dataDir } = settings;
   const names = cluster.nodes.map(({ name }) => name);
+
   checkPaths(dataDir, tarantool);
   await createNodeDirectories(dataDir, names);
   await lockDirectory(dataDir, { cluster, releases });
   await checkDataAccess(dataDir, names);
-  await checkPlan({ cluster, dataDir, tarantool, gateway, releases });
-  const wrapper = await findParentDeathWrapper();
-  if (wrapper === noParentDeathSignal)
+  await checkStartAndLockPorts({ cluster, dataDir, tarantool, gateway, releases });
+
+  const parentDeathWrapper = await findParentDeathWrapper();
+  if (parentDeathWrapper === noParentDeathSignal)
     terminal.say(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
-  const text = configuration.configText ?? (await readConfigText(cluster.path));
-  const place = await placeConfig({ configuration, gateway }, text);
-  if (breaksLuaPath(place.project ?? ''))
-    terminal.say(`The nodes cannot load Lua modules from ${place.project}: its path has "?" or ";"`);
-  const commands = names.map((name) => nodeCommand(tarantool, { ...place, name }, process.env));
-  const needsVshard = cluster.bucketCount !== null || validatesWithVshard(tarantool, text);
-  if (needsVshard && commands[0] !== undefined) await checkVshard(tarantool, { ...place, ...commands[0] });
-  return new LocalNodes(commands, wrapper);
+
+  const configText = configuration.configText ?? (await readConfigText(cluster.path));
+  const paths = await provideConfigToNodes({ configuration, gateway }, configText);
+  if (paths.project !== undefined && breaksLuaPath(paths.project)) {
+    terminal.say(`The nodes cannot load Lua modules from ${paths.project}: its path has "?" or ";"`);
+  }
+  const commands = names.map((name) => nodeCommand(tarantool, { ...paths, name }, process.env));
+
+  // vshard is Tarantool's sharding module. Newer versions of Tarantool also load it just to validate `sharding` options.
+  const isSharded = cluster.bucketCount !== null;
+  const needsVshard = isSharded || validatesWithVshard(tarantool, configText);
+  // All nodes find their modules in the same way, so checking the first node is enough.
+  const [firstCommand] = commands;
+  if (needsVshard && firstCommand !== undefined) {
+    const { cwd, environment } = firstCommand;
+    await checkVshard(tarantool, { cwd, environment, project: paths.project });
+  }
+
+  return new LocalNodes(commands, parentDeathWrapper);
 }
 
 /**
- * Adds nodes that are new in config.yaml, without starting them. Resolves to the names of all its nodes. Rejects with
+ * Adds nodes that are new in config.yaml, without starting them. Resolves to the names of all nodes in the file. Rejects with
  * OperatorError.
  */
 export async function addNewNodes(
@@ -71,19 +86,33 @@ export async function addNewNodes(
   const cluster = parseClusterConfig(path, text);
   if (cluster.bucketCount !== bucketCount)
     throw new OperatorError(`The sharding has changed in ${path}`, ['stop, and start again']);
+
   const names = cluster.nodes.map(({ name }) => name);
-  const added = names.filter((name) => !nodes.names.includes(name));
-  if (added.length === 0) return names;
-  const place = await placeConfig(plan, text);
-  await createNodeDirectories(place.dataDir, added);
-  for (const name of added) nodes.add(nodeCommand(tarantool, { ...place, name }, process.env));
+  const newNames = names.filter((name) => !nodes.names.includes(name));
+  if (newNames.length === 0) return names;
+
+  const paths = await provideConfigToNodes(plan, text);
+  await createNodeDirectories(paths.dataDir, newNames);
+  for (const name of newNames) nodes.add(nodeCommand(tarantool, { ...paths, name }, process.env));
   return names;
 }
 
-/** Without a gateway nothing is reloaded, and the nodes read config.yaml itself. */
-async function placeConfig({ configuration: { cluster, settings }, gateway }: NodePlan, text: string) {
+interface NodePaths {
+  /** The configuration file that the nodes read. */
+  readonly configPath: string;
+  readonly dataDir: string;
+  /** The folder of the original config.yaml, with the project's Lua modules. Present only if `configPath` is a copy. */
+  readonly project?: string;
+}
+
+/**
+ * With a gateway, config.yaml is edited and reloaded while the nodes run. So this writes a copy for them, with which they can
+ * restart while the original has a mistake. Without a gateway nothing is reloaded, and the nodes read config.yaml itself.
+ */
+async function provideConfigToNodes({ configuration, gateway }: NodePlan, text: string): Promise<NodePaths> {
+  const { cluster, settings } = configuration;
   const { dataDir } = settings;
   if (gateway === null) return { configPath: cluster.path, dataDir };
   await writeAppliedConfig(dataDir, text);
-  return { configPath: appliedConfigIn(dataDir), dataDir, project: dirname(cluster.path) };
+  return { configPath: getAppliedConfigPath(dataDir), dataDir, project: dirname(cluster.path) };
 }

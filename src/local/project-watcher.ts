@@ -14,7 +14,7 @@ import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
 
 /** A save is noticed within two intervals. */
-const intervalMs = 150;
+const pollIntervalMs = 150;
 
 export type ReloadableGateway = Pick<Gateway, 'reload' | 'importedFiles' | 'operationWarnings'>;
 
@@ -23,130 +23,188 @@ interface ProjectWatcherOptions {
   readonly shards: ObservedShards;
   readonly gateway: ReloadableGateway;
   readonly terminal: Terminal;
-  /** Of the shutdown. */
+  /** Aborted when the process shuts down. */
   readonly signal: AbortSignal;
 }
 
+interface ReloadFailure {
+  readonly message: string;
+  /** The leaders and reachable nodes at the time of the failure. */
+  readonly clusterState: string;
+}
+
 /**
- * Serves config.yaml, operations/ and plugins.ts again after each save: all, or after a mistake none. Polls, because editors replace
- * files in different ways; a file can be half written until two polls agree.
+ * Watches the files of the user's project (config.yaml, operations/ and plugins.ts), and reloads the gateway and the Tarantool nodes
+ * after each save. If any file has a mistake, the previous version of all files stays in use. The watcher polls, because editors
+ * replace files in different ways.
  */
 export class ProjectWatcher {
   readonly #options: ProjectWatcherOptions;
-  readonly #nodes: NodeReloader;
-  #warnings: readonly string[];
-  /** Why the last save is not served. Nodes may accept it in another state, such as with a leader. */
-  #refusal: { readonly message: string; readonly clusterState: string } | null = null;
+  readonly #nodeReloader: NodeReloader;
+  #printedWarnings: readonly string[];
+  /** Why the last save was not applied; null if it was. */
+  #failure: ReloadFailure | null = null;
+  /** Changes of .env up to this time are either in effect or already reported. */
+  #dotEnvHandledUntil = performance.timeOrigin;
 
   constructor(options: ProjectWatcherOptions) {
+    const { configuration, shards, signal } = options;
     this.#options = options;
-    this.#nodes = new NodeReloader({ ...options, dataDir: options.configuration.settings.dataDir });
-    this.#warnings = options.configuration.cluster.warnings;
+    this.#nodeReloader = new NodeReloader({ shards, signal, dataDir: configuration.settings.dataDir });
+    // The launcher has already printed these warnings.
+    this.#printedWarnings = configuration.cluster.warnings;
   }
 
-  /** Resolves after the signal. */
+  /** Watches until the process shuts down. */
   async run(): Promise<void> {
-    const { signal, configuration } = this.#options;
-    this.#warn(configuration.cluster);
-    await this.#reportFirstErasures();
-    let last = await readVersion(this.#options);
-    let dotEnvSavedAt = performance.timeOrigin;
-    let handled = last.changedAt < performance.timeOrigin ? last.id : null;
-    while (await delay(intervalMs, true, { signal }).catch(() => false)) {
-      const current = await readVersion(this.#options);
-      if (current.id !== last.id) {
-        last = current;
-      } else if (current.id !== handled) {
-        handled = current.id;
-        this.#refusal = null;
+    this.#printNewWarnings(this.#options.configuration.cluster);
+    await this.#reportErasuresAtStart();
+
+    const initialVersion = await readProjectVersion(this.#options);
+    let previousFingerprint = initialVersion.fingerprint;
+    // A file that was saved after this process started may be newer than what the gateway has loaded.
+    const wasSavedDuringStart = initialVersion.changedAt >= performance.timeOrigin;
+    let handledFingerprint = wasSavedDuringStart ? null : initialVersion.fingerprint;
+
+    while (await this.#waitForNextPoll()) {
+      const { fingerprint } = await readProjectVersion(this.#options);
+      // A file can be half written until two polls agree.
+      const isStable = fingerprint === previousFingerprint;
+      previousFingerprint = fingerprint;
+
+      if (isStable && fingerprint !== handledFingerprint) {
+        handledFingerprint = fingerprint;
+        this.#failure = null;
         await this.#reload();
-      } else if (this.#refusal !== null && this.#refusal.clusterState !== this.#clusterState()) {
+      } else if (isStable && this.#shouldRetryReload()) {
         await this.#reload();
       }
-      const savedAt = await readDotEnvTime(configuration);
-      if (savedAt > dotEnvSavedAt) this.#say('yellow', '.env has changed: stop and start again to apply it');
-      dotEnvSavedAt = Math.max(savedAt, dotEnvSavedAt);
-      await this.#nodes.catchUp().catch((error: unknown) => this.#say('yellow', messageOf(error)));
+
+      await this.#reportDotEnvChange();
+      await this.#nodeReloader.reloadOutdatedNodes().catch((error: unknown) => this.#printError(error));
     }
+  }
+
+  /** Resolves to true after the interval, or to false at shutdown. */
+  #waitForNextPoll(): Promise<boolean> {
+    const { signal } = this.#options;
+    return delay(pollIntervalMs, true, { signal }).catch(() => false);
+  }
+
+  /** True if the cluster has changed since a reload failed. The nodes may accept the files now, for example with a new leader. */
+  #shouldRetryReload(): boolean {
+    return this.#failure !== null && this.#failure.clusterState !== this.#describeClusterState();
   }
 
   async #reload(): Promise<void> {
     const { configuration, gateway } = this.#options;
     const { path } = configuration.cluster;
-    const clusterState = this.#clusterState();
+    const clusterState = this.#describeClusterState();
     try {
       const text = await readConfigText(path);
       const cluster = parseClusterConfig(path, text);
       validateConfiguration(configuration.settings, cluster);
-      // First, so that an editor can show the mistake in an operation.
-      await writeSpaceTypes(cluster).catch((error: unknown) => this.#say('yellow', messageOf(error)));
-      const warnings = await this.#nodes.apply(cluster, text, (reloadNodes) =>
+
+      // The generated types are written before a mistake in the project's code can fail the reload, so that an editor can show it.
+      await writeSpaceTypes(cluster).catch((error: unknown) => this.#printError(error));
+      const warnings = await this.#nodeReloader.apply(cluster, text, (reloadNodes) =>
         gateway.reload(cluster, reloadNodes),
       );
-      for (const warning of warnings) this.#say('yellow', warning);
-      this.#refusal = null;
-      this.#warn(cluster);
-      this.#say('green', `Reloaded ${dirname(path)}`);
+
+      for (const warning of warnings) this.#print('yellow', warning);
+      this.#failure = null;
+      this.#printNewWarnings(cluster);
+      this.#print('green', `Reloaded ${dirname(path)}`);
     } catch (error) {
       const message = `${messageOf(error)}\nNot reloaded: the last good version is still served`;
-      if (message !== this.#refusal?.message) this.#say('yellow', message);
-      this.#refusal = { message, clusterState };
+      const isRepeated = message === this.#failure?.message;
+      if (!isRepeated) this.#print('yellow', message);
+      this.#failure = { message, clusterState };
     }
   }
 
-  /** The file can have got `removed` while nothing was running. */
-  async #reportFirstErasures(): Promise<void> {
+  /**
+   * Warns of the fields whose values the nodes erase, because a space (table) in config.yaml lists them under `removed`. If that
+   * entry was added while nothing was running, no reload has warned of it.
+   */
+  async #reportErasuresAtStart(): Promise<void> {
     const { declaration } = this.#options.configuration.cluster;
-    const spaces = Object.values(asObject(declaration.given));
-    if (!spaces.some((space) => 'removed' in asObject(space))) return;
+    const declaredSpaces = Object.values(asObject(declaration.given));
+    const hasRemovedFields = declaredSpaces.some((space) => 'removed' in asObject(space));
+    if (!hasRemovedFields) return;
+
     try {
-      for (const line of await this.#nodes.describeFirstErasures()) this.#say('yellow', line);
+      const warnings = await this.#nodeReloader.describeErasuresAtStart();
+      for (const warning of warnings) this.#print('yellow', warning);
     } catch (error) {
-      this.#say('yellow', messageOf(error));
+      this.#printError(error);
     }
   }
 
-  /** Prints the new warnings. */
-  #warn(cluster: ClusterDefinition): void {
+  /** .env is not reloaded, because the settings of the gateway and the environment of the nodes cannot change while they run. */
+  async #reportDotEnvChange(): Promise<void> {
+    const projectFolder = dirname(this.#options.configuration.cluster.path);
+    const file = await statOrNull(join(projectFolder, '.env'));
+    if (file === null || file.ctimeMs <= this.#dotEnvHandledUntil) return;
+
+    this.#print('yellow', '.env has changed: stop and start again to apply it');
+    this.#dotEnvHandledUntil = file.ctimeMs;
+  }
+
+  #printNewWarnings(cluster: ClusterDefinition): void {
     const warnings = [...cluster.warnings, ...this.#options.gateway.operationWarnings];
-    for (const warning of warnings) if (!this.#warnings.includes(warning)) this.#say('yellow', warning);
-    this.#warnings = warnings;
+    const newWarnings = warnings.filter((warning) => !this.#printedWarnings.includes(warning));
+    for (const warning of newWarnings) this.#print('yellow', warning);
+    this.#printedWarnings = warnings;
   }
 
-  #clusterState(): string {
-    return viewsOf(this.#options.shards)
-      .map(({ leader, nodes }) => [leader, ...nodes.map(({ reach }) => reach)])
-      .join();
+  /** Returns a string that changes whenever a leader changes, or a node becomes reachable or unreachable. */
+  #describeClusterState(): string {
+    const shardStates = viewsOf(this.#options.shards).map(({ leader, nodes }) => ({
+      leader,
+      reachability: nodes.map(({ reach }) => reach),
+    }));
+    return JSON.stringify(shardStates);
   }
 
-  #say(color: 'green' | 'yellow', text: string): void {
+  #printError(error: unknown): void {
+    this.#print('yellow', messageOf(error));
+  }
+
+  #print(color: 'green' | 'yellow', text: string): void {
     const { terminal, signal } = this.#options;
     if (!signal.aborted) terminal.say(terminal.paint(color, text));
   }
 }
 
-/** 0 without the file. Settings, and the variables of the nodes, cannot change while they run. */
-const readDotEnvTime = async ({ cluster }: Configuration): Promise<number> =>
-  (await stat(join(dirname(cluster.path), '.env')).catch(() => null))?.ctimeMs ?? 0;
+/** npm writes these files at the end of an installation, so installing a package also causes a reload. */
+const packageListFiles = ['package.json', 'node_modules/.package-lock.json'];
 
-/** Written at the end of an installation of packages. */
-const packageLists = ['package.json', 'node_modules/.package-lock.json'];
-
-/** `id` changes whenever a file of the project is written, replaced, added or removed. */
-async function readVersion({
-  configuration: { cluster },
-  gateway,
-}: ProjectWatcherOptions): Promise<{ readonly id: string; readonly changedAt: number }> {
-  const sources = await findSources(operationsFolderOf(cluster)).catch(() => new Map<string, string>());
-  const paths = [
-    cluster.path,
-    ...packageLists.map((name) => join(dirname(cluster.path), name)),
-    ...gateway.importedFiles.findChanged(),
-    ...sources.values(),
-  ].toSorted();
-  const files = await Promise.all(paths.map((path) => stat(path).catch(() => null)));
-  return {
-    id: files.map((file, index) => [paths[index], file?.ino, file?.size, file?.ctimeMs].join()).join(),
-    changedAt: Math.max(...files.map((file) => file?.ctimeMs ?? 0)),
-  };
+interface ProjectVersion {
+  /** Changes whenever a file of the project is written, replaced, added or removed. */
+  readonly fingerprint: string;
+  /** The time of the latest change of a file, in milliseconds since 1970. */
+  readonly changedAt: number;
 }
+
+async function readProjectVersion(options: ProjectWatcherOptions): Promise<ProjectVersion> {
+  const paths = await listWatchedPaths(options);
+  const files = await Promise.all(paths.map(statOrNull));
+
+  const fileFingerprints = files.map((file, index) =>
+    [paths[index], file?.ino, file?.size, file?.ctimeMs].join(),
+  );
+  const changeTimes = files.map((file) => file?.ctimeMs ?? 0);
+  return { fingerprint: fileFingerprints.join(), changedAt: Math.max(...changeTimes) };
+}
+
+async function listWatchedPaths({ configuration, gateway }: ProjectWatcherOptions): Promise<string[]> {
+  const { cluster } = configuration;
+  const sources = await findSources(operationsFolderOf(cluster)).catch(() => new Map<string, string>());
+  const packageLists = packageListFiles.map((name) => join(dirname(cluster.path), name));
+  const changedImports = gateway.importedFiles.findChanged();
+  return [cluster.path, ...packageLists, ...changedImports, ...sources.values()].toSorted();
+}
+
+/** Resolves to null if the file is missing or inaccessible. */
+const statOrNull = (path: string) => stat(path).catch(() => null);

@@ -1,66 +1,89 @@
+/*
+ * Reports the state of a local cluster on the terminal. Each shard is one replica set, and its view is the last known state of its
+ * nodes. A sharded cluster distributes its rows in `bucketCount` buckets; without sharding, `bucketCount` is null.
+ */
 import { OperatorError } from '../base/errors.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { countServedBuckets, type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import type { Terminal } from '../base/terminal.js';
-import { describeDeclarationProblems, describeLeadershipChange, type NamedView } from './messages.js';
+import { describeDeclarationProblems, describeLeadershipChange, type NamedShardView } from './messages.js';
 
-/** Without sharding, the output does not name the replica set. */
-const shownName = ({ bucketCount }: ObservedShards, name: string): string | null =>
+/** Returns the name of a shard for the output; null without sharding, where the only replica set needs no name. */
+const getDisplayName = ({ bucketCount }: ObservedShards, name: string): string | null =>
   bucketCount === null ? null : name;
 
-export const aboutShard = (shard: string | null, text: string): string =>
+export const prefixWithShard = (shard: string | null, text: string): string =>
   shard === null ? text : `${shard}: ${text}`;
 
-export const namedViewsOf = (shards: ObservedShards): readonly NamedView[] =>
-  shards.all.map(({ name, replicaSet }) => ({ ...replicaSet.view, shard: shownName(shards, name) }));
+export const listShardViews = (shards: ObservedShards): readonly NamedShardView[] =>
+  shards.all.map(({ name, replicaSet }) => ({ ...replicaSet.view, shard: getDisplayName(shards, name) }));
 
-/** Prints changes of leadership, and problems of the declared spaces now and after each change. Returns a function that ends this. */
+/**
+ * Prints each change of leadership. Also prints, now and whenever they change, the problems that keep the spaces (tables) from being
+ * as config.yaml declares them. Returns a function that stops the reports.
+ */
 export function reportShards(
   shards: ObservedShards,
   { terminal, configPath }: { terminal: Terminal; configPath: string },
 ): () => void {
   return attachToShards(shards, ({ name, replicaSet }) => {
-    const say = (text: string) => terminal.say(aboutShard(shownName(shards, name), text));
-    let last: ReplicaSetView['declarationProblems'];
-    const reportProblems = ({ declarationProblems }: ReplicaSetView): void => {
-      if (declarationProblems === last) return;
-      last = declarationProblems;
+    const print = (text: string) => terminal.say(prefixWithShard(getDisplayName(shards, name), text));
+
+    // A view keeps the same array while its problems are unchanged, and has undefined if there are no problems.
+    let printedProblems: ReplicaSetView['declarationProblems'];
+    function printChangedProblems({ declarationProblems }: ReplicaSetView): void {
+      if (declarationProblems === printedProblems) return;
+      printedProblems = declarationProblems;
       const text = describeDeclarationProblems(declarationProblems ?? [], configPath);
-      say(terminal.paint(declarationProblems === undefined ? 'green' : 'yellow', text));
-    };
-    reportProblems(replicaSet.view);
+      const color = declarationProblems === undefined ? 'green' : 'yellow';
+      print(terminal.paint(color, text));
+    }
+
+    printChangedProblems(replicaSet.view);
+    // Background listeners do not keep an idle gateway from polling the nodes less often.
     const options = { isBackground: true };
-    const stopProblems = replicaSet.onView(reportProblems, options);
-    const stopLeaders = replicaSet.onLeadership(
-      (event) => say(describeLeadershipChange(event, replicaSet.history)),
+    const stopProblemReports = replicaSet.onView(printChangedProblems, options);
+    const stopLeadershipReports = replicaSet.onLeadership(
+      (event) => print(describeLeadershipChange(event, replicaSet.history)),
       options,
     );
     return () => {
-      stopProblems();
-      stopLeaders();
+      stopProblemReports();
+      stopLeadershipReports();
     };
   });
 }
 
-/** For a start in which all nodes run, but the spaces are not served in time. */
+/** Builds the error for a start in which all nodes run, but the cluster does not become ready in time. */
 export function describeLateStart(shards: ObservedShards, timeoutMs: number, dataDir: string): OperatorError {
-  const views = namedViewsOf(shards);
-  const reasons = views.flatMap((view) => {
-    const reason = explainNotWritable(view) ?? statusOfLeader(view)?.buckets?.preparing;
-    return reason == null ? [] : [aboutShard(view.shard, reason)];
-  });
-  const nodes = views.flatMap((view) => view.nodes);
+  const views = listShardViews(shards);
+  const reasons = views.map(explainUnreadyShard).filter((reason) => reason !== null);
+  if (reasons.length === 0) reasons.push(explainUnreadyCluster(shards));
+
+  const nodeProblems = views
+    .flatMap((view) => view.nodes)
+    .filter(({ problem }) => problem !== null)
+    .map(({ name, problem }) => `${name}: ${problem}`);
+
   return new OperatorError(`The cluster is not ready after ${timeoutMs / 1000} s`, [
-    ...(reasons.length > 0 ? reasons : [explainSilence(shards)]),
-    ...nodes.flatMap(({ name, problem }) => (problem === null ? [] : [`${name}: ${problem}`])),
+    ...reasons,
+    ...nodeProblems,
     `see the logs of the nodes: ${dataDir}/<node>/node.log`,
   ]);
 }
 
-function explainSilence(shards: ObservedShards): string {
-  const served = countServedBuckets(shards);
-  return served < (shards.bucketCount ?? 0)
-    ? `the shards have ${served} of ${shards.bucketCount} buckets: if a replica set was removed from config.yaml, add it again`
-    : 'the leader is writable, but does not respond to the gateway';
+/** Returns why a shard has no writable leader, or what its leader is still preparing; null if the shard looks ready. */
+function explainUnreadyShard(view: NamedShardView): string | null {
+  const reason = explainNotWritable(view) ?? statusOfLeader(view)?.buckets?.preparing;
+  return reason == null ? null : prefixWithShard(view.shard, reason);
+}
+
+/** Returns why the cluster is not ready, although each of its shards looks ready. */
+function explainUnreadyCluster(shards: ObservedShards): string {
+  const servedBuckets = countServedBuckets(shards);
+  if (shards.bucketCount !== null && servedBuckets < shards.bucketCount) {
+    return `the shards have ${servedBuckets} of ${shards.bucketCount} buckets: if a replica set was removed from config.yaml, add it again`;
+  }
+  return 'the leader is writable, but does not respond to the gateway';
 }
