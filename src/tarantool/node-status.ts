@@ -88,7 +88,7 @@ export interface DeclarationStatus {
   readonly ageSeconds: number;
   /** The hashes of other declarations with which gateways have called the node in the last second. */
   readonly ofGateways: readonly string[];
-  /** True if a gateway has the otherFields declaration as the node. Nodes before version 0.6 do not report it. */
+  /** True if a gateway has the same declaration as the node. Nodes before version 0.6 do not report it. */
   readonly hasGateways?: boolean | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: { readonly id: string; readonly hash: string } | null;
