@@ -5,6 +5,7 @@ import {
   isObjectType,
   responsePathAsArray,
   type FieldNode,
+  type GraphQLField,
   type GraphQLFieldResolver,
   type GraphQLResolveInfo,
   type GraphQLSchema,
@@ -21,7 +22,9 @@ export interface FieldAuthContext {
   readonly deniedFields: DeniedFields;
 }
 
-// Five pages of the largest size. A thousand errors are about 240 kB of JSON.
+type FieldResolver = GraphQLFieldResolver<unknown, FieldAuthContext> & Pick<PropertyResolver, 'read'>;
+
+// Enough for one denied field in five pages of the largest size. A thousand errors are about 240 kB of JSON.
 const maxErrors = 1000;
 
 /**
@@ -29,32 +32,45 @@ const maxErrors = 1000;
  * operation-authorization.ts checks root fields.
  */
 export function addFieldAuthorization(schema: GraphQLSchema, fieldPermissions: FieldPermissions): void {
-  const roots: ReadonlySet<unknown> = new Set([
+  const rootTypes: ReadonlySet<unknown> = new Set([
     schema.getQueryType(),
     schema.getMutationType(),
     schema.getSubscriptionType(),
   ]);
+
   for (const [coordinate, permissions] of fieldPermissions) {
     const [typeName = '', fieldName = ''] = coordinate.split('.');
     const type = schema.getType(typeName);
-    if (!isObjectType(type) || roots.has(type)) continue;
+    if (!isObjectType(type) || rootTypes.has(type)) continue;
+
     const field = type.getFields()[fieldName];
-    if (field === undefined) continue;
-    const { resolve = defaultFieldResolver }: { resolve?: PropertyResolver } = field;
-    const { read } = resolve;
-    const missingPermission = ({ identity }: FieldAuthContext): string | undefined =>
-      permissions.find((permission) => !identity.permissions.has(permission));
-    const isPermitted = (context: FieldAuthContext): boolean => missingPermission(context) === undefined;
-    const authorize: GraphQLFieldResolver<unknown, FieldAuthContext> = (source, args, context, info) => {
-      const permission = missingPermission(context);
-      return permission === undefined
-        ? resolve(source, args, context, info)
-        : context.deniedFields.deny({ coordinate, permission, info });
-    };
-    // Lets execution read a permitted property without a resolver call for each row.
-    const isProperty = resolve === defaultFieldResolver || read !== undefined;
-    field.resolve = isProperty ? Object.assign(authorize, { isPermitted, read }) : authorize;
+    if (field !== undefined) guardResolver(field, coordinate, permissions);
   }
+}
+
+/** Replaces the resolver of a field with a resolver that checks the permissions first. `coordinate` is `Type.field`. */
+function guardResolver(
+  field: GraphQLField<unknown, FieldAuthContext>,
+  coordinate: string,
+  permissions: readonly string[],
+): void {
+  const resolve: FieldResolver = field.resolve ?? defaultFieldResolver;
+  const findMissingPermission = ({ identity }: FieldAuthContext): string | undefined =>
+    permissions.find((permission) => !identity.permissions.has(permission));
+
+  const guardedResolve: FieldResolver = (source, args, context, info) => {
+    const permission = findMissingPermission(context);
+    if (permission === undefined) return resolve(source, args, context, info);
+    return context.deniedFields.deny({ coordinate, permission, info });
+  };
+
+  // With `isPermitted` and `read`, the executor can read a permitted property without a resolver call for each row.
+  const onlyReadsProperty = resolve === defaultFieldResolver || resolve.read !== undefined;
+  if (onlyReadsProperty) {
+    const isPermitted = (context: FieldAuthContext): boolean => findMissingPermission(context) === undefined;
+    Object.assign(guardedResolve, { isPermitted, read: resolve.read });
+  }
+  field.resolve = guardedResolve;
 }
 
 interface DeniedField {
@@ -66,26 +82,31 @@ interface DeniedField {
 /** Creates and counts the errors of denied fields in one operation. */
 export class DeniedFields {
   #count = 0;
-  /** `withheld` is the deprecated name of version 0.1.0. */
-  readonly #omitted = { code: 'FORBIDDEN', omittedErrors: 0, withheld: 0 };
+  /** The extensions of the one error that stands for all beyond `maxErrors`. `withheld` is a deprecated alias. */
+  readonly #summaryExtensions = { code: 'FORBIDDEN', omittedErrors: 0, withheld: 0 };
 
-  /** @throws FieldDeniedError for the first 1000 fields, and once more with the number of the others */
+  /**
+   * Makes a field null. Throws an error for each of the first `maxErrors` fields, and then one summary error. Later
+   * fields are only counted in that summary, and return null.
+   */
   deny({ coordinate, permission, info }: DeniedField): null {
     this.#count += 1;
     if (this.#count <= maxErrors) {
       const { message, extensions } = refusalOf(coordinate, permission);
-      throw withoutStack(() => new FieldDeniedError(message, info, extensions));
+      throw createWithoutStack(() => new FieldDeniedError(message, info, extensions));
     }
-    this.#omitted.omittedErrors += 1;
-    this.#omitted.withheld += 1;
-    if (this.#omitted.omittedErrors > 1) return null;
+
+    this.#summaryExtensions.omittedErrors += 1;
+    this.#summaryExtensions.withheld += 1;
+    if (this.#summaryExtensions.omittedErrors > 1) return null;
+
     // The extensions are serialized after execution, when the count is complete.
     const message = 'Too many denied fields to list; further fields are null without an error';
-    throw withoutStack(() => new FieldDeniedError(message, info, this.#omitted));
+    throw createWithoutStack(() => new FieldDeniedError(message, info, this.#summaryExtensions));
   }
 }
 
-/** graphql-js does not wrap an error that has a path. */
+/** Has its path and locations from the start, so that graphql-js does not wrap it in a second error. */
 class FieldDeniedError extends GraphQLError {
   override readonly locations: readonly SourceLocation[] | undefined;
 
@@ -95,12 +116,15 @@ class FieldDeniedError extends GraphQLError {
     extensions: Record<string, unknown>,
   ) {
     super(message, { path: responsePathAsArray(path), extensions });
-    this.locations = locationsOf(fieldNodes);
+    this.locations = findLocations(fieldNodes);
   }
 }
 
-/** Capturing the stack takes longer than everything else about an error, and a list has many of these. */
-function withoutStack<T>(create: () => T): T {
+/**
+ * Creates an error without a stack trace. Capturing the stack is the slowest part, and a list can have an error per
+ * row.
+ */
+function createWithoutStack<T>(create: () => T): T {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
@@ -110,13 +134,16 @@ function withoutStack<T>(create: () => T): T {
   }
 }
 
-// graphql-js has one array of nodes for all rows. Finding a location scans the document from its beginning.
-const locations = new WeakMap<readonly FieldNode[], readonly SourceLocation[]>();
+// Finding a location scans the document from its beginning. graphql-js uses one array of nodes for all rows of a list.
+const locationCache = new WeakMap<readonly FieldNode[], readonly SourceLocation[]>();
 
-function locationsOf(nodes: readonly FieldNode[]): readonly SourceLocation[] {
-  const found =
-    locations.get(nodes) ??
-    nodes.flatMap(({ loc }) => (loc === undefined ? [] : [getLocation(loc.source, loc.start)]));
-  locations.set(nodes, found);
-  return found;
+function findLocations(nodes: readonly FieldNode[]): readonly SourceLocation[] {
+  const cached = locationCache.get(nodes);
+  if (cached !== undefined) return cached;
+
+  const locations = nodes.flatMap(({ loc }) =>
+    loc === undefined ? [] : [getLocation(loc.source, loc.start)],
+  );
+  locationCache.set(nodes, locations);
+  return locations;
 }

@@ -9,68 +9,92 @@ import {
 } from 'graphql';
 
 /**
- * Finds the input fields and enum values in the arguments of one operation. Visits each object, literal and type only once: filters are
- * recursive, and a document can use one large variable thousands of times.
+ * Lists the schema coordinates (`Input.field`, `Enum.VALUE`) in the arguments of one operation, so that their
+ * permissions can be checked. An instance visits each object, literal and type only once: filters are recursive, and
+ * a document can use one large variable thousands of times.
  */
 export class InputCoordinates {
   readonly #visited = new Set<unknown>();
 
-  /** Those of a coerced value. */
-  *inValue(value: unknown, wrapped: GraphQLInputType): Generator<string> {
-    const type = getNamedType(wrapped);
-    if (value == null || !(isEnumType(type) || isInputObjectType(type))) return;
-    if (typeof value === 'object' && !this.#isNew(value)) return;
+  /** Yields the coordinates that a coerced value uses. An explicit null has its own coordinate, `Input.field: null`. */
+  *inValue(value: unknown, inputType: GraphQLInputType): Generator<string> {
+    if (value == null) return;
+
+    const type = getNamedType(inputType);
+    if (!isEnumType(type) && !isInputObjectType(type)) return;
+
+    if (typeof value === 'object') {
+      if (this.#visited.has(value)) return;
+      this.#visited.add(value);
+    }
+
     if (Array.isArray(value)) {
       for (const item of value) yield* this.inValue(item, type);
     } else if (isEnumType(type)) {
       yield `${type.name}.${String(type.serialize(value))}`;
     } else {
-      for (const [name, member] of Object.entries(value)) {
+      for (const [name, fieldValue] of Object.entries(value)) {
         const field = type.getFields()[name];
-        if (field === undefined || member === undefined) continue;
-        yield `${type.name}.${name}${member === null ? ': null' : ''}`;
-        yield* this.inValue(member, field.type);
+        if (field === undefined || fieldValue === undefined) continue;
+
+        const coordinate = `${type.name}.${name}`;
+        yield fieldValue === null ? `${coordinate}: null` : coordinate;
+        yield* this.inValue(fieldValue, field.type);
       }
     }
   }
 
-  /** Those that an argument or an input field can have with any variables. `node` is undefined if the document omits it. */
-  *possibleIn(
+  /**
+   * Yields the coordinates that an argument or an input field could use, whatever the variables are. `node` is its
+   * value in the document, or undefined if the document omits it.
+   */
+  *listPossible(
     node: ValueNode | undefined,
     input: Pick<GraphQLInputField, 'type' | 'defaultValue'>,
   ): Generator<string> {
-    if (node !== undefined && !this.#isNew(node)) return;
     const type = getNamedType(input.type);
-    if (node?.kind === Kind.LIST) {
-      for (const item of node.values) yield* this.possibleIn(item, input);
-    } else if (node?.kind === Kind.OBJECT && isInputObjectType(type)) {
+    if (node === undefined) {
+      if (input.defaultValue !== undefined) yield* this.#listReachable(type);
+      return;
+    }
+
+    if (this.#visited.has(node)) return;
+    this.#visited.add(node);
+
+    if (node.kind === Kind.LIST) {
+      for (const item of node.values) yield* this.listPossible(item, input);
+    } else if (node.kind === Kind.OBJECT && isInputObjectType(type)) {
       for (const field of Object.values(type.getFields())) {
-        const given = node.fields.find(({ name }) => name.value === field.name);
-        if (given === undefined && field.defaultValue === undefined) continue;
+        const fieldNode = node.fields.find(({ name }) => name.value === field.name);
+        if (fieldNode === undefined && field.defaultValue === undefined) continue;
+
         yield `${type.name}.${field.name}`;
-        yield* this.possibleIn(given?.value, field);
+        yield* this.listPossible(fieldNode?.value, field);
       }
-    } else if (node !== undefined || input.defaultValue !== undefined) {
-      yield* this.#inType(type);
+    } else {
+      // A variable or a simple literal counts as any value of its type.
+      yield* this.#listReachable(type);
     }
   }
 
-  /** Not recursive: relations can lead through all spaces. */
-  *#inType(first: GraphQLInputType): Generator<string> {
-    const queue = [getNamedType(first)];
+  /**
+   * Yields every coordinate of a type and of the types that it contains. Uses a queue instead of recursion, because
+   * filters on relations can form a chain through the whole schema.
+   */
+  *#listReachable(startType: GraphQLInputType): Generator<string> {
+    const queue = [getNamedType(startType)];
     for (const type of queue) {
-      if (!this.#isNew(type)) continue;
-      if (isEnumType(type)) for (const { name } of type.getValues()) yield `${type.name}.${name}`;
-      for (const field of isInputObjectType(type) ? Object.values(type.getFields()) : []) {
-        yield `${type.name}.${field.name}`;
-        queue.push(getNamedType(field.type));
+      if (this.#visited.has(type)) continue;
+      this.#visited.add(type);
+
+      if (isEnumType(type)) {
+        for (const { name } of type.getValues()) yield `${type.name}.${name}`;
+      } else if (isInputObjectType(type)) {
+        for (const field of Object.values(type.getFields())) {
+          yield `${type.name}.${field.name}`;
+          queue.push(getNamedType(field.type));
+        }
       }
     }
-  }
-
-  #isNew(item: unknown): boolean {
-    if (this.#visited.has(item)) return false;
-    this.#visited.add(item);
-    return true;
   }
 }

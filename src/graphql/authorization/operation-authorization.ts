@@ -13,7 +13,7 @@ import { isVisitorSubject } from '../../auth/visitors.js';
 import { refusalOf } from '../../records/model/permissions.js';
 import type { ValidOperation } from '../documents.js';
 import { isSkipped } from '../execution/collect-fields.js';
-import { selectedFields, type SelectedField } from '../execution/selected-fields.js';
+import { walkSelectedFields, type SelectedField } from '../execution/selected-fields.js';
 import { InputCoordinates } from './input-coordinates.js';
 import type { FieldPermissions } from './permission-table.js';
 
@@ -30,52 +30,62 @@ export function createOperationAuthorizer(
   schema: GraphQLSchema,
   fieldPermissions: FieldPermissions,
 ): AuthorizeOperation {
-  const maxRequiredPermissions = createMaxRequiredPermissions(schema, fieldPermissions);
-  return ({ document, operation, variables: given }, identity) => {
+  const getMaxRequiredPermissions = createMaxRequiredPermissions(schema, fieldPermissions);
+
+  return ({ document, operation, variables }, identity) => {
     // Most identities have every permission that the operation could need, whatever its variables are.
-    if (hasAll(identity, maxRequiredPermissions(operation, document))) return null;
-    // Execution reports invalid variables.
-    const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], given ?? {});
+    if (hasAllPermissions(identity, getMaxRequiredPermissions(operation, document))) return null;
+
+    const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], variables ?? {});
+    // With invalid variables, execution reports their errors and resolves nothing.
     if (coerced === undefined) return null;
+
     const isIncluded = (selection: SelectionNode) => !isSkipped(selection, coerced);
     const inputs = new InputCoordinates();
-    for (const selected of selectedFields(schema, { document, operation }, isIncluded)) {
-      for (const coordinate of coordinatesOf(selected, coerced, inputs)) {
+    for (const selected of walkSelectedFields(schema, { document, operation }, isIncluded)) {
+      for (const coordinate of listUsedCoordinates(selected, coerced, inputs)) {
         const required = fieldPermissions.get(coordinate) ?? [];
-        const permission = required.find((each) => !identity.permissions.has(each));
-        if (permission !== undefined)
-          return forbidden(refusalOf(coordinate, permission), selected.root, identity);
+        const missing = required.find((permission) => !identity.permissions.has(permission));
+        if (missing !== undefined) {
+          return createForbiddenError(refusalOf(coordinate, missing), selected.root, identity);
+        }
       }
     }
     return null;
   };
 }
 
-function hasAll({ permissions }: Identity, required: ReadonlySet<string>): boolean {
+function hasAllPermissions({ permissions }: Identity, required: ReadonlySet<string>): boolean {
   for (const permission of required) if (!permissions.has(permission)) return false;
   return true;
 }
 
-function forbidden(
+function createForbiddenError(
   { message, extensions }: ReturnType<typeof refusalOf>,
   node: FieldNode,
   { subject }: Identity,
 ): GraphQLError {
   const path = [(node.alias ?? node.name).value];
-  return new GraphQLError(isVisitorSubject(subject) ? `${message}: sign in, and send the token` : message, {
+  // A visitor is a client without a token.
+  const advice = isVisitorSubject(subject) ? ': sign in, and send the token' : '';
+  return new GraphQLError(message + advice, {
     nodes: node,
     path,
     extensions: { ...extensions, http: { status: 403 } },
   });
 }
 
-/** A root field, and the input fields and enum values in the arguments of any field: of literals, variables and defaults. */
-function* coordinatesOf(
+/**
+ * Yields the schema coordinates to check for one selected field: `Type.field` if it is a root field, and each
+ * `Input.field` and `Enum.VALUE` in its arguments, whether from a literal, a variable or a default.
+ */
+function* listUsedCoordinates(
   { type, field, node, root }: SelectedField,
   variables: Variables,
   inputs: InputCoordinates,
 ): Generator<string> {
   if (node === root) yield `${type.name}.${field.name}`;
+
   let values: Variables;
   try {
     values = getArgumentValues(field, node, variables);
@@ -83,6 +93,7 @@ function* coordinatesOf(
     // A required argument is missing or null. Execution reports it, and does not resolve the field.
     return;
   }
+
   for (const argument of field.args) yield* inputs.inValue(values[argument.name], argument.type);
 }
 
@@ -96,24 +107,29 @@ export function createMaxRequiredPermissions(
 ): (operation: OperationDefinitionNode, document: DocumentNode) => ReadonlySet<string> {
   const cache = new WeakMap<OperationDefinitionNode, ReadonlySet<string>>();
 
-  function find(operation: OperationDefinitionNode, document: DocumentNode): ReadonlySet<string> {
+  function collectPermissions(
+    operation: OperationDefinitionNode,
+    document: DocumentNode,
+  ): ReadonlySet<string> {
     const required = new Set<string>();
-    const add = (coordinate: string): void => {
+    const addPermissions = (coordinate: string): void => {
       for (const permission of fieldPermissions.get(coordinate) ?? []) required.add(permission);
     };
     const inputs = new InputCoordinates();
-    for (const { type, field, node, root } of selectedFields(schema, { document, operation })) {
-      if (node === root) add(`${type.name}.${field.name}`);
+    for (const { type, field, node, root } of walkSelectedFields(schema, { document, operation })) {
+      if (node === root) addPermissions(`${type.name}.${field.name}`);
+
       for (const argument of field.args) {
-        const given = node.arguments?.find(({ name }) => name.value === argument.name);
-        for (const coordinate of inputs.possibleIn(given?.value, argument)) add(coordinate);
+        const argumentNode = node.arguments?.find(({ name }) => name.value === argument.name);
+        for (const coordinate of inputs.listPossible(argumentNode?.value, argument))
+          addPermissions(coordinate);
       }
     }
     return required;
   }
 
   return (operation, document) => {
-    const required = cache.get(operation) ?? find(operation, document);
+    const required = cache.get(operation) ?? collectPermissions(operation, document);
     cache.set(operation, required);
     return required;
   };

@@ -4,52 +4,63 @@ import type { RequiredPermissions } from '../../auth/field-permissions.js';
 import { extensionsIn, findMember } from '../../records/api/feature.js';
 
 /**
- * Required permissions by coordinate. Every root field is here, and everything below them that is more private. Without one of its
- * permissions, an operation with such a root field, input or value is rejected, and any other such field is null, with an error.
+ * The required permissions by schema coordinate: `Type.field`, `Input.field`, `Enum.VALUE`, or `Input.field: null` for
+ * an explicit null. Every root field has an entry; other coordinates have an entry only if they need a permission.
+ *
+ * A missing permission for a root field, an input field or an enum value rejects the whole operation. Any other field
+ * becomes null, with an error.
  */
 export type FieldPermissions = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Those that the members of the schema have, and `others`.
- * @throws Error if a root field has no permission, or if a coordinate is not in the schema
+ * Builds the table from the permissions in the `extensions` of the schema's members, and from `additional`.
+ * @throws Error if a root field has no entry, or if a coordinate in `additional` is not in the schema
  */
-export function fieldPermissionsOf(schema: GraphQLSchema, others: RequiredPermissions): FieldPermissions {
-  const roots = rootFieldsOf(schema);
+export function fieldPermissionsOf(schema: GraphQLSchema, additional: RequiredPermissions): FieldPermissions {
+  const rootCoordinates = listRootCoordinates(schema);
   const table = new Map<string, readonly string[]>();
+
   for (const [coordinate, { requires, nullRequires = [] }] of extensionsIn(schema)) {
-    if (requires !== undefined && (requires.length > 0 || roots.includes(coordinate)))
-      table.set(coordinate, [...new Set(requires)]);
+    if (requires !== undefined) {
+      // An empty list marks a root field as public on purpose.
+      const needsEntry = requires.length > 0 || rootCoordinates.includes(coordinate);
+      if (needsEntry) table.set(coordinate, [...new Set(requires)]);
+    }
     if (nullRequires.length > 0) table.set(`${coordinate}: null`, nullRequires);
   }
-  for (const [coordinate, permissions] of Object.entries(others)) table.set(coordinate, permissions);
-  const problems = [
-    ...roots
-      .filter((coordinate) => !table.has(coordinate))
-      .map((coordinate) => `${coordinate} has no permission`),
-    ...Object.keys(others)
-      .filter((coordinate) => findMember(schema, coordinate) === undefined)
-      .map((coordinate) => `${coordinate} is not in the schema`),
-  ];
+  for (const [coordinate, permissions] of Object.entries(additional)) table.set(coordinate, permissions);
+
+  const problems: string[] = [];
+  for (const coordinate of rootCoordinates) {
+    if (!table.has(coordinate)) problems.push(`${coordinate} has no permission`);
+  }
+  for (const coordinate of Object.keys(additional)) {
+    if (findMember(schema, coordinate) === undefined) problems.push(`${coordinate} is not in the schema`);
+  }
   if (problems.length > 0) throw new Error(`Invalid field permissions: ${problems.join(', ')}`);
+
   return table;
 }
 
-/** The permissions that `@Authorized` requires of the root fields of these resolvers. */
-export function authorizedFieldsOf(resolvers: readonly ClassType[]): RequiredPermissions {
+/** Returns the permissions that `@Authorized` requires for the root fields of these type-graphql resolver classes. */
+export function collectAuthorizedFields(resolvers: readonly ClassType[]): RequiredPermissions {
   const { queries, mutations, subscriptions } = getMetadataStorage();
-  const fields = Object.entries({ Query: queries, Mutation: mutations, Subscription: subscriptions }).flatMap(
-    ([type, all]) =>
-      all
-        .filter(({ target }) => resolvers.some((resolver) => resolver === target))
-        .flatMap(({ schemaName, roles }) =>
-          roles === undefined ? [] : [[`${type}.${schemaName}`, roles.map(String)] as const],
-        ),
-  );
-  return Object.fromEntries(fields);
+  const fieldsByRootType = { Query: queries, Mutation: mutations, Subscription: subscriptions };
+
+  const permissions: Record<string, readonly string[]> = {};
+  for (const [typeName, fields] of Object.entries(fieldsByRootType)) {
+    for (const { target, schemaName, roles } of fields) {
+      // The metadata is global, so it also has classes that are not served.
+      const isServed = resolvers.some((resolver) => resolver === target);
+      if (isServed && roles !== undefined) permissions[`${typeName}.${schemaName}`] = roles.map(String);
+    }
+  }
+  return permissions;
 }
 
-function rootFieldsOf(schema: GraphQLSchema): string[] {
-  return [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()].flatMap((type) =>
-    type == null ? [] : Object.keys(type.getFields()).map((field) => `${type.name}.${field}`),
-  );
+function listRootCoordinates(schema: GraphQLSchema): string[] {
+  const rootTypes = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()];
+  return rootTypes
+    .filter((type) => type != null)
+    .flatMap((type) => Object.keys(type.getFields()).map((field) => `${type.name}.${field}`));
 }
