@@ -22,13 +22,16 @@ type Values = Readonly<Record<string, unknown>>;
 
 interface CoercionOptions {
   readonly definitions: readonly VariableDefinitionNode[];
-  /** As the client sent them. */
+  /** The variables as the client sent them, before coercion. */
   readonly variables: Values;
   readonly hideSuggestions: boolean;
 }
 
-/** A part of the document, or of a variable. */
-type Given = { readonly node: ValueNode } | { readonly value: unknown };
+/** An input before coercion: a `node` of the document, or a JSON `value` from a variable (undefined if omitted). */
+type RawInput = { readonly node: ValueNode } | { readonly value: unknown };
+
+/** A GraphQL `Int` is a signed 32-bit integer. */
+const intLimit = 2 ** 31;
 
 // Ends the recursion in a deeply nested variable, and cuts the name of an unknown field.
 const maxPathLength = 1000;
@@ -47,23 +50,31 @@ const scalarRules: Readonly<Record<string, string>> = {
   UUID: 'must be a UUID, such as "6a8f5a1e-52a4-4f8b-a0a1-d80c9f7b1234"',
 };
 
-const literalsOf = (nodes: readonly (ArgumentNode | ObjectFieldNode)[]): Map<string, Given> =>
+const indexLiteralsByName = (nodes: readonly (ArgumentNode | ObjectFieldNode)[]): Map<string, RawInput> =>
   new Map(nodes.map(({ name, value }) => [name.value, { node: value }]));
 
-/** Null if it is no object. */
-function membersOf(given: Given): Map<string, Given> | null {
-  if ('node' in given) return given.node.kind === Kind.OBJECT ? literalsOf(given.node.fields) : null;
-  if (typeof given.value !== 'object' || Array.isArray(given.value)) return null;
-  return new Map(Object.entries(given.value ?? {}).map(([name, value]) => [name, { value }]));
+/** Returns the members of an input object by name, or null if the input is not an object. */
+function readMembers(input: RawInput): Map<string, RawInput> | null {
+  if ('node' in input) return input.node.kind === Kind.OBJECT ? indexLiteralsByName(input.node.fields) : null;
+  if (typeof input.value !== 'object' || Array.isArray(input.value)) return null;
+
+  const entries = Object.entries(input.value ?? {});
+  return new Map(entries.map(([name, value]) => [name, { value }]));
 }
 
-/** A single value is a list of one. */
-function itemsOf(given: Given): readonly Given[] {
-  if ('value' in given) return [given.value].flat().map((value) => ({ value }));
-  return given.node.kind === Kind.LIST ? given.node.values.map((node) => ({ node })) : [given];
+/** Returns the items of a list. As everywhere in GraphQL, a single value counts as a list of one item. */
+function readItems(input: RawInput): readonly RawInput[] {
+  if ('value' in input) {
+    return Array.isArray(input.value) ? input.value.map((value: unknown) => ({ value })) : [input];
+  }
+  return input.node.kind === Kind.LIST ? input.node.values.map((node) => ({ node })) : [input];
 }
 
-/** Coerces the arguments of one field like graphql-js, but continues after an invalid value, which becomes null. */
+/**
+ * Coerces the arguments of one field like graphql-js, but continues after an invalid value, so that a client learns of
+ * all its mistakes at once. An invalid value becomes null, and gets an entry in `errors` with its path, such as
+ * `input.rows[1].price`.
+ */
 export class ArgumentCoercion {
   readonly errors: InputError[] = [];
   /** The input fields that have a value, as `Input.field`. */
@@ -74,98 +85,139 @@ export class ArgumentCoercion {
     this.#options = options;
   }
 
+  /** Returns the values of the arguments, and fills `errors` and `coordinates`. */
   coerce(args: readonly GraphQLArgument[], nodes: readonly ArgumentNode[]): Values {
-    return this.#fields(args, literalsOf(nodes), '');
+    return this.#coerceFields(args, indexLiteralsByName(nodes), '');
   }
 
-  #fields(
+  /** Coerces each declared field, and removes it from `members`. The members that remain are reported as unknown. */
+  #coerceFields(
     fields: readonly (GraphQLArgument | GraphQLInputField)[],
-    members: Map<string, Given>,
-    prefix: string,
+    members: Map<string, RawInput>,
+    pathPrefix: string,
   ): Values {
     const values: Record<string, unknown> = Object.create(null);
     for (const { name, type, defaultValue } of fields) {
-      const given = members.get(name) ?? { value: undefined };
-      const value = this.#value(given, type, prefix + name);
-      values[name] = this.#require(value === undefined ? defaultValue : value, type, prefix + name);
+      const path = pathPrefix + name;
+      const input = members.get(name) ?? { value: undefined };
+      const coerced = this.#coerceValue(input, type, path);
+      const value = coerced === undefined ? defaultValue : coerced;
+      values[name] = this.#checkRequired(value, type, path);
       members.delete(name);
     }
-    for (const name of members.keys()) this.#invalid(prefix + name.slice(0, maxPathLength), 'is unknown');
+
+    for (const name of members.keys()) {
+      this.#reportInvalid(pathPrefix + name.slice(0, maxPathLength), 'is unknown');
+    }
     return values;
   }
 
-  #require(value: unknown, type: GraphQLInputType, path: string): unknown {
-    return value == null && isNonNullType(type) ? this.#report(requiredInput(path)) : value;
+  /** Returns the value, or reports it as missing if its type does not allow null. */
+  #checkRequired(value: unknown, type: GraphQLInputType, path: string): unknown {
+    if (value == null && isNonNullType(type)) return this.#report(requiredInput(path));
+    return value;
   }
 
-  #value(given: Given, expected: GraphQLInputType, path: string): unknown {
+  /** Returns the coerced value: undefined if the input is omitted, and null if it is null or invalid. */
+  #coerceValue(input: RawInput, expectedType: GraphQLInputType, path: string): unknown {
     if (this.errors.length === maxInputErrors) return null;
-    if (path.length > maxPathLength) return this.#invalid(path, 'is nested too deeply');
-    if ('value' in given && given.value == null) return given.value;
-    if ('node' in given && given.node.kind === Kind.NULL) return null;
-    if ('node' in given && given.node.kind === Kind.VARIABLE)
-      return this.#variable(given.node.name.value, expected, path);
-    const type = getNullableType(expected);
-    if (isInputObjectType(type)) return this.#object(given, type, path);
-    if (!isListType(type)) return this.#leaf(given, type, path);
-    return itemsOf(given).map((item, index) => {
+    if (path.length > maxPathLength) return this.#reportInvalid(path, 'is nested too deeply');
+
+    if ('node' in input) {
+      const { node } = input;
+      if (node.kind === Kind.NULL) return null;
+      if (node.kind === Kind.VARIABLE) return this.#coerceVariable(node.name.value, expectedType, path);
+    } else if (input.value == null) {
+      return input.value;
+    }
+
+    const type = getNullableType(expectedType);
+    if (isInputObjectType(type)) return this.#coerceObject(input, type, path);
+    if (isListType(type)) return this.#coerceList(input, type.ofType, path);
+    return this.#coerceLeaf(input, type, path);
+  }
+
+  #coerceList(input: RawInput, itemType: GraphQLInputType, path: string): unknown[] {
+    return readItems(input).map((item, index) => {
       const itemPath = `${path}[${index}]`;
-      return this.#require(this.#value(item, type.ofType, itemPath), type.ofType, itemPath);
+      const value = this.#coerceValue(item, itemType, itemPath);
+      return this.#checkRequired(value, itemType, itemPath);
     });
   }
 
-  #variable(name: string, type: GraphQLInputType, path: string): unknown {
+  #coerceVariable(name: string, type: GraphQLInputType, path: string): unknown {
     const { definitions, variables } = this.#options;
     const definition = definitions.find(({ variable }) => variable.name.value === name);
-    const sent = Object.hasOwn(variables, name) ? variables[name] : undefined;
-    const node = sent === undefined ? definition?.defaultValue : undefined;
-    const value = this.#value(node ? { node } : { value: sent }, type, path);
-    return value == null && definition?.type.kind === Kind.NON_NULL_TYPE
-      ? this.#report(requiredInput(path))
-      : value;
+    const sentValue = Object.hasOwn(variables, name) ? variables[name] : undefined;
+
+    const defaultNode = definition?.defaultValue;
+    const usesDefault = sentValue === undefined && defaultNode !== undefined;
+    const input = usesDefault ? { node: defaultNode } : { value: sentValue };
+    const value = this.#coerceValue(input, type, path);
+
+    const isRequired = definition?.type.kind === Kind.NON_NULL_TYPE;
+    if (value == null && isRequired) return this.#report(requiredInput(path));
+    return value;
   }
 
-  #object(given: Given, type: GraphQLInputObjectType, path: string): Values | null {
-    const members = membersOf(given);
-    if (members === null) return this.#invalid(path, 'must be an object');
-    const values = this.#fields(Object.values(type.getFields()), members, `${path}.`);
-    for (const name in values) if (values[name] != null) this.coordinates.add(`${type.name}.${name}`);
+  #coerceObject(input: RawInput, type: GraphQLInputObjectType, path: string): Values | null {
+    const members = readMembers(input);
+    if (members === null) return this.#reportInvalid(path, 'must be an object');
+
+    const values = this.#coerceFields(Object.values(type.getFields()), members, `${path}.`);
+    for (const name in values) {
+      if (values[name] != null) this.coordinates.add(`${type.name}.${name}`);
+    }
     return values;
   }
 
-  #leaf(given: Given, type: GraphQLLeafType, path: string): unknown {
+  #coerceLeaf(input: RawInput, type: GraphQLLeafType, path: string): unknown {
     try {
-      return 'node' in given
-        ? type.parseLiteral(given.node, this.#options.variables)
-        : type.parseValue(given.value);
+      if ('node' in input) return type.parseLiteral(input.node, this.#options.variables);
+      return type.parseValue(input.value);
     } catch (error) {
-      const value = 'node' in given ? valueFromASTUntyped(given.node) : given.value;
-      return this.#invalid(path, this.#reasonOf(type, value, error));
+      const value = 'node' in input ? valueFromASTUntyped(input.node) : input.value;
+      return this.#reportInvalid(path, this.#explainInvalidLeaf(type, value, error));
     }
   }
 
-  #reasonOf(type: GraphQLLeafType, value: unknown, error: unknown): string {
+  /** Returns a reason that can follow the path in a message, such as "must be a number". */
+  #explainInvalidLeaf(type: GraphQLLeafType, value: unknown, error: unknown): string {
     if (isEnumType(type)) {
+      if (this.#options.hideSuggestions) return 'must be one of the allowed values';
       const names = type.getValues().map(({ name }) => name);
-      return `must be one of ${this.#options.hideSuggestions ? 'the allowed values' : names.join(', ')}`;
+      return `must be one of ${names.join(', ')}`;
     }
-    // The limits of `Int` would mislead: those of the field can be narrower.
-    if (type.name === 'Int' && typeof value === 'number' && Math.abs(value) >= 2 ** 31)
-      return value > 0 ? 'is too large' : 'is too small';
+
+    // Naming the range of `Int` would mislead, because the field can have a narrower range.
+    if (type.name === 'Int' && typeof value === 'number') {
+      if (value >= intLimit) return 'is too large';
+      if (value <= -intLimit) return 'is too small';
+    }
+
+    // The gateway's exact numeric scalars throw this message for a number that may have lost digits.
     const message = messageOf(error);
-    if (message.startsWith(`${type.name} must be text here`))
+    if (message.startsWith(`${type.name} must be text here`)) {
       return 'must be sent as a text in quotes: a number with so many digits can be a rounded one';
-    return scalarRules[type.name] ?? /^JSON (must .*)/.exec(message)?.[1] ?? 'is invalid';
+    }
+
+    const rule = scalarRules[type.name];
+    if (rule !== undefined) return rule;
+
+    // The scalar `JSON` states the violated rule itself, as "JSON must …".
+    const jsonRule = /^JSON (must .*)/.exec(message)?.[1];
+    return jsonRule ?? 'is invalid';
   }
 
-  #invalid(field: string, reason: string): null {
+  #reportInvalid(field: string, reason: string): null {
     return this.#report({ field, code: 'INVALID', reason });
   }
 
-  /** One error for each field: the null that replaces an invalid value is not reported as missing. */
+  /** Records an error, and returns the null that replaces the value. */
   #report(error: InputError): null {
-    if (this.errors.length < maxInputErrors && this.errors.at(-1)?.field !== error.field)
-      this.errors.push(error);
+    // The null that replaces an invalid value must not be reported again as missing.
+    const isAlreadyReported = this.errors.at(-1)?.field === error.field;
+    if (!isAlreadyReported && this.errors.length < maxInputErrors) this.errors.push(error);
     return null;
   }
 }

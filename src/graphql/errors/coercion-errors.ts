@@ -27,11 +27,12 @@ export interface InvalidOperation {
 }
 
 interface BadValue {
+  /** The path of the value, such as `input.employees[1].salary`. */
   readonly field: string;
   readonly reason: string;
 }
 
-const literals: ReadonlySet<Kind> = new Set([
+const literalKinds: ReadonlySet<Kind> = new Set([
   Kind.INT,
   Kind.FLOAT,
   Kind.STRING,
@@ -42,61 +43,72 @@ const literals: ReadonlySet<Kind> = new Set([
   Kind.OBJECT,
 ]);
 
+/** For each variable, the bad values that have not been matched with an error yet. */
+type UnmatchedValues = Map<VariableDefinitionNode, BadValue[]>;
+
 /** Adds the code BAD_USER_INPUT, the field and the reason to errors of invalid values. */
 export function addCoercionDetails(errors: readonly GraphQLError[], operation: InvalidOperation): void {
-  const pending = new Map<VariableDefinitionNode, BadValue[]>();
+  const unmatched: UnmatchedValues = new Map();
   for (const error of errors) {
-    const found = badValueOf(error, operation, pending);
-    if (found !== null) Object.assign(error.extensions, { code: 'BAD_USER_INPUT', ...found });
+    const badValue = takeBadValue(error, operation, unmatched);
+    if (badValue !== null) Object.assign(error.extensions, { code: 'BAD_USER_INPUT', ...badValue });
   }
 }
 
-function badValueOf(
+/** Returns the value that an error is about, and removes it from `unmatched`. Null if the error is not about a value. */
+function takeBadValue(
   error: GraphQLError,
   operation: InvalidOperation,
-  pending: Map<VariableDefinitionNode, BadValue[]>,
+  unmatched: UnmatchedValues,
 ): BadValue | null {
+  const { document } = operation;
   const node = error.nodes?.[0];
   if (node === undefined) return null;
+
   // Among validation errors, only those of ValuesOfCorrectTypeRule have a literal as their node.
-  if (literals.has(node.kind)) return { field: pathOf(operation.document, node), reason: error.message };
-  const isFromExecution =
-    error.extensions['code'] === undefined || error.extensions['code'] === 'BAD_USER_INPUT';
+  if (literalKinds.has(node.kind)) return { field: findNodePath(document, node), reason: error.message };
+
+  // The values of variables are checked only during execution.
+  const { code } = error.extensions;
+  const isFromExecution = code === undefined || code === 'BAD_USER_INPUT';
   if (!isFromExecution) return null;
-  if (node.kind === Kind.VARIABLE) return { field: pathOf(operation.document, node), reason: error.message };
+  if (node.kind === Kind.VARIABLE) return { field: findNodePath(document, node), reason: error.message };
   if (node.kind !== Kind.VARIABLE_DEFINITION) return null;
-  // graphql-js creates one error per bad value, in the order of coercion.
-  const rest = pending.get(node) ?? badValuesIn(node, operation);
-  pending.set(node, rest.slice(1));
-  return rest[0] ?? { field: pathOfVariable(node, operation.document), reason: error.message };
+
+  // graphql-js creates one error per bad value, in the order of coercion, so each error takes the next value.
+  const badValues = unmatched.get(node) ?? findBadValuesInVariable(node, operation);
+  unmatched.set(node, badValues.slice(1));
+  return badValues[0] ?? { field: findVariablePath(node, document), reason: error.message };
 }
 
-/** The bad values inside a variable; empty if the variable is missing. */
-function badValuesIn(
+/** Coerces a variable again to collect its bad values. Returns an empty list if the variable is missing. */
+function findBadValuesInVariable(
   definition: VariableDefinitionNode,
   { schema, document, variables, hideSuggestions }: InvalidOperation,
 ): BadValue[] {
   const value = variables[definition.variable.name.value];
   const type = typeFromAST(schema, definition.type);
   if (value == null || !isInputType(type)) return [];
-  const root = pathOfVariable(definition, document);
+
+  const variablePath = findVariablePath(definition, document);
   const found: BadValue[] = [];
   const onError: Parameters<typeof coerceInputValue>[2] = (path, _value, { message: reason }) => {
     const steps = path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`));
-    found.push({ field: root + steps.join(''), reason });
+    found.push({ field: variablePath + steps.join(''), reason });
     if (found.length === maxInputErrors) throw new RangeError('More errors than graphql-js reports');
   };
+
   try {
     coerceInputValue(value, type, onError, hideSuggestions);
   } catch (error) {
-    // Also of a value that is nested too deeply.
+    // A RangeError ends the search early: from `onError`, or from a stack overflow in a deeply nested value.
     if (!(error instanceof RangeError)) throw error;
   }
   return found;
 }
 
-/** The argument in which the variable is used, or the name of an unused variable. */
-function pathOfVariable({ variable }: VariableDefinitionNode, document: DocumentNode): string {
+/** Returns the path of the first use of a variable, or the name of the variable if it is unused. */
+function findVariablePath({ variable }: VariableDefinitionNode, document: DocumentNode): string {
   const { value: name } = variable.name;
   const path = findPath(
     document,
@@ -105,30 +117,48 @@ function pathOfVariable({ variable }: VariableDefinitionNode, document: Document
   return path ?? name;
 }
 
-function pathOf(document: DocumentNode, wanted: ASTNode): string {
+function findNodePath(document: DocumentNode, wanted: ASTNode): string {
   return findPath(document, (node) => node === wanted) ?? 'unknown';
 }
 
-/** The path of the first matching node, from its argument on: `input.employees[1].salary`. */
+/** Returns the path of the first matching node, beginning with the name of its argument. Null if no node matches. */
 function findPath(document: DocumentNode, isWanted: (node: ASTNode) => boolean): string | null {
-  let found: string | null = null;
+  let path: string | null = null;
   visit(document, {
     enter(node, _key, parent, keys, ancestors) {
       if (parent === undefined || !isWanted(node)) return undefined;
-      found = [...ancestors, parent].reduce<string>((path, step, depth) => {
-        if ('kind' in step) return path + nameOf(step);
-        const owner = ancestors[depth - 1];
-        const isList = owner !== undefined && 'kind' in owner && owner.kind === Kind.LIST;
-        return isList ? `${path}[${keys[depth]}]` : path;
-      }, '');
+      path = formatPath([...ancestors, parent], keys);
       return BREAK;
     },
   });
-  return found;
+  return path;
 }
 
-function nameOf(node: ASTNode): string {
+/**
+ * Formats the way from the document down to a value. As in `visit` of graphql-js, an ancestor is a node or an array of
+ * nodes, and `keys[depth]` is the property or index that leads from `ancestors[depth]` to its child.
+ */
+function formatPath(
+  ancestors: readonly (ASTNode | readonly ASTNode[])[],
+  keys: readonly (string | number)[],
+): string {
+  let path = '';
+  let enclosingNode: ASTNode | undefined;
+  for (const [depth, ancestor] of ancestors.entries()) {
+    const isNode = 'kind' in ancestor;
+    if (isNode) {
+      path += formatPathSegment(ancestor);
+      enclosingNode = ancestor;
+    } else if (enclosingNode?.kind === Kind.LIST) {
+      path += `[${keys[depth]}]`;
+    }
+  }
+  return path;
+}
+
+function formatPathSegment(node: ASTNode): string {
   if (node.kind === Kind.ARGUMENT) return node.name.value;
   if (node.kind === Kind.OBJECT_FIELD) return `.${node.name.value}`;
-  return node.kind === Kind.VARIABLE_DEFINITION ? node.variable.name.value : '';
+  if (node.kind === Kind.VARIABLE_DEFINITION) return node.variable.name.value;
+  return '';
 }

@@ -5,7 +5,7 @@ import type { OperationTracker } from '../operation-tracker.js';
 /** A timer can fire this much before its time. */
 const timerToleranceMs = 5;
 
-/** The text for an operation that has run out of time. `steps` has the milliseconds of each of its parts. */
+/** Returns the message for an operation that has run out of time. `steps` has the milliseconds spent in each step. */
 export function describeDeadline(
   { tracker, timeoutMs }: { readonly tracker: OperationTracker; readonly timeoutMs: number },
   steps: Readonly<Record<string, number>>,
@@ -15,7 +15,10 @@ export function describeDeadline(
   return `The deadline of ${Math.round(timeoutMs)} ms (REQUEST_TIMEOUT_MS) has passed: the operation spent ${times.join(', ')}. ${busy}`;
 }
 
-/** Rewords the timeout of a call that got only the rest of its operation's time. The cluster is not to blame for it. */
+/**
+ * Rewords the timeout of a call to the cluster if other steps had used up most of the operation's time, so that the
+ * message does not blame the cluster. Replaces `error.originalError` in that case, and leaves other errors as they are.
+ */
 export function explainLateCall(
   error: GraphQLError,
   operation: { readonly tracker: OperationTracker; readonly timeoutMs: number },
@@ -23,10 +26,16 @@ export function explainLateCall(
   const { tracker, timeoutMs } = operation;
   const cause = error.originalError;
   if (!(cause instanceof ClusterUnavailableError) || !cause.hasExpiredWithLeader) return;
+
+  // Each event of a subscription has its own deadline, so the elapsed time of the operation says nothing.
+  if (tracker.isSubscription) return;
+
   const { term, lastLeader, waitedMs } = cause;
   const { elapsedMs } = tracker;
-  // Each event of a subscription has a deadline of its own.
-  if (tracker.isSubscription || elapsedMs + timerToleranceMs < timeoutMs || waitedMs > timeoutMs / 2) return;
+  const hasTimeLeft = elapsedMs + timerToleranceMs < timeoutMs;
+  const callTookMostTime = waitedMs > timeoutMs / 2;
+  if (hasTimeLeft || callTookMostTime) return;
+
   const summary = describeDeadline(operation, {
     'its other steps': elapsedMs - waitedMs,
     'this call to the cluster': waitedMs,

@@ -1,7 +1,8 @@
 /**
- * Every `extensions.code` that a client can receive, on any transport, beside those of the declared spaces, such as `EMPLOYEE_EXISTS`
- * (records/model/errors.ts); docs/errors.md explains them. `retryable`: the same
- * request can succeed later, and it is safe to repeat.
+ * Every fixed `extensions.code` that a client can receive, on any transport; docs/errors.md explains them. Codes that
+ * are named after a declared space, such as `EMPLOYEE_EXISTS`, are in records/model/errors.ts.
+ *
+ * `retryable` is true if the same request can succeed later, and is safe to repeat.
  */
 export const errorCodes = {
   BAD_USER_INPUT: { retryable: false },

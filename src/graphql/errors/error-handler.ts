@@ -20,11 +20,14 @@ import {
 } from './format-error.js';
 import { addInputErrors } from './input-errors.js';
 
-/** `document` and `variables` are absent if the operation failed before they were known. */
+/** What is known of an operation that has errors. `document` and `variables` are absent after an early failure. */
 export interface FailedOperation {
   readonly tracker: OperationTracker;
   readonly identity?: Identity;
-  /** The default is that of the tracker, which knows none in an invalid document. */
+  /**
+   * Defaults to the name of the tracker's operation. Needed for an invalid document, where the tracker has no
+   * operation.
+   */
   readonly operationName?: string | null | undefined;
   readonly document?: InvalidOperation['document'] | null | undefined;
   readonly variables?: InvalidOperation['variables'] | null | undefined;
@@ -42,47 +45,84 @@ interface ErrorHandlerOptions extends SchemaVisibility {
 export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerOptions): ErrorHandler {
   const { logger, permissions, requestTimeoutMs } = options;
   const hideSuggestions = hidesSuggestions(options);
-  return (errors, { tracker, identity, document, variables, operationName }) => {
-    if (document != null) {
-      const operation = { schema, document, variables: variables ?? {}, hideSuggestions };
-      const isPermitted = (coordinate: string): boolean =>
-        (permissions.get(coordinate) ?? []).every((each) => identity?.permissions.has(each));
-      addCoercionDetails(errors, operation);
-      const definition = getOperationAST(document, operationName ?? tracker.definition?.name?.value);
-      if (definition != null) addInputErrors(errors, { ...operation, definition, isPermitted });
-    }
-    const repetitionKey = tracker.idempotencyKeys?.repetitionKey ?? null;
+
+  /** Adds the paths of invalid input values, and the reasons, to the errors about those values. */
+  function addInputDetails(errors: readonly GraphQLError[], failed: FailedOperation): void {
+    const { tracker, identity, document, variables, operationName } = failed;
+    if (document == null) return;
+
+    const operation = { schema, document, variables: variables ?? {}, hideSuggestions };
+    addCoercionDetails(errors, operation);
+
+    const definition = getOperationAST(document, operationName ?? tracker.definition?.name?.value);
+    if (definition == null) return;
+
+    const isPermitted = (coordinate: string): boolean => {
+      const required = permissions.get(coordinate) ?? [];
+      return required.every((permission) => identity?.permissions.has(permission));
+    };
+    addInputErrors(errors, { ...operation, definition, isPermitted });
+  }
+
+  /** Logs a write that may or may not have been applied. No rate limit applies: each case can need an operator. */
+  function logUnknownOutcome(error: GraphQLError, tracker: OperationTracker): void {
+    const details = describeUnknownOutcome(error);
+    if (details !== null) logger.warn({ ...describeOperation(tracker), ...details }, 'Outcome unknown');
+  }
+
+  /** Logs a cause that is hidden from the client, and tags the error with the request id of that log line. */
+  function logAndTagInternalError(error: GraphQLError, tracker: OperationTracker): void {
+    const cause = internalCauseOf(error);
+    if (cause === undefined) return;
+
+    error.extensions[requestIdKey] = tracker.requestId;
+    logger.error(
+      { ...describeOperation(tracker), err: cause, path: error.path },
+      'Internal error in operation',
+    );
+  }
+
+  return (errors, operation) => {
+    addInputDetails(errors, operation);
+
+    const { tracker } = operation;
+    // The idempotency key with which the client can safely send the whole mutation again.
+    const retryKey = tracker.idempotencyKeys?.repetitionKey ?? null;
     for (const error of errors) {
       explainLateCall(error, { tracker, timeoutMs: requestTimeoutMs });
-      // A copy: the extensions can be those of a cause that other operations share.
-      if (tracker.idempotencyKeys?.applied.has(error.path?.[0] ?? ''))
-        Object.assign(error, { extensions: { ...error.extensions, [appliedKey]: true } });
-      if (repetitionKey !== null && isRetryable(error))
-        error.extensions[idempotencyKeyExtension] = repetitionKey;
-      const unknown = explainUnknownOutcome(error);
-      // Without a rate limit: each of these can need an operator.
-      if (unknown !== null) logger.warn({ ...describeOperation(tracker), ...unknown }, 'Outcome unknown');
-      const cause = internalCauseOf(error);
-      if (cause === undefined) continue;
-      error.extensions[requestIdKey] = tracker.requestId;
-      logger.error(
-        { ...describeOperation(tracker), err: cause, path: error.path },
-        'Internal error in operation',
-      );
+      markIfApplied(error, tracker);
+      if (retryKey !== null && isRetryable(error)) error.extensions[idempotencyKeyExtension] = retryKey;
+      logUnknownOutcome(error, tracker);
+      logAndTagInternalError(error, tracker);
     }
   };
 }
 
-/** The log fields for OUTCOME_UNKNOWN, with the path and the key of the client's error; null for other errors. */
-function explainUnknownOutcome({ originalError: error, path, extensions }: GraphQLError): object | null {
-  if (error instanceof TransferUnconfirmedError)
+/** Marks an error that has occurred in a mutation whose writes were already committed. */
+function markIfApplied(error: GraphQLError, tracker: OperationTracker): void {
+  const rootResponseKey = error.path?.[0] ?? '';
+  if (!tracker.idempotencyKeys?.applied.has(rootResponseKey)) return;
+
+  // The extensions are copied, because they can belong to a cause that other operations share.
+  const extensions = { ...error.extensions, [appliedKey]: true };
+  Object.assign(error, { extensions });
+}
+
+/** Returns the log fields for a mutation or a leadership transfer whose outcome is unknown; null for other errors. */
+function describeUnknownOutcome({ originalError: error, path, extensions }: GraphQLError): object | null {
+  if (error instanceof TransferUnconfirmedError) {
     return { path, to: error.to, reason: messageOf(error.cause) };
-  if (!(error instanceof MutationOutcomeUnknownError && error.cause instanceof OutcomeUnknownError))
-    return null;
+  }
+  if (!(error instanceof MutationOutcomeUnknownError)) return null;
+
+  const callError = error.cause;
+  if (!(callError instanceof OutcomeUnknownError)) return null;
+
+  // Tarantool quotes rows (tuples) in its messages. They are cut out, because they can contain personal data.
   return {
     path,
     idempotencyKey: extensions[idempotencyKeyExtension] ?? error.details.idempotencyKey,
-    attempts: error.cause.attempts.map((each) => ({ ...each, message: cutTuples(each.message) })),
-    reason: cutTuples(messageOf(error.cause.cause)),
+    attempts: callError.attempts.map((attempt) => ({ ...attempt, message: cutTuples(attempt.message) })),
+    reason: cutTuples(messageOf(callError.cause)),
   };
 }

@@ -24,90 +24,110 @@ interface PublicError {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
-const masked: PublicError = { code: 'INTERNAL_SERVER_ERROR', message: 'Internal server error' };
+/** What a client gets in place of an unexpected error. */
+const maskedError: PublicError = { code: 'INTERNAL_SERVER_ERROR', message: 'Internal server error' };
 
-/** The extension of a masked error: the log has its cause under the same id. */
+/** The name of the extension of a masked error that has the id under which the cause is logged. */
 export const requestIdKey = 'requestId';
 
-/** The extension of a retryable error: with this key it is safe to repeat the whole operation. */
+/** The name of the extension of a retryable error that has the key for a safe retry of the whole operation. */
 export const idempotencyKeyExtension = 'idempotencyKey';
 
-/** The extension of an error that has occurred after the commit of its mutation, whatever its code means elsewhere. */
+/**
+ * The name of the extension that is true if a mutation was committed before the error, whatever the error's code is.
+ */
 export const appliedKey = 'applied';
 
-function maskedErrorOf(error: unknown): PublicError {
-  const requestId = error instanceof GraphQLError ? error.extensions[requestIdKey] : undefined;
-  return requestId === undefined ? masked : { ...masked, details: { [requestIdKey]: requestId } };
+function readExtension(error: unknown, name: string): unknown {
+  return error instanceof GraphQLError ? error.extensions[name] : undefined;
+}
+
+function maskError(error: unknown): PublicError {
+  const requestId = readExtension(error, requestIdKey);
+  if (requestId === undefined) return maskedError;
+  return { ...maskedError, details: { [requestIdKey]: requestId } };
 }
 
 /**
  * Converts an error for the client, on every transport; `formatted` is its conversion by graphql-js. Unknown errors are
- * masked, and {@link internalCauseOf} returns their cause for the log. Never throws.
+ * masked, and `findInternalCause` returns their cause for the log. Never throws.
  */
 export function formatError(formatted: GraphQLFormattedError, error: unknown): GraphQLFormattedError {
-  const { message, code, details } = publicErrorOf(error) ?? maskedErrorOf(error);
+  const { message, code, details } = toPublicError(error) ?? maskError(error);
+  const retryKey = readExtension(error, idempotencyKeyExtension);
+  const isApplied = readExtension(error, appliedKey) === true;
+
+  const extensions: Record<string, unknown> = {
+    code,
+    ...(isRetryableCode(code) && { retryable: true }),
+    ...details,
+  };
+  if (retryKey !== undefined) extensions[idempotencyKeyExtension] = retryKey;
+  if (isApplied) extensions[appliedKey] = true;
+
   const { locations, path } = formatted;
-  const isApplied = error instanceof GraphQLError && error.extensions[appliedKey] === true;
   return {
-    message: isApplied
-      ? `${message.replace('; nothing was applied', '')} (the writes were applied)`
-      : message,
+    message: isApplied ? rewordAsApplied(message) : message,
     ...(locations && { locations }),
     ...(path && { path }),
-    extensions: {
-      code,
-      ...(isRetryableCode(code) && { retryable: true }),
-      ...details,
-      ...retryKeyOf(error),
-      ...(isApplied && { [appliedKey]: true }),
-    },
+    extensions,
   };
 }
 
-function retryKeyOf(error: unknown): object {
-  const key = error instanceof GraphQLError ? error.extensions[idempotencyKeyExtension] : undefined;
-  return key === undefined ? {} : { [idempotencyKeyExtension]: key };
+/** Corrects the message of an error that came after the commit, for example from reading the mutation's result. */
+function rewordAsApplied(message: string): string {
+  return `${message.replace('; nothing was applied', '')} (the writes were applied)`;
 }
 
 export function isRetryable(error: unknown): boolean {
-  return isRetryableCode((publicErrorOf(error) ?? masked).code);
+  const { code } = toPublicError(error) ?? maskedError;
+  return isRetryableCode(code);
 }
 
 const isRetryableCode = (code: string): boolean => isErrorCode(code) && errorCodes[code].retryable;
 
-/** The cause of a masked error; undefined for other errors. */
+/** Returns the cause of an error that is masked for the client, or undefined for a public error. */
 export function internalCauseOf(error: unknown): unknown {
-  return publicErrorOf(error) === null ? causeOf(error) : undefined;
+  return toPublicError(error) === null ? unwrapError(error) : undefined;
 }
 
-/** The error that was thrown: graphql-js wraps it to add a path, and Apollo Server to add a code. */
-function causeOf(error: unknown): unknown {
+/** Returns the error that was thrown: graphql-js wraps it to add a path, and Apollo Server to add a code. */
+function unwrapError(error: unknown): unknown {
   let cause = error;
   while (cause instanceof GraphQLError && cause.originalError !== undefined) cause = cause.originalError;
   return cause;
 }
 
-function publicErrorOf(error: unknown): PublicError | null {
-  const cause = causeOf(error);
+/** Returns what a client may see of an error, or null if the error must be masked. */
+function toPublicError(error: unknown): PublicError | null {
+  const cause = unwrapError(error);
   return error instanceof GraphQLError && cause instanceof GraphQLError
-    ? publicGraphQLError(error, cause)
-    : publicDomainError(cause);
+    ? convertGraphQLError(error, cause)
+    : convertDomainError(cause);
 }
 
-/** Errors of graphql-js, Apollo Server, type-graphql, plugins and this gateway. */
-function publicGraphQLError(error: GraphQLError, cause: GraphQLError): PublicError | null {
+/** Converts an error that was thrown as a GraphQLError, by a library, a plugin or the gateway. Null if it must be masked. */
+function convertGraphQLError(error: GraphQLError, cause: GraphQLError): PublicError | null {
+  // The extension `http` only sets the status of the response, and is not sent.
   const { code = 'BAD_REQUEST', http: _http, ...details } = error.extensions;
   const { message } = error;
-  if (code === masked.code) return null;
-  // Of `@Authorized`.
+  if (code === maskedError.code) return null;
+
+  // `@Authorized` of type-graphql uses this code for a missing permission.
   if (code === 'UNAUTHORIZED') return { code: 'FORBIDDEN', message };
-  // Errors without a path refuse the whole request. Those of resolvers are public only if their code is known.
-  const isRefusal = error === cause && error.path === undefined;
-  return isErrorCode(error.extensions['code']) || isRefusal ? { code: String(code), message, details } : null;
+
+  // An error of a resolver has a path, and is public only if its code is known.
+  const refusesWholeRequest = error === cause && error.path === undefined;
+  const hasKnownCode = isErrorCode(error.extensions['code']);
+  if (!refusesWholeRequest && !hasKnownCode) return null;
+  return { code: String(code), message, details };
 }
 
-/** Messages of unknown errors are never copied: they can contain hosts, files or functions. */
-function publicDomainError(error: unknown): PublicError | null {
+/**
+ * Converts the gateway's own error classes. Null for any other error, whose message could reveal hosts, files or
+ * functions.
+ */
+function convertDomainError(error: unknown): PublicError | null {
   if (error instanceof BadInputError) {
     const { field, reason, errors, message } = error;
     return { code: 'BAD_USER_INPUT', message, details: { field, reason, errors } };
@@ -118,9 +138,15 @@ function publicDomainError(error: unknown): PublicError | null {
     return { code: 'AUTHENTICATION_UNAVAILABLE', message: error.message };
   if (error instanceof ForbiddenError) return { code: 'FORBIDDEN', message: error.message };
   if (error instanceof UnknownNodeError) {
-    return publicDomainError(new BadInputError('read.node', `must be one of ${error.knownNodes.join(', ')}`));
+    const reason = `must be one of ${error.knownNodes.join(', ')}`;
+    return convertDomainError(new BadInputError('read.node', reason));
   }
-  if (error instanceof ClusterUnavailableError) return clusterUnavailable(error);
+  return convertClusterError(error);
+}
+
+/** Converts the errors of calls to the Tarantool cluster. Null for any other error. */
+function convertClusterError(error: unknown): PublicError | null {
+  if (error instanceof ClusterUnavailableError) return convertClusterUnavailable(error);
   if (error instanceof NodeOutdatedError) {
     const { node, message } = error;
     return {
@@ -152,7 +178,7 @@ function publicDomainError(error: unknown): PublicError | null {
   return null;
 }
 
-function clusterUnavailable(error: ClusterUnavailableError): PublicError {
+function convertClusterUnavailable(error: ClusterUnavailableError): PublicError {
   const { term, lastLeader, message } = error;
   const waitedMs = Math.round(error.waitedMs);
   return {

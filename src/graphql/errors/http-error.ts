@@ -23,12 +23,17 @@ export function findHttpError(errors: readonly GraphQLError[]): GraphQLHttpError
   return errors.find((error) => error instanceof GraphQLHttpError) ?? null;
 }
 
-/** The status and headers of the response to an operation that was not executed. */
-export function headOf(errors: readonly GraphQLError[]): ResponseHead {
-  const status = errors.map(({ extensions: { http } }) => statusIn(http)).find((found) => found !== null);
-  return findHttpError(errors)?.head ?? { status: status ?? 400, headers: {} };
+/** Returns the status and headers of the response to an operation that was refused before its execution. */
+export function decideRefusalHead(errors: readonly GraphQLError[]): ResponseHead {
+  const httpError = findHttpError(errors);
+  if (httpError !== null) return httpError.head;
+
+  const firstStatus = errors.map(readStatusExtension).find((status) => status !== null);
+  return { status: firstStatus ?? 400, headers: {} };
 }
 
-/** The status in `extensions.http`, a convention of Apollo Server. */
-const statusIn = (http: unknown): number | null =>
-  isObject(http) && typeof http['status'] === 'number' ? http['status'] : null;
+/** Returns `extensions.http.status`, a convention of Apollo Server, or null if the error has no such status. */
+function readStatusExtension(error: GraphQLError): number | null {
+  const { http } = error.extensions;
+  return isObject(http) && typeof http['status'] === 'number' ? http['status'] : null;
+}

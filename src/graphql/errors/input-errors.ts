@@ -10,7 +10,7 @@ import {
   type OperationDefinitionNode,
 } from 'graphql';
 import { BadInputError, maxInputErrors, type InputError } from '../../base/errors.js';
-import { fragmentsOf } from '../execution/collect-fields.js';
+import { indexFragments } from '../execution/collect-fields.js';
 import { ArgumentCoercion } from './coerce-arguments.js';
 import type { InvalidOperation } from './coercion-errors.js';
 
@@ -21,81 +21,119 @@ import type { InvalidOperation } from './coercion-errors.js';
 
 interface RefusedOperation extends InvalidOperation {
   readonly definition: OperationDefinitionNode;
+  /** True if the caller may use a field (`Type.field`) or an input field (`Input.field`). */
   readonly isPermitted: (coordinate: string) => boolean;
 }
 
 interface SelectedField {
   readonly node: FieldNode;
   readonly field: GraphQLField<unknown, unknown>;
+  /** The name of the field with its type, as `Type.field`. */
   readonly coordinate: string;
 }
 
-// As many as validation reports errors. Each field can use the same large variable.
+// Bounds the work, because each field can use the same large variable. Validation also stops after 10 errors.
 const maxFields = 10;
 
-/** Adds `extensions.errors` to the first error about the arguments of each field. */
+/** Lists all invalid inputs of a field in `extensions.errors` of the first error about that field's arguments. */
 export function addInputErrors(errors: readonly GraphQLError[], operation: RefusedOperation): void {
-  const refusals = errors.filter(isRefusal);
+  const refusals = errors.filter(isRaisedBeforeResolver);
   if (refusals.length === 0) return;
-  const owners = findOwners(operation);
-  const seen = new Set<SelectedField>();
-  for (const { nodes: [node] = [], extensions } of refusals) {
-    const owner = node && owners.get(node);
-    if (owner === undefined || seen.has(owner) || seen.size === maxFields) continue;
-    seen.add(owner);
-    const found = inputErrorsOf(owner, operation);
-    if (found.length > 0) extensions['errors'] = found;
+
+  const fieldsByNode = mapNodesToFields(operation);
+  const handledFields = new Set<SelectedField>();
+  for (const error of refusals) {
+    if (handledFields.size === maxFields) return;
+
+    const node = error.nodes?.[0];
+    if (node === undefined) continue;
+
+    const field = fieldsByNode.get(node);
+    if (field === undefined || handledFields.has(field)) continue;
+    handledFields.add(field);
+
+    const inputErrors = findInputErrors(field, operation);
+    if (inputErrors.length > 0) error.extensions['errors'] = inputErrors;
   }
 }
 
-/** False for the errors of resolvers, which have their field as node. */
-const isRefusal = ({ extensions: { code }, nodes }: GraphQLError): boolean =>
-  code === 'GRAPHQL_VALIDATION_FAILED' || (code === 'BAD_USER_INPUT' && nodes?.[0]?.kind !== Kind.FIELD);
+/** True for an error of validation or of input coercion. */
+function isRaisedBeforeResolver(error: GraphQLError): boolean {
+  const { code } = error.extensions;
+  if (code === 'GRAPHQL_VALIDATION_FAILED') return true;
 
-/** Maps each field, the nodes in its arguments, and the definitions of their variables to that field. */
-function findOwners({ schema, document, definition }: RefusedOperation): ReadonlyMap<ASTNode, SelectedField> {
-  const owners = new Map<ASTNode, SelectedField>();
-  const variables = new Map(definition.variableDefinitions?.map((each) => [each.variable.name.value, each]));
-  const types = new TypeInfo(schema);
-  const visitor = visitWithTypeInfo(types, {
-    Field(node) {
-      const field = types.getFieldDef();
-      if (field == null || field.args.length === 0) return;
-      const owner = { node, field, coordinate: `${types.getParentType()?.name}.${field.name}` };
-      const enter = (part: ASTNode): void => {
-        owners.set(part, owner);
-        const variable = part.kind === Kind.VARIABLE && variables.get(part.name.value);
-        if (variable && !owners.has(variable)) owners.set(variable, owner);
-      };
-      enter(node);
-      for (const argument of node.arguments ?? []) visit(argument, { enter });
-    },
-  });
-  for (const each of [definition, ...fragmentsOf(document).values()]) visit(each, visitor);
-  return owners;
+  const isFromResolver = error.nodes?.[0]?.kind === Kind.FIELD;
+  return code === 'BAD_USER_INPUT' && !isFromResolver;
 }
 
-function inputErrorsOf(
+/**
+ * Maps the nodes that an error can point at to the field that they belong to: the field's own node, all nodes in its
+ * arguments, and the definitions of the variables that it is the first to use.
+ */
+function mapNodesToFields({
+  schema,
+  document,
+  definition,
+}: RefusedOperation): ReadonlyMap<ASTNode, SelectedField> {
+  const fieldsByNode = new Map<ASTNode, SelectedField>();
+  const variablesByName = new Map(
+    definition.variableDefinitions?.map((node) => [node.variable.name.value, node]),
+  );
+
+  function assignNode(node: ASTNode, field: SelectedField): void {
+    fieldsByNode.set(node, field);
+    if (node.kind !== Kind.VARIABLE) return;
+
+    const variable = variablesByName.get(node.name.value);
+    if (variable !== undefined && !fieldsByNode.has(variable)) fieldsByNode.set(variable, field);
+  }
+
+  const typeInfo = new TypeInfo(schema);
+  const visitor = visitWithTypeInfo(typeInfo, {
+    Field(node) {
+      const field = typeInfo.getFieldDef();
+      if (field == null || field.args.length === 0) return;
+
+      const selected = { node, field, coordinate: `${typeInfo.getParentType()?.name}.${field.name}` };
+      assignNode(node, selected);
+      for (const argument of node.arguments ?? []) {
+        visit(argument, { enter: (innerNode) => assignNode(innerNode, selected) });
+      }
+    },
+  });
+
+  visit(definition, visitor);
+  for (const fragment of indexFragments(document).values()) visit(fragment, visitor);
+  return fieldsByNode;
+}
+
+/** Returns the type errors in the arguments of a field, followed by what its resolver would reject in the other values. */
+function findInputErrors(
   { node, field, coordinate }: SelectedField,
   operation: RefusedOperation,
 ): readonly InputError[] {
-  const coercion = new ArgumentCoercion({
-    ...operation,
-    definitions: operation.definition.variableDefinitions ?? [],
-  });
+  const definitions = operation.definition.variableDefinitions ?? [];
+  const coercion = new ArgumentCoercion({ ...operation, definitions });
   const args = coercion.coerce(field.args, node.arguments ?? []);
-  const { errors, coordinates } = coercion;
-  // An identity that would not reach the resolver must not learn its rules.
-  if (errors.length === 0 || ![coordinate, ...coordinates].every(operation.isPermitted)) return errors;
+  const typeErrors = coercion.errors;
+  if (typeErrors.length === 0) return typeErrors;
+
+  // A caller that would not reach the resolver must not learn its rules.
+  const mayReachResolver = [coordinate, ...coercion.coordinates].every(operation.isPermitted);
+  if (!mayReachResolver) return typeErrors;
+
   try {
     field.extensions.checkArguments?.(args);
-    return errors;
+    return typeErrors;
   } catch (error) {
     if (!(error instanceof BadInputError)) throw error;
-    const others = error.errors.filter((other) => !errors.some((known) => isWithin(other, known)));
-    return [...errors, ...others].slice(0, maxInputErrors);
+
+    // Values with a type error were replaced by null, so the resolver's complaints about them are dropped.
+    const isNew = (ruleError: InputError) => !typeErrors.some((typeError) => isWithin(ruleError, typeError));
+    return [...typeErrors, ...error.errors.filter(isNew)].slice(0, maxInputErrors);
   }
 }
 
+/** True if `inner` is about the same input as `outer`, or about a field inside that input. */
 const isWithin = (inner: InputError, outer: InputError): boolean =>
-  `${inner.field}.`.startsWith(`${outer.field}.`);
+  inner.field === outer.field || inner.field.startsWith(`${outer.field}.`);

@@ -1,18 +1,27 @@
 import { getNamedType, isObjectType, type GraphQLError, type GraphQLSchema } from 'graphql';
 
+/** Matches the error for an unknown field on a type that wraps rows. Captures the names of the field and the type. */
+const unknownFieldPattern = /^Cannot query field "(\w+)" on type "(\w+(?:Connection|Edge|Group|Payload))"\./;
+
 /**
- * Tells where a field is that a document selects one level too high, as in `employees { name }` or `groups { country }`. `visible` is
- * null if clients may not read the schema.
+ * Rewrites the message of the error for a field that is selected one level too high. For `employees { name }`, it
+ * suggests `nodes { name }`. `visibleSchema` is null if errors must not reveal the schema.
  */
-export function withNestingHint(error: GraphQLError, visible: GraphQLSchema | null): GraphQLError {
-  const [sentence, name = '', typeName = ''] =
-    /^Cannot query field "(\w+)" on type "(\w+(?:Connection|Edge|Group|Payload))"\./.exec(error.message) ??
-    [];
-  const type = visible?.getType(typeName);
-  const places = Object.values(isObjectType(type) ? type.getFields() : {}).flatMap((field) => {
-    const inner = getNamedType(field.type);
-    return isObjectType(inner) && name in inner.getFields() ? `${field.name} { ${name} }` : [];
-  });
-  if (places.length === 0) return error;
-  return Object.assign(error, { message: `${sentence} Select it as ${places.join(' or ')}.` });
+export function addNestingHint(error: GraphQLError, visibleSchema: GraphQLSchema | null): void {
+  const match = unknownFieldPattern.exec(error.message);
+  if (match === null) return;
+
+  const [firstSentence, fieldName = '', typeName = ''] = match;
+  const wrapperType = visibleSchema?.getType(typeName);
+  if (!isObjectType(wrapperType)) return;
+
+  const suggestions: string[] = [];
+  for (const wrapperField of Object.values(wrapperType.getFields())) {
+    const innerType = getNamedType(wrapperField.type);
+    if (isObjectType(innerType) && fieldName in innerType.getFields()) {
+      suggestions.push(`${wrapperField.name} { ${fieldName} }`);
+    }
+  }
+
+  if (suggestions.length > 0) error.message = `${firstSentence} Select it as ${suggestions.join(' or ')}.`;
 }
