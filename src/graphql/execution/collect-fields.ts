@@ -17,11 +17,11 @@ import {
 
 export type Fragments = ReadonlyMap<string, FragmentDefinitionNode>;
 
-/** Fields by response key, in the order of the response. */
+/** Fields by response key (the alias, or else the name), in the order of the response. */
 export type CollectedFields = ReadonlyMap<string, readonly FieldNode[]>;
 
-/** Of fragments with the same name, which are invalid, the last one counts. */
-export function fragmentsOf({ definitions }: DocumentNode): Map<string, FragmentDefinitionNode> {
+/** Returns the fragments of a document by name. If an invalid document repeats a name, the last fragment wins. */
+export function indexFragments({ definitions }: DocumentNode): Map<string, FragmentDefinitionNode> {
   const fragments = new Map<string, FragmentDefinitionNode>();
   for (const definition of definitions) {
     if (definition.kind === Kind.FRAGMENT_DEFINITION) fragments.set(definition.name.value, definition);
@@ -39,23 +39,29 @@ export function collectFields(
   visit: (selection: SelectionNode) => boolean | void = () => undefined,
 ): CollectedFields {
   const fields = new Map<string, FieldNode[]>();
-  const spread = new Set<string>();
+  const visitedFragments = new Set<string>();
+
   const collect = ({ selections }: SelectionSetNode): void => {
     for (const selection of selections) {
       if (visit(selection) === false) continue;
-      if (selection.kind === Kind.FIELD) add(fields, selection);
-      else if (selection.kind === Kind.INLINE_FRAGMENT) collect(selection.selectionSet);
-      else if (!spread.has(selection.name.value)) {
-        spread.add(selection.name.value);
+
+      if (selection.kind === Kind.FIELD) {
+        addField(fields, selection);
+      } else if (selection.kind === Kind.INLINE_FRAGMENT) {
+        collect(selection.selectionSet);
+      } else if (!visitedFragments.has(selection.name.value)) {
+        visitedFragments.add(selection.name.value);
         const fragment = fragments.get(selection.name.value);
         if (fragment !== undefined) collect(fragment.selectionSet);
       }
     }
   };
+
   for (const set of sets) collect(set);
   return fields;
 }
 
+/** True if `@skip` or `@include` excludes the selection. */
 export function isSkipped(selection: SelectionNode, variables: Readonly<Record<string, unknown>>): boolean {
   try {
     return (
@@ -68,30 +74,31 @@ export function isSkipped(selection: SelectionNode, variables: Readonly<Record<s
   }
 }
 
-/** The name of the type that a fragment is for; undefined for a field, and for a fragment without a condition. */
-export function typeConditionOf(selection: SelectionNode, fragments: Fragments): string | undefined {
+/** Returns the type name after `on` of a fragment. Undefined for a field, and for a fragment without a condition. */
+export function findTypeCondition(selection: SelectionNode, fragments: Fragments): string | undefined {
   if (selection.kind === Kind.FIELD) return undefined;
   const fragment = selection.kind === Kind.INLINE_FRAGMENT ? selection : fragments.get(selection.name.value);
   return fragment?.typeCondition?.name.value;
 }
 
 /**
- * DoesFragmentTypeApply() of the specification; true for a field. Whatever looks at the arguments of collected fields needs it:
- * fields for different types can have one response key, and other names and arguments.
+ * True if a selection applies to objects of this type: DoesFragmentTypeApply() of the specification. A field always
+ * applies. Code that reads the arguments of collected fields must filter with this function, because fields for
+ * different types can share a response key and still differ in name and arguments.
  */
 export function appliesTo(
   type: GraphQLObjectType,
   selection: SelectionNode,
   { schema, fragments }: { readonly schema: GraphQLSchema; readonly fragments: Fragments },
 ): boolean {
-  const name = typeConditionOf(selection, fragments);
+  const name = findTypeCondition(selection, fragments);
   if (name === undefined || name === type.name) return true;
   const condition = schema.getType(name);
   return isAbstractType(condition) && schema.isSubType(condition, type);
 }
 
-/** The object types that a value of this type can have; none for a leaf. */
-export function objectTypesOf(
+/** Returns the object types that a value of this type can have. The list is empty for a scalar or an enum. */
+export function listObjectTypes(
   type: GraphQLNamedType | null,
   schema: GraphQLSchema,
 ): readonly GraphQLObjectType[] {
@@ -99,17 +106,22 @@ export function objectTypesOf(
   return isObjectType(type) ? [type] : [];
 }
 
-function add(fields: Map<string, FieldNode[]>, field: FieldNode): void {
+function addField(fields: Map<string, FieldNode[]>, field: FieldNode): void {
   const responseKey = (field.alias ?? field.name).value;
   const merged = fields.get(responseKey);
   if (merged === undefined) fields.set(responseKey, [field]);
   else merged.push(field);
 }
 
-/** The selection sets of fields with the same response key. */
-export const selectionsInside = (merged: readonly FieldNode[]): readonly SelectionSetNode[] =>
+/** Returns the selection sets of fields that share a response key. */
+export const getSubSelections = (merged: readonly FieldNode[]): readonly SelectionSetNode[] =>
   merged.flatMap(({ selectionSet }) => selectionSet ?? []);
 
-/** Equal for the same selections on the same type. Below nested interfaces, there are exponentially many ways to them. */
-export const keyOfSelections = (type: GraphQLObjectType, sets: readonly SelectionSetNode[]): string =>
-  `${type.name} ${sets.map(({ loc }) => loc?.start).join()}`;
+/**
+ * Returns a key that identifies selection sets of one document on one type. Callers use it to visit them only once:
+ * below nested interfaces, exponentially many paths lead to the same selections.
+ */
+export function buildSelectionKey(type: GraphQLObjectType, sets: readonly SelectionSetNode[]): string {
+  const offsetsInDocument = sets.map(({ loc }) => loc?.start);
+  return `${type.name} ${offsetsInDocument.join()}`;
+}

@@ -4,13 +4,21 @@ import {
   OperationTypeNode,
   responsePathAsArray,
   type ExecutionResult,
-  type GraphQLResolveInfo,
 } from 'graphql';
 import type { InputValues } from './inputs.js';
-import type { FieldPlan, OperationPlan, PlainLeaf, SelectionPlan, Shape } from './plan.js';
-import { isIterable, isRecord, isThenable, plainValue, serialize } from './values.js';
+import type { FieldPlan, OperationPlan, PlainLeaf, SelectionPlan, ValuePlan } from './plan.js';
+import { extendResponsePath, LazyResolveInfo, type ResponsePath } from './resolve-info.js';
+import { isIterable, isRecord, isThenable, serializePlainLeaf, serializeLeaf } from './values.js';
 
-type Path = GraphQLResolveInfo['path'];
+/*
+ * Executes a plan: the tree of an operation's fields with their resolvers and types, which plan.ts computes once. To
+ * "complete" a value means, as in the GraphQL specification, to turn a resolved value into its part of the response;
+ * `shape` describes the type that it must have. A field with `typeName` is `__typename`.
+ *
+ * This code runs for every value of every row. To avoid allocations, it stays synchronous where it can, and passes a
+ * position as `parent` (the parent's path) and `key` (a response key or a list index) instead of a new path object.
+ */
+
 type MaybePromise<T> = T | Promise<T>;
 type Data = Record<string, unknown>;
 
@@ -28,20 +36,21 @@ interface ExecutionInput {
  * the two. Never throws or rejects. Returns a promise only if a resolver does.
  */
 export function executePlan(plan: OperationPlan, input: ExecutionInput): MaybePromise<ExecutionResult> {
-  const { coerced, errors } = plan.variablesOf(input.variableValues ?? {}, {
+  const { coerced, errors } = plan.coerceVariables(input.variableValues ?? {}, {
     hideSuggestions: input.hideSuggestions === true,
   });
   return coerced === undefined ? { errors } : new Execution(plan, input, coerced).run();
 }
 
+/** The state of one execution of a plan. */
 class Execution {
   readonly plan: OperationPlan;
   readonly variables: InputValues;
   readonly context: unknown;
   readonly rootValue: unknown;
-  /** The result of `isPermitted` for the last field: in a list, the next rows have the same field. */
-  #checkedField: FieldPlan | null = null;
-  #isPermitted = false;
+  /** Caches the last permission check, because the next rows of a list have the same field. */
+  #lastCheckedField: FieldPlan | null = null;
+  #isLastFieldPermitted = false;
   readonly #errors: GraphQLError[] = [];
 
   constructor(plan: OperationPlan, { contextValue, rootValue }: ExecutionInput, variables: InputValues) {
@@ -53,38 +62,47 @@ class Execution {
 
   run(): MaybePromise<ExecutionResult> {
     const { root, operation } = this.plan;
+
     const fail = (error: unknown): ExecutionResult => {
       this.#errors.push(error instanceof GraphQLError ? error : locatedError(error, undefined));
-      return this.#result(null);
+      return this.#buildResult(null);
     };
     try {
       const isMutation = operation.operation === OperationTypeNode.MUTATION;
-      const data = isMutation ? this.#serially(root) : this.#concurrently(root, this.rootValue, undefined);
+      const data = isMutation
+        ? this.#executeSerially(root)
+        : this.#executeConcurrently(root, this.rootValue, undefined);
+
       return data instanceof Promise
-        ? data.then((settled) => this.#result(settled), fail)
-        : this.#result(data);
+        ? data.then((settled) => this.#buildResult(settled), fail)
+        : this.#buildResult(data);
     } catch (error) {
       return fail(error);
     }
   }
 
-  #result(data: Data | null): ExecutionResult {
+  #buildResult(data: Data | null): ExecutionResult {
     return this.#errors.length === 0 ? { data } : { errors: this.#errors, data };
   }
 
-  /** Fields of a mutation run one after the other. */
-  async #serially({ fields }: SelectionPlan): Promise<Data> {
+  /** Executes the root fields of a mutation one after the other. */
+  async #executeSerially({ fields }: SelectionPlan): Promise<Data> {
     const data: Data = {};
     for (const field of fields) {
-      data[field.key] = 'typeName' in field ? field.typeName : await this.#field(field, undefined, undefined);
+      if ('typeName' in field) data[field.key] = field.typeName;
+      else data[field.key] = await this.#executeField(field, undefined, undefined);
     }
     return data;
   }
 
-  /** Fields of an object run concurrently. Throws, or rejects with, the error that makes the object null. */
-  #concurrently({ fields }: SelectionPlan, source: unknown, path: Path | undefined): MaybePromise<Data> {
+  /** Executes the fields of an object concurrently. Throws, or rejects with, the error that makes the object null. */
+  #executeConcurrently(
+    { fields }: SelectionPlan,
+    source: unknown,
+    path: ResponsePath | undefined,
+  ): MaybePromise<Data> {
     const data: Data = {};
-    let pending: Pending[] | null = null;
+    let pending: PendingField[] | null = null;
     const isObject = isRecord(source);
     try {
       for (const field of fields) {
@@ -93,151 +111,181 @@ class Execution {
           data[key] = field.typeName;
           continue;
         }
+
         const { plainLeaf } = field;
-        const value =
-          isObject && plainLeaf !== null && (field.resolve === null || this.#isReadable(field))
-            ? this.#property(plainLeaf, field, source, path)
-            : this.#field(field, source, path);
+        const canReadDirectly = isObject && plainLeaf !== null && this.#maySkipResolver(field);
+        const value = canReadDirectly
+          ? this.#readLeaf(plainLeaf, field, source, path)
+          : this.#executeField(field, source, path);
+
         // Promises are assigned too, so that keys have the order of the selection.
         data[key] = value;
-        if (value instanceof Promise) (pending ??= []).push({ key, value });
+        if (value instanceof Promise) {
+          pending ??= [];
+          pending.push({ key, value });
+        }
       }
     } catch (error) {
       if (pending === null) throw error;
-      // As graphql-js: rejects when all resolvers have settled.
+      // Like graphql-js, reject only after the resolvers that were already started have settled.
       return Promise.allSettled(pending.map(({ value }) => value)).then(() => {
         throw error;
       });
     }
-    return pending === null ? data : whenSettled(data, pending);
+    return pending === null ? data : assignWhenResolved(data, pending);
   }
 
-  /** The fast path for leaves that are properties of their source. */
-  #property(
+  /** The fast path for a built-in scalar that is a property of its source. Unusual values take the general path. */
+  #readLeaf(
     leaf: PlainLeaf,
     field: FieldPlan,
     source: Data,
-    parent: Path | undefined,
+    parent: ResponsePath | undefined,
   ): MaybePromise<unknown> {
-    const found = field.read === null ? source[field.name] : field.read(source);
-    const plain = plainValue(leaf, found);
-    if (plain !== undefined) return plain;
-    // Read once: a getter can return a new promise each time, and the rejection of the first would be unhandled.
-    return field.resolve === null && typeof found !== 'function'
-      ? this.#completeOrNull(field.shape, found, field, parent, field.key)
-      : this.#field(field, source, parent);
+    const value = field.read === null ? source[field.name] : field.read(source);
+    const serialized = serializePlainLeaf(leaf, value);
+    if (serialized !== undefined) return serialized;
+
+    const needsCall = field.resolve !== null || typeof value === 'function';
+    if (needsCall) return this.#executeField(field, source, parent);
+
+    // The property is not read again: a getter can return a new promise each time, and the rejection of the first
+    // promise would be unhandled.
+    return this.#completeOrNull(field.shape, value, field, parent, field.key);
   }
 
-  #isReadable(field: FieldPlan): boolean {
-    if (field !== this.#checkedField) {
-      this.#checkedField = field;
-      this.#isPermitted = field.isPermitted(this.context);
+  /** True if the field has no resolver, or if its resolver only checks permissions that the caller has. */
+  #maySkipResolver(field: FieldPlan): boolean {
+    if (field.resolve === null) return true;
+
+    if (field !== this.#lastCheckedField) {
+      this.#lastCheckedField = field;
+      this.#isLastFieldPermitted = field.isPermitted(this.context);
     }
-    return this.#isPermitted;
+    return this.#isLastFieldPermitted;
   }
 
-  #field(field: FieldPlan, source: unknown, parent: Path | undefined): MaybePromise<unknown> {
+  #executeField(field: FieldPlan, source: unknown, parent: ResponsePath | undefined): MaybePromise<unknown> {
     const { shape, key } = field;
     try {
       const value = this.#resolve(field, source, parent);
       return this.#completeOrNull(shape, value, field, parent, key);
     } catch (error) {
-      return this.#fail(error, shape, field, parent, key);
+      return this.#recordOrPropagate(error, shape, field, parent, key);
     }
   }
 
   /** Calls the resolver, or reads the property of the source and calls it if it is a function. */
-  #resolve(field: FieldPlan, source: unknown, parent: Path | undefined): unknown {
+  #resolve(field: FieldPlan, source: unknown, parent: ResponsePath | undefined): unknown {
     const { resolve, read, name } = field;
-    if (resolve === null) {
-      if (read !== null && isRecord(source)) return read(source);
-      const value: unknown = isRecord(source) ? source[name] : undefined;
-      if (typeof value !== 'function') return value;
-      return value.call(
-        source,
-        field.argumentsOf(this.variables),
-        this.context,
-        new Info(this, field, parent),
-      );
+    if (resolve !== null) {
+      const args = field.coerceArguments(this.variables);
+      return resolve(source, args, this.context, new LazyResolveInfo(this, field, parent));
     }
-    return resolve(source, field.argumentsOf(this.variables), this.context, new Info(this, field, parent));
+
+    if (!isRecord(source)) return undefined;
+    if (read !== null) return read(source);
+
+    const property = source[name];
+    if (typeof property !== 'function') return property;
+
+    const args = field.coerceArguments(this.variables);
+    return property.call(source, args, this.context, new LazyResolveInfo(this, field, parent));
   }
 
-  /** Completes a value. An error makes it null; if it is not nullable, throws, or rejects with, the error. */
+  /**
+   * Completes a value or a promise of a value. After an error, a nullable value is null; a non-null value throws or
+   * rejects.
+   */
   #completeOrNull(
-    shape: Shape,
+    shape: ValuePlan,
     value: unknown,
     field: FieldPlan,
-    parent: Path | undefined,
+    parent: ResponsePath | undefined,
     key: string | number,
   ): MaybePromise<unknown> {
     try {
       if (isThenable(value)) {
         return Promise.resolve(value).then(
           (settled) => this.#completeOrNull(shape, settled, field, parent, key),
-          (error: unknown) => this.#fail(error, shape, field, parent, key),
+          (error: unknown) => this.#recordOrPropagate(error, shape, field, parent, key),
         );
       }
+
       const completed = this.#complete(shape, value, field, parent, key);
       return completed instanceof Promise
-        ? completed.then(undefined, (error: unknown) => this.#fail(error, shape, field, parent, key))
+        ? completed.then(undefined, (error: unknown) =>
+            this.#recordOrPropagate(error, shape, field, parent, key),
+          )
         : completed;
     } catch (error) {
-      return this.#fail(error, shape, field, parent, key);
+      return this.#recordOrPropagate(error, shape, field, parent, key);
     }
   }
 
-  #fail(
+  /** Records the error of a nullable value, and returns null. For a non-null value, throws the error to the parent. */
+  #recordOrPropagate(
     error: unknown,
-    shape: Shape,
+    shape: ValuePlan,
     field: FieldPlan,
-    parent: Path | undefined,
+    parent: ResponsePath | undefined,
     key: string | number,
   ): null {
-    const located = locatedError(error, field.nodes, responsePathAsArray(pathOf(field, parent, key)));
+    const path = responsePathAsArray(extendResponsePath(field, parent, key));
+    const located = locatedError(error, field.nodes, path);
     if (shape.kind === 'nonNull') throw located;
+
     this.#errors.push(located);
     return null;
   }
 
+  /** CompleteValue() of the specification. `value` must not be a promise. */
   #complete(
-    shape: Shape,
+    shape: ValuePlan,
     value: unknown,
     field: FieldPlan,
-    parent: Path | undefined,
+    parent: ResponsePath | undefined,
     key: string | number,
   ): MaybePromise<unknown> {
     if (value instanceof Error) throw value;
+
     if (shape.kind === 'nonNull') {
-      if (value == null) throw nullError(field);
+      if (value == null) throw createNullError(field);
       const completed = this.#complete(shape.of, value, field, parent, key);
       if (completed instanceof Promise) {
         return completed.then((settled) => {
-          if (settled === null) throw nullError(field);
+          if (settled === null) throw createNullError(field);
           return settled;
         });
       }
-      if (completed === null) throw nullError(field);
+      if (completed === null) throw createNullError(field);
       return completed;
     }
+
     if (value == null) return null;
     switch (shape.kind) {
       case 'leaf':
-        return serialize(shape.type, value);
+        return serializeLeaf(shape.type, value);
       case 'list':
-        return this.#list(shape.item, value, field, pathOf(field, parent, key));
+        return this.#completeList(shape.item, value, field, extendResponsePath(field, parent, key));
       case 'object':
-        return this.#concurrently(shape.selection, value, pathOf(field, parent, key));
+        return this.#executeConcurrently(shape.selection, value, extendResponsePath(field, parent, key));
       default:
         return shape satisfies never;
     }
   }
 
-  #list(shape: Shape, value: unknown, field: FieldPlan, path: Path): MaybePromise<unknown[]> {
+  #completeList(
+    shape: ValuePlan,
+    value: unknown,
+    field: FieldPlan,
+    path: ResponsePath,
+  ): MaybePromise<unknown[]> {
     if (!isIterable(value)) {
       const coordinate = `${field.parentType.name}.${field.name}`;
       throw new GraphQLError(`Expected Iterable, but did not find one for field "${coordinate}".`);
     }
+
     const items: unknown[] = [];
     let isPending = false;
     try {
@@ -247,7 +295,7 @@ class Execution {
         items.push(completed);
       }
     } catch (error) {
-      // Handles rejections of the other items.
+      // Earlier items can still reject, which must not become an unhandled rejection.
       if (isPending) void Promise.allSettled(items);
       throw error;
     }
@@ -255,71 +303,25 @@ class Execution {
   }
 }
 
-interface Pending {
+interface PendingField {
   readonly key: string;
   readonly value: Promise<unknown>;
 }
 
-/** As Promise.all(), with fewer promises: assigns each value to its key. */
-function whenSettled(data: Data, pending: readonly Pending[]): Promise<Data> {
+/**
+ * Replaces each promise in `data` by its value, and then resolves to `data`. Creates fewer promises than Promise.all().
+ */
+function assignWhenResolved(data: Data, pending: readonly PendingField[]): Promise<Data> {
   return new Promise((resolve, reject) => {
     let remaining = pending.length;
-    const put = (key: string) => (value: unknown) => {
+    const assign = (key: string, value: unknown): void => {
       data[key] = value;
       remaining -= 1;
       if (remaining === 0) resolve(data);
     };
-    for (const { key, value } of pending) value.then(put(key), reject);
+    for (const { key, value } of pending) value.then((resolved) => assign(key, resolved), reject);
   });
 }
 
-/** Computes its properties lazily: most resolvers use none. */
-class Info implements GraphQLResolveInfo {
-  readonly #execution: Execution;
-  readonly #field: FieldPlan;
-  readonly #parent: Path | undefined;
-
-  constructor(execution: Execution, field: FieldPlan, parent: Path | undefined) {
-    this.#execution = execution;
-    this.#field = field;
-    this.#parent = parent;
-  }
-
-  get fieldName() {
-    return this.#field.name;
-  }
-  get fieldNodes() {
-    return this.#field.nodes;
-  }
-  get returnType() {
-    return this.#field.field.type;
-  }
-  get parentType() {
-    return this.#field.parentType;
-  }
-  get path() {
-    return pathOf(this.#field, this.#parent, this.#field.key);
-  }
-  get schema() {
-    return this.#execution.plan.schema;
-  }
-  get fragments() {
-    return this.#execution.plan.fragments;
-  }
-  get rootValue() {
-    return this.#execution.rootValue;
-  }
-  get operation() {
-    return this.#execution.plan.operation;
-  }
-  get variableValues() {
-    return this.#execution.variables;
-  }
-}
-
-function pathOf({ parentType }: FieldPlan, prev: Path | undefined, key: string | number): Path {
-  return { prev, key, typename: typeof key === 'string' ? parentType.name : undefined };
-}
-
-const nullError = ({ parentType, name }: FieldPlan): Error =>
+const createNullError = ({ parentType, name }: FieldPlan): Error =>
   new Error(`Cannot return null for non-nullable field ${parentType.name}.${name}.`);

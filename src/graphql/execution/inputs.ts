@@ -25,39 +25,42 @@ import { isObject } from '../../base/json.js';
 export type InputValues = Readonly<Record<string, unknown>>;
 
 /** A variable, or a field of an input object. */
-interface Input {
+interface InputDefinition {
   readonly name: string;
   readonly type: GraphQLInputType;
   readonly defaultValue: unknown;
 }
 
-// The limit of graphql-js.
+// graphql-js reports the same number of variable errors during execution.
 const maxErrors = 50;
 
-/** Returns a function with the results of `getVariableValues`. The operation must be valid. */
+/** Returns a faster equivalent of `getVariableValues` for one operation, which must be valid. */
 export function planVariables(schema: GraphQLSchema, { variableDefinitions = [] }: OperationDefinitionNode) {
-  const variables = variableDefinitions.flatMap(({ variable, type: node, defaultValue }) => {
-    const type = typeFromAST(schema, node);
-    return isInputType(type)
-      ? { name: variable.name.value, type, defaultValue: valueFromAST(defaultValue, type) }
-      : [];
-  });
-  // Assigning this key would set the prototype.
-  const isAssignable = variables.every(({ name }) => name !== '__proto__');
+  const definitions: InputDefinition[] = [];
+  for (const { variable, type: typeNode, defaultValue } of variableDefinitions) {
+    const type = typeFromAST(schema, typeNode);
+    if (!isInputType(type)) continue;
+    definitions.push({ name: variable.name.value, type, defaultValue: valueFromAST(defaultValue, type) });
+  }
+
+  // The fast path assigns to a plain object, where the key `__proto__` would set the prototype.
+  const canUseFastPath = definitions.every(({ name }) => name !== '__proto__');
+
   return (
     given: InputValues,
     options: { hideSuggestions: boolean },
   ): ReturnType<typeof getVariableValues> => {
     try {
-      if (isAssignable) return { coerced: coerceAll(given, variables) };
+      if (canUseFastPath) return { coerced: coerceAll(given, definitions) };
     } catch {
-      // Reported below.
+      // graphql-js repeats the coercion below, and reports the errors.
     }
     return getVariableValues(schema, variableDefinitions, given, { maxErrors, ...options });
   };
 }
 
-function coerceAll(given: InputValues, inputs: readonly Input[]): InputValues {
+/** Coerces the value of each defined input, or takes its default. Throws if a value is missing or invalid. */
+function coerceAll(given: InputValues, inputs: readonly InputDefinition[]): InputValues {
   const values: Record<string, unknown> = {};
   for (const { name, type, defaultValue } of inputs) {
     if (Object.hasOwn(given, name)) values[name] = coerce(given[name], type);
@@ -67,17 +70,23 @@ function coerceAll(given: InputValues, inputs: readonly Input[]): InputValues {
   return values;
 }
 
-const fieldLists = new WeakMap<GraphQLInputObjectType, readonly Input[]>();
+const fieldListCache = new WeakMap<GraphQLInputObjectType, readonly InputDefinition[]>();
 
-/** Throws if the value is invalid. */
+/** Coerces one value to its type. Throws if the value is invalid, or if only graphql-js can check it (`@oneOf`). */
 function coerce(value: unknown, type: GraphQLInputType): unknown {
   if (type instanceof GraphQLNonNull) {
     if (value == null) throw new TypeError('A missing value');
     return coerce(value, type.ofType);
   }
   if (value == null) return null;
-  if (type instanceof GraphQLList) return [value].flat().map((item) => coerce(item, type.ofType));
+
+  if (type instanceof GraphQLList) {
+    // GraphQL accepts a single value in place of a list.
+    const items: readonly unknown[] = Array.isArray(value) ? value : [value];
+    return items.map((item) => coerce(item, type.ofType));
+  }
   if (type instanceof GraphQLInputObjectType) return coerceObject(value, type);
+
   const parsed: unknown = type.parseValue(value);
   if (parsed === undefined) throw new TypeError('An invalid value');
   return parsed;
@@ -85,61 +94,91 @@ function coerce(value: unknown, type: GraphQLInputType): unknown {
 
 function coerceObject(value: unknown, type: GraphQLInputObjectType): InputValues {
   if (!isObject(value) || type.isOneOf) throw new TypeError('No plain input object');
+
   const fields = type.getFields();
-  for (const name in value) if (!(name in fields)) throw new TypeError('An unknown field');
-  let list = fieldLists.get(type);
-  if (list === undefined) fieldLists.set(type, (list = Object.values(fields)));
-  return coerceAll(value, list);
+  for (const name in value) {
+    if (!(name in fields)) throw new TypeError('An unknown field');
+  }
+
+  let fieldList = fieldListCache.get(type);
+  if (fieldList === undefined) {
+    fieldList = Object.values(fields);
+    fieldListCache.set(type, fieldList);
+  }
+  return coerceAll(value, fieldList);
 }
 
-const none: InputValues = Object.freeze({});
+const noArguments: InputValues = Object.freeze({});
 
-/** Returns a function with the results of `getArgumentValues`. */
+/** Computes a value from the coerced variables. Returns undefined for an omitted variable or an invalid value. */
+type ReadValue = (variables: InputValues) => unknown;
+
+/** The reader for one argument, or for one field of an input object. */
+interface NamedReader {
+  readonly name: string;
+  readonly read: ReadValue;
+}
+
+/** Returns a faster equivalent of `getArgumentValues` for one field of a document. */
 export function planArguments(
   field: GraphQLField<unknown, unknown>,
   node: FieldNode | undefined,
 ): (variables: InputValues) => InputValues {
-  if (node === undefined || field.args.length === 0) return () => none;
-  const { arguments: given = [] } = node;
-  if (!given.some(({ value }) => usesVariables(value))) {
-    // Computed during execution, so that errors have the path of the field.
+  if (node === undefined || field.args.length === 0) return () => noArguments;
+
+  const argumentNodes = node.arguments ?? [];
+  const isConstant = !argumentNodes.some(({ value }) => usesVariables(value));
+  if (isConstant) {
+    // The values are computed during the first execution, so that errors have the path of the field.
     let values: InputValues | null = null;
-    return () => (values ??= getArgumentValues(field, node));
+    return () => {
+      values ??= getArgumentValues(field, node);
+      return values;
+    };
   }
-  const sources = field.args.flatMap(({ name, type, defaultValue }) => {
-    const value = given.find((each) => each.name.value === name)?.value;
-    if (value !== undefined) return { name, read: planValue(value, type) };
-    return defaultValue === undefined ? [] : { name, read: () => defaultValue };
-  });
-  return (variables) => fill({}, sources, variables) ?? getArgumentValues(field, node, variables);
+
+  const readers: NamedReader[] = [];
+  for (const { name, type, defaultValue } of field.args) {
+    const argumentNode = argumentNodes.find((argument) => argument.name.value === name);
+    if (argumentNode !== undefined) readers.push({ name, read: planValue(argumentNode.value, type) });
+    else if (defaultValue !== undefined) readers.push({ name, read: () => defaultValue });
+  }
+  return (variables) => readInto({}, readers, variables) ?? getArgumentValues(field, node, variables);
 }
 
-interface Source {
-  readonly name: string;
-  readonly read: (variables: InputValues) => unknown;
-}
-
-/** Null for an omitted variable, or an invalid value. */
-function fill(
-  values: Record<string, unknown>,
-  sources: readonly Source[],
+/** Fills `target` from the readers, and returns it. Returns null if a reader has no value: graphql-js must take over. */
+function readInto(
+  target: Record<string, unknown>,
+  readers: readonly NamedReader[],
   variables: InputValues,
 ): InputValues | null {
-  for (const { name, read } of sources) if ((values[name] = read(variables)) === undefined) return null;
-  return values;
+  for (const { name, read } of readers) {
+    const value = read(variables);
+    if (value === undefined) return null;
+    target[name] = value;
+  }
+  return target;
 }
 
-/** Returns a function with the results of `valueFromAST`, which visits all fields of a filter, also those that are not given. */
-function planValue(node: ValueNode, type: GraphQLInputType): Source['read'] {
-  const read: Source['read'] = (variables) => valueFromAST(node, type, variables);
-  if (node.kind !== Kind.OBJECT || !(type instanceof GraphQLInputObjectType) || type.isOneOf) return read;
+/**
+ * Returns a faster equivalent of `valueFromAST` for one value. For an object literal it reads only the fields that
+ * the literal has, whereas graphql-js visits every field of the type, and filter types have many.
+ */
+function planValue(node: ValueNode, type: GraphQLInputType): ReadValue {
+  const readWithGraphqlJs: ReadValue = (variables) => valueFromAST(node, type, variables);
+  if (node.kind !== Kind.OBJECT || !(type instanceof GraphQLInputObjectType)) return readWithGraphqlJs;
+
   const fields = Object.values(type.getFields());
-  if (fields.some(({ defaultValue }) => defaultValue !== undefined)) return read;
-  const sources = fields.flatMap((field) => {
-    const value = node.fields.find(({ name }) => name.value === field.name)?.value;
-    return value === undefined ? [] : { name: field.name, read: planValue(value, field.type) };
-  });
-  return (variables) => fill(Object.create(null), sources, variables) ?? read(variables);
+  const hasDefaults = fields.some(({ defaultValue }) => defaultValue !== undefined);
+  if (type.isOneOf || hasDefaults) return readWithGraphqlJs;
+
+  const readers: NamedReader[] = [];
+  for (const field of fields) {
+    const fieldNode = node.fields.find(({ name }) => name.value === field.name);
+    if (fieldNode === undefined) continue;
+    readers.push({ name: field.name, read: planValue(fieldNode.value, field.type) });
+  }
+  return (variables) => readInto(Object.create(null), readers, variables) ?? readWithGraphqlJs(variables);
 }
 
 function usesVariables(node: ValueNode): boolean {

@@ -26,9 +26,9 @@ import {
 } from 'graphql';
 import {
   collectFields,
-  fragmentsOf,
-  selectionsInside,
-  typeConditionOf,
+  indexFragments,
+  getSubSelections,
+  findTypeCondition,
   type Fragments,
 } from './collect-fields.js';
 import { planArguments, planVariables, type InputValues } from './inputs.js';
@@ -38,21 +38,24 @@ import { planArguments, planVariables, type InputValues } from './inputs.js';
  * plain data for execute-plan.ts; no code is generated.
  */
 
-/** graphql-js executes the operation: its fields depend on variables or runtime types, or it is rare. */
+/**
+ * Thrown to leave an operation to graphql-js: its fields depend on variables or runtime types, or it uses a rare
+ * feature.
+ */
 class NotPlannable extends Error {
   override readonly name = 'NotPlannable';
 }
 
-/** How to complete the value of a field. */
-export type Shape =
+/** How to turn a resolved value into its part of the response. Mirrors the type of the field. */
+export type ValuePlan =
   | { readonly kind: 'leaf'; readonly type: GraphQLLeafType }
   | { readonly kind: 'object'; readonly selection: SelectionPlan }
-  | { readonly kind: 'list'; readonly item: Shape }
-  | { readonly kind: 'nonNull'; readonly of: NullableShape };
+  | { readonly kind: 'list'; readonly item: ValuePlan }
+  | { readonly kind: 'nonNull'; readonly of: NullableValuePlan };
 
-type NullableShape = Exclude<Shape, { kind: 'nonNull' }>;
+type NullableValuePlan = Exclude<ValuePlan, { kind: 'nonNull' }>;
 
-/** Types whose values rarely need serialization. */
+/** The built-in scalars whose values can usually be copied into the response as they are. */
 export type PlainLeaf = 'String' | 'Boolean' | 'Int' | 'ID';
 
 export interface FieldPlan {
@@ -62,24 +65,28 @@ export interface FieldPlan {
   readonly nodes: readonly FieldNode[];
   readonly parentType: GraphQLObjectType;
   readonly field: GraphQLField<unknown, unknown>;
-  /** Null for the default resolver. */
+  /** The resolver to call. Null if the value is simply read from the source: by `read`, or else as a property. */
   readonly resolve: GraphQLFieldResolver<unknown, unknown> | null;
-  /** @throws GraphQLError */
-  readonly argumentsOf: (variables: InputValues) => InputValues;
-  readonly shape: Shape;
-  /** Null for fields with arguments and for other types. */
+  /** Returns the arguments of the field. Throws GraphQLError if they are invalid. */
+  readonly coerceArguments: (variables: InputValues) => InputValues;
+  readonly shape: ValuePlan;
+  /**
+   * The scalar type, if the field qualifies for the fast path. Null for other types, and for a field with arguments.
+   */
   readonly plainLeaf: PlainLeaf | null;
-  /** Reads the value faster than the property of that name; null without such a function. */
+  /**
+   * Reads the value from the source, faster than the property with the field's name. Null if there is no such shortcut.
+   */
   readonly read: ((source: unknown) => unknown) | null;
-  /** True if the field can be read as a property in this context, although it has a resolver. */
+  /** True if `resolve` can be skipped in this context, because it only checks permissions that the caller has. */
   readonly isPermitted: (context: unknown) => boolean;
 }
 
 /** A resolver that only reads a property of its source. */
 export interface PropertyResolver extends GraphQLFieldResolver<unknown, unknown> {
-  /** The same without arguments, context and info. */
+  /** Reads the same value as the resolver, from the source alone. Can be the resolver itself. */
   readonly read?: (source: unknown) => unknown;
-  /** The permission that it checks before; without this function, it needs none. */
+  /** True if the caller has the permissions that the resolver checks. Absent if the resolver checks no permission. */
   readonly isPermitted?: (context: unknown) => boolean;
 }
 
@@ -93,7 +100,7 @@ export interface OperationPlan {
   readonly schema: GraphQLSchema;
   readonly operation: OperationDefinitionNode;
   readonly fragments: Readonly<Record<string, FragmentDefinitionNode>>;
-  readonly variablesOf: ReturnType<typeof planVariables>;
+  readonly coerceVariables: ReturnType<typeof planVariables>;
   readonly root: SelectionPlan;
 }
 
@@ -103,15 +110,19 @@ export function createPlanner(
 ): (document: DocumentNode, operation: OperationDefinitionNode) => OperationPlan | null {
   const plans = new WeakMap<OperationDefinitionNode, OperationPlan | null>();
   return (document, operation) => {
-    const known = plans.get(operation);
-    if (known !== undefined) return known;
+    const cached = plans.get(operation);
+    if (cached !== undefined) return cached;
+
     const plan = planOperation(schema, document, operation);
     plans.set(operation, plan);
     return plan;
   };
 }
 
-/** The document must be valid. Returns null for introspection, directives and abstract types. */
+/**
+ * Plans an operation of a valid document. Returns null if graphql-js must execute it, as with directives or abstract
+ * types.
+ */
 export function planOperation(
   schema: GraphQLSchema,
   document: DocumentNode,
@@ -119,11 +130,11 @@ export function planOperation(
 ): OperationPlan | null {
   const type = schema.getRootType(operation.operation);
   if (type == null) return null;
-  const fragments = fragmentsOf(document);
+  const fragments = indexFragments(document);
   try {
     const root = planSelection([operation.selectionSet], type, fragments);
-    const variablesOf = planVariables(schema, operation);
-    return { schema, operation, fragments: Object.fromEntries(fragments), variablesOf, root };
+    const coerceVariables = planVariables(schema, operation);
+    return { schema, operation, fragments: Object.fromEntries(fragments), coerceVariables, root };
   } catch (error) {
     if (error instanceof NotPlannable) return null;
     throw error;
@@ -137,11 +148,15 @@ function planSelection(
 ): SelectionPlan {
   const definitions = type.getFields();
   const visitSelection = (selection: SelectionNode) => assertAlwaysApplies(selection, type, fragments);
-  const fields = [...collectFields(selectionSets, fragments, visitSelection)].map(([key, nodes]) => {
+
+  const collected = collectFields(selectionSets, fragments, visitSelection);
+  const fields = [...collected].map(([key, nodes]) => {
     // Assigning this key would set the prototype of the result.
     if (key === '__proto__') throw new NotPlannable();
+
     const name = nodes[0]?.name.value ?? '';
     if (name === '__typename') return { key, typeName: type.name };
+
     const field = definitions[name] ?? metaFields.get(name);
     if (field === undefined) throw new NotPlannable();
     return planField({ name, key, nodes, field, parentType: type }, fragments);
@@ -157,7 +172,9 @@ export const metaFields: ReadonlyMap<string, GraphQLField<unknown, unknown>> = n
 /** @throws NotPlannable where a directive, or a condition on the type, decides about a selection */
 function assertAlwaysApplies(selection: SelectionNode, type: GraphQLObjectType, fragments: Fragments): void {
   if (selection.directives !== undefined && selection.directives.length > 0) throw new NotPlannable();
-  if ((typeConditionOf(selection, fragments) ?? type.name) !== type.name) throw new NotPlannable();
+
+  const condition = findTypeCondition(selection, fragments);
+  if (condition !== undefined && condition !== type.name) throw new NotPlannable();
 }
 
 function planField(
@@ -165,20 +182,23 @@ function planField(
   fragments: Fragments,
 ): FieldPlan {
   const { field, nodes } = selected;
-  const { resolve = defaultFieldResolver }: { resolve?: PropertyResolver } = field;
-  const selectionSets = selectionsInside(nodes);
+  const resolve: PropertyResolver = field.resolve ?? defaultFieldResolver;
+  const onlyReadsSource = resolve === defaultFieldResolver || resolve.read === resolve;
+  const plainLeaf = plainLeaves.get(getNullableType(field.type)) ?? null;
+  const selectionSets = getSubSelections(nodes);
+
   return {
     ...selected,
-    resolve: resolve === defaultFieldResolver || resolve.read === resolve ? null : resolve,
+    resolve: onlyReadsSource ? null : resolve,
     read: resolve.read ?? null,
-    argumentsOf: planArguments(field, nodes[0]),
+    coerceArguments: planArguments(field, nodes[0]),
     shape: planShape(field.type, (type) => planSelection(selectionSets, type, fragments)),
-    plainLeaf: field.args.length > 0 ? null : (plainLeaves.get(getNullableType(field.type)) ?? null),
-    isPermitted: resolve.isPermitted ?? never,
+    plainLeaf: field.args.length > 0 ? null : plainLeaf,
+    isPermitted: resolve.isPermitted ?? neverPermitted,
   };
 }
 
-const never = (): boolean => false;
+const neverPermitted = (): boolean => false;
 
 const plainLeaves: ReadonlyMap<GraphQLOutputType, PlainLeaf> = new Map<GraphQLOutputType, PlainLeaf>([
   [GraphQLString, 'String'],
@@ -187,14 +207,17 @@ const plainLeaves: ReadonlyMap<GraphQLOutputType, PlainLeaf> = new Map<GraphQLOu
   [GraphQLID, 'ID'],
 ]);
 
-function planShape(type: GraphQLOutputType, select: (type: GraphQLObjectType) => SelectionPlan): Shape {
+function planShape(
+  type: GraphQLOutputType,
+  planObject: (type: GraphQLObjectType) => SelectionPlan,
+): ValuePlan {
   if (isNonNullType(type)) {
-    const of = planShape(type.ofType, select);
-    if (of.kind === 'nonNull') throw new NotPlannable();
-    return { kind: 'nonNull', of };
+    const inner = planShape(type.ofType, planObject);
+    if (inner.kind === 'nonNull') throw new NotPlannable();
+    return { kind: 'nonNull', of: inner };
   }
-  if (isListType(type)) return { kind: 'list', item: planShape(type.ofType, select) };
+  if (isListType(type)) return { kind: 'list', item: planShape(type.ofType, planObject) };
   if (isLeafType(type)) return { kind: 'leaf', type };
-  if (isObjectType(type) && type.isTypeOf == null) return { kind: 'object', selection: select(type) };
+  if (isObjectType(type) && type.isTypeOf == null) return { kind: 'object', selection: planObject(type) };
   throw new NotPlannable();
 }

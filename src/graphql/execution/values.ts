@@ -1,13 +1,15 @@
 import type { GraphQLLeafType } from 'graphql';
 import type { PlainLeaf } from './plan.js';
 
-/** The fast path of `serialize` for values that have the right type already; undefined for others. */
-export function plainValue(leaf: PlainLeaf, value: unknown): string | number | boolean | undefined {
+/**
+ * Serializes a built-in scalar whose value has the expected JavaScript type. Undefined if `serializeLeaf` must do it.
+ */
+export function serializePlainLeaf(leaf: PlainLeaf, value: unknown): string | number | boolean | undefined {
   switch (leaf) {
     case 'String':
       return typeof value === 'string' ? value : undefined;
     case 'Int':
-      // 32 bits.
+      // `| 0` leaves only signed 32-bit integers unchanged, which is the range of `Int`.
       return typeof value === 'number' && (value | 0) === value ? value : undefined;
     case 'ID':
       if (typeof value === 'number') return Number.isInteger(value) ? String(value) : undefined;
@@ -19,7 +21,8 @@ export function plainValue(leaf: PlainLeaf, value: unknown): string | number | b
   }
 }
 
-export function serialize(type: GraphQLLeafType, value: unknown): unknown {
+/** Serializes a scalar or an enum value. Throws if the type cannot represent the value. */
+export function serializeLeaf(type: GraphQLLeafType, value: unknown): unknown {
   const serialized: unknown = type.serialize(value);
   if (serialized == null) throw new Error(`${type.name} cannot represent the value of its field`);
   return serialized;
