@@ -6,68 +6,86 @@ import type { createPlanner } from '../execution/plan.js';
 import type { CostBudget } from './cost-meter.js';
 import { createCostEstimator, createCostItemizer } from './cost.js';
 import { createIntrospectionMeter } from './introspection-size.js';
-import { limitExceeded } from './limits.js';
+import { createLimitError } from './limits.js';
 
 // For the rate limit, large operations count as several: one for each 1 to 2 ms of CPU time.
 const costPerToken = 1_000;
-// The schema of 100 spaces must fit in the default limit of one second.
-const introspectedPerToken = 5_000;
+// Introspection of a schema with 100 spaces must fit into one second of the default rate limit.
+const introspectionValuesPerToken = 5_000;
 
 /** Takes tokens from the rate limit of the caller. */
 type Charge = (tokens: number) => void;
 
 interface CostCheckOptions {
+  /** The highest cost that an operation may have. The cost is about the number of values in the response. */
   readonly max: number;
   readonly plan: ReturnType<typeof createPlanner>;
 }
 
 /**
- * Makes the check of the cost, which also charges it to the rate limit of the subject. It returns null for an operation within the
- * limit, the error for one above it, and a budget if that depends on the rows of its lists.
+ * Creates the function that checks the cost of an operation, and charges it to the caller's rate limit. It returns:
+ * - null if the estimated cost is within the limit;
+ * - an error if the cost is above the limit;
+ * - a budget to enforce during execution, if the outcome depends on how many rows the lists really have.
  */
 export function createCostCheck(
   schema: GraphQLSchema,
   { max, plan }: CostCheckOptions,
 ): (operation: ValidOperation, charge: Charge) => GraphQLError | CostBudget | null {
-  const [costOf, itemize] = [createCostEstimator(schema), createCostItemizer(schema)];
-  const introspectionOf = createIntrospectionMeter(schema, { plan, costOf, leastMax: max });
+  const estimateCost = createCostEstimator(schema);
+  const itemizeCost = createCostItemizer(schema);
+  const measureIntrospection = createIntrospectionMeter(schema, {
+    plan,
+    costOf: estimateCost,
+    leastMax: max,
+  });
 
-  function budgetOf(valid: ValidOperation, charge: Charge): GraphQLError | CostBudget {
-    const itemized = itemize(valid);
-    if (!(itemized.base <= max)) return withAdvice(refusal(valid, itemized.base, max));
-    let charged = 0;
-    const onSpent = (cost: number): void => {
-      const tokens = Math.max(0, Math.floor(cost / costPerToken) - charged);
-      charged += tokens;
-      charge(tokens);
+  /** Returns a budget, or an error if the operation is too expensive even with no rows in its lists of unknown size. */
+  function openBudget(valid: ValidOperation, charge: Charge): GraphQLError | CostBudget {
+    const itemized = itemizeCost(valid);
+    const canFit = itemized.base <= max;
+    if (!canFit) {
+      const error = createCostError(valid, itemized.base, max);
+      error.message += `. Select less, or lower first; a list without first counts only the rows that it has, and each totalCount costs ${countCost}`;
+      return error;
+    }
+
+    let chargedTokens = 0;
+    const chargeUpTo = (totalCost: number): void => {
+      const totalTokens = Math.floor(totalCost / costPerToken);
+      const dueTokens = Math.max(0, totalTokens - chargedTokens);
+      chargedTokens += dueTokens;
+      charge(dueTokens);
     };
+
     const kind = kindOf(valid.operation);
-    // A subscription is charged once, for its most expensive event.
-    onSpent(kind === OperationTypeNode.SUBSCRIPTION ? max : itemized.base);
-    return { ...itemized, max, canStop: kind !== OperationTypeNode.MUTATION, onSpent };
+    // A subscription is charged once, for the most that one event may cost.
+    chargeUpTo(kind === OperationTypeNode.SUBSCRIPTION ? max : itemized.base);
+    return { ...itemized, max, canStop: kind !== OperationTypeNode.MUTATION, onSpent: chargeUpTo };
   }
 
   return (valid, charge) => {
-    const introspection = introspectionOf(valid);
+    const introspection = measureIntrospection(valid);
     if (introspection !== null) {
-      const { size, max: allowed } = introspection;
-      // Also if it is refused: measuring introspection is work.
-      charge(Math.floor(Math.min(size, allowed) / introspectedPerToken));
-      return size <= allowed ? null : refusal(valid, size, allowed);
+      const { size, max: maxSize } = introspection;
+      // A refused operation is charged too, because measuring it was work.
+      const chargedSize = Math.min(size, maxSize);
+      charge(Math.floor(chargedSize / introspectionValuesPerToken));
+      return size <= maxSize ? null : createCostError(valid, size, maxSize);
     }
-    const estimate = costOf(valid);
-    if (!(estimate <= max)) return budgetOf(valid, charge);
-    charge(Math.floor(estimate / costPerToken));
-    return null;
+
+    const estimate = estimateCost(valid);
+    if (estimate <= max) {
+      charge(Math.floor(estimate / costPerToken));
+      return null;
+    }
+    return openBudget(valid, charge);
   };
 }
 
-function refusal({ operation }: ValidOperation, actual: number, max: number): GraphQLError {
-  const violation = { max, nodes: [operation], ...(Number.isFinite(actual) && { actual }) };
-  return limitExceeded('cost', `An operation may have a cost of ${max} at most`, violation);
+function createCostError({ operation }: ValidOperation, actual: number, max: number): GraphQLError {
+  const rule = `An operation may have a cost of ${max} at most`;
+  const nodes = [operation];
+  const violation = Number.isFinite(actual) ? { max, nodes, actual } : { max, nodes };
+  return createLimitError('cost', rule, violation);
 }
-
-const withAdvice = (error: GraphQLError): GraphQLError =>
-  Object.assign(error, {
-    message: `${error.message}. Select less, or lower first; a list without first counts only the rows that it has, and each totalCount costs ${countCost}`,
-  });

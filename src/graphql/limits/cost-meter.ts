@@ -11,7 +11,7 @@ import { asObject } from '../../base/json.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import type { ItemizedCost } from './cost.js';
 import { fieldCostsOf } from './field-costs.js';
-import { limitExceeded } from './limits.js';
+import { createLimitError } from './limits.js';
 
 /*
  * A list without `first` or `last` is estimated with its default size, but most relations have far fewer rows. If only that puts an
@@ -21,21 +21,25 @@ import { limitExceeded } from './limits.js';
 
 export interface CostBudget extends ItemizedCost {
   readonly max: number;
-  /** False for a mutation: later mutations must run, and the client must learn their outcome. Only the list fails then. */
+  /**
+   * True if exceeding the limit stops the whole execution. False for a mutation, where only the list fails: later
+   * mutations must run, and the client must learn their outcome.
+   */
   readonly canStop: boolean;
   /** Called with the cost so far, whenever it has grown. */
   readonly onSpent: (cost: number) => void;
 }
 
 export interface MeteredContext {
-  /** Only in the execution of an operation that has a budget. */
+  /** Present only while an operation with a budget is executed. */
   readonly costMeter?: CostMeter;
 }
 
+/** A list field at one place in the document. */
 interface CountedList {
   readonly info: GraphQLResolveInfo;
-  readonly perRow: number;
-  /** Of its rows below all parents. */
+  readonly costPerRow: number;
+  /** The cost of the list's rows so far, summed over all parent objects. */
   cost: number;
 }
 
@@ -51,13 +55,16 @@ export class CostMeter {
     this.#spent = budget.base;
   }
 
-  /** The error that replaces the result, if the execution was stopped. */
+  /** The error that replaces the result of a stopped execution. Null unless the meter has stopped it. */
   get stoppedBy(): GraphQLError | null {
     return this.#stoppedBy;
   }
 
-  /** A signal for the reads of the execution: none is sent after the stop. */
-  signalWith(client: CancelSignal): CancelSignal {
+  /**
+   * Returns a signal whose `aborted` also becomes true when the meter stops the execution, so that no more reads are
+   * sent.
+   */
+  extendSignal(client: CancelSignal): CancelSignal {
     const isStopped = () => this.#stoppedBy !== null;
     return {
       get aborted() {
@@ -68,53 +75,85 @@ export class CostMeter {
     };
   }
 
-  /** Resolves to the list or connection, or to null after the stop. Rejects if its rows exceed the limit. */
-  async count(read: () => unknown, info: GraphQLResolveInfo): Promise<unknown> {
-    const value = this.#stoppedBy === null ? await read() : null;
+  /**
+   * Calls the resolver of a list or connection, and counts its rows. Rejects if they exceed the limit. Resolves to null
+   * if the execution has been stopped.
+   */
+  async resolveAndCount(resolve: () => unknown, info: GraphQLResolveInfo): Promise<unknown> {
     if (this.#stoppedBy !== null) return null;
+
+    const value = await resolve();
+    // Another list can have exceeded the limit in the meantime.
+    if (this.#stoppedBy !== null) return null;
+
+    // A connection has its rows in `nodes`.
     const rows = asObject(value)['nodes'] ?? value;
-    if (Array.isArray(rows) && rows.length > 0) this.#add(rows.length, info);
+    if (Array.isArray(rows) && rows.length > 0) this.#chargeRows(rows.length, info);
     return value;
   }
 
-  #add(rows: number, info: GraphQLResolveInfo): void {
-    const { max, canStop, perRowOf, onSpent } = this.#budget;
-    const list = this.#lists.get(info.fieldNodes) ?? { info, perRow: perRowOf(info), cost: 0 };
-    this.#lists.set(info.fieldNodes, list);
-    const cost = rows * list.perRow;
+  /** Adds the cost of the rows to the total, or throws if the total would exceed the limit. */
+  #chargeRows(rowCount: number, info: GraphQLResolveInfo): void {
+    const { max, canStop, onSpent } = this.#budget;
+    const list = this.#getOrAddList(info);
+    const cost = rowCount * list.costPerRow;
     list.cost += cost;
-    if (this.#spent + cost <= max) return onSpent((this.#spent += cost));
-    if (!canStop) throw tooExpensive(list, max);
-    // The list that reaches the limit can be a small one that came last.
-    const largest = [...this.#lists.values()].reduce((one, other) => (other.cost > one.cost ? other : one));
-    this.#stoppedBy = tooExpensive(largest, max);
+
+    if (this.#spent + cost <= max) {
+      this.#spent += cost;
+      onSpent(this.#spent);
+      return;
+    }
+    if (!canStop) throw createListCostError(list, max);
+
+    // The error names the costliest list, because the list that crosses the limit can be a small one that came last.
+    this.#stoppedBy = createListCostError(this.#findCostliestList(), max);
     throw this.#stoppedBy;
+  }
+
+  #getOrAddList(info: GraphQLResolveInfo): CountedList {
+    let list = this.#lists.get(info.fieldNodes);
+    if (list === undefined) {
+      list = { info, costPerRow: this.#budget.estimateRowCost(info), cost: 0 };
+      this.#lists.set(info.fieldNodes, list);
+    }
+    return list;
+  }
+
+  #findCostliestList(): CountedList {
+    const lists = [...this.#lists.values()];
+    return lists.reduce((costliest, list) => (list.cost > costliest.cost ? list : costliest));
   }
 }
 
-function tooExpensive({ info: { path, fieldNodes } }: CountedList, max: number): GraphQLError {
+function createListCostError({ info: { path, fieldNodes } }: CountedList, max: number): GraphQLError {
   const name = responsePathAsArray(path)
     .filter((key) => typeof key === 'string')
     .join('.');
   const rule = `An operation may have a cost of ${max} at most; the rows of ${name} exceed it`;
-  return limitExceeded('cost', `${rule}. Shorten this list with first, or select less in it`, {
+  return createLimitError('cost', `${rule}. Shorten this list with first, or select less in it`, {
     max,
     nodes: fieldNodes,
   });
 }
 
-/** Makes each list whose size can be requested report its rows to the meter of the execution, if that has one. */
+/** Wraps the resolver of each list that has a size argument, so that it reports its rows if the context has a meter. */
 export function addCostMeter(schema: GraphQLSchema): void {
   for (const [coordinate, { items, itemsOf }] of fieldCostsOf(schema)) {
-    if ((items ?? itemsOf?.['nodes'])?.by === undefined) continue;
+    // The field is either a list, or a connection with the list `nodes`.
+    const listSize = items ?? itemsOf?.['nodes'];
+    const hasSizeArgument = listSize?.by !== undefined;
+    if (!hasSizeArgument) continue;
+
     const [typeName = '', fieldName = ''] = coordinate.split('.');
     const type = schema.getType(typeName);
     const field = isObjectType(type) ? type.getFields()[fieldName] : undefined;
     if (field === undefined) continue;
+
     const { resolve = defaultFieldResolver } = field;
-    field.resolve = (source, args, context: MeteredContext, info) =>
-      context.costMeter === undefined
-        ? resolve(source, args, context, info)
-        : context.costMeter.count(() => resolve(source, args, context, info), info);
+    field.resolve = (source, args, context: MeteredContext, info) => {
+      if (context.costMeter === undefined) return resolve(source, args, context, info);
+      return context.costMeter.resolveAndCount(() => resolve(source, args, context, info), info);
+    };
   }
 }

@@ -15,18 +15,19 @@ import {
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
-import type { Items } from '../../records/api/feature.js';
+import type { FieldCost, Items } from '../../records/api/feature.js';
 import type { ValidOperation } from '../documents.js';
 import {
   appliesTo,
   collectFields,
-  fragmentsOf,
-  keyOfSelections,
-  objectTypesOf,
-  selectionsInside,
+  indexFragments,
+  buildSelectionKey,
+  listObjectTypes,
+  getSubSelections,
   type Fragments,
 } from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';
+import { addCosts, evaluateCost, pickHighestCost, multiplyCosts, type CostFormula } from './cost-formula.js';
 import { fieldCostsOf, type FieldCosts } from './field-costs.js';
 
 type Variables = Readonly<Record<string, unknown>>;
@@ -37,200 +38,247 @@ type Variables = Readonly<Record<string, unknown>>;
  * event. Skipped fields count too, and an interface or a union counts as its most expensive type.
  */
 export function createCostEstimator(schema: GraphQLSchema): (operation: ValidOperation) => number {
-  return estimatorOf({ schema, costs: fieldCostsOf(schema), unsizedRows: null });
+  return createCachingEstimator({ schema, costs: fieldCostsOf(schema), unsizedRows: null });
 }
 
-/** A list at one place of an operation. Both executors have one array of nodes for all of its parents. */
+/** A list field at one place in a document. `fieldNodes` is the same array for every parent object, so it can be a key. */
 export type SelectedList = Pick<GraphQLResolveInfo, 'fieldNodes' | 'parentType'>;
 
-/** The same cost in parts, for lists without a requested size: cost-meter.ts counts their rows. */
+/**
+ * The cost of an operation, split into a fixed part and a part for each row of its unsized lists. A list is unsized if
+ * it accepts a size argument, such as `first`, and the client gives none. cost-meter.ts counts those rows.
+ */
 export interface ItemizedCost {
-  /** The cost if all of these lists are empty. */
+  /** The cost if all unsized lists are empty. */
   readonly base: number;
-  /** What each row adds, with empty lists below it. 0 for a list with a requested size, which has been counted. */
-  readonly perRowOf: (list: SelectedList) => number;
+  /** Returns what each row adds, if the unsized lists below it are empty. Zero if the client has given the size. */
+  readonly estimateRowCost: (list: SelectedList) => number;
 }
 
 export function createCostItemizer(schema: GraphQLSchema): (operation: ValidOperation) => ItemizedCost {
-  const prices = { schema, costs: fieldCostsOf(schema), unsizedRows: 0 };
-  const baseOf = estimatorOf(prices);
-  const cache = new WeakMap<readonly FieldNode[], Amount>();
+  const model = { schema, costs: fieldCostsOf(schema), unsizedRows: 0 };
+  const estimateBase = createCachingEstimator(model);
+  const rowFormulas = new WeakMap<readonly FieldNode[], CostFormula>();
+
   return (valid) => ({
-    base: baseOf(valid),
-    perRowOf({ fieldNodes, parentType }) {
-      const amount =
-        cache.get(fieldNodes) ?? new Estimator(valid, prices).estimateRow(fieldNodes, parentType);
-      cache.set(fieldNodes, amount);
-      return valueOf(amount, valid.variables ?? {});
+    base: estimateBase(valid),
+    estimateRowCost({ fieldNodes, parentType }) {
+      let formula = rowFormulas.get(fieldNodes);
+      if (formula === undefined) {
+        formula = new Estimator(valid, model).estimateRow(fieldNodes, parentType);
+        rowFormulas.set(fieldNodes, formula);
+      }
+      return evaluateCost(formula, valid.variables ?? {});
     },
   });
 }
 
-function estimatorOf(prices: Prices): (operation: ValidOperation) => number {
-  const cache = new WeakMap<OperationDefinitionNode, Amount>();
+/** Creates an estimator that builds the formula of an operation once, and evaluates it with each request's variables. */
+function createCachingEstimator(model: CostModel): (operation: ValidOperation) => number {
+  const formulas = new WeakMap<OperationDefinitionNode, CostFormula>();
+
   return (valid) => {
     const { operation, variables } = valid;
-    let amount = cache.get(operation);
-    if (amount === undefined) {
-      const root = prices.schema.getRootType(operation.operation);
-      amount =
-        root == null ? 0 : new Estimator(valid, prices).estimate([operation.selectionSet], root, new Map());
-      cache.set(operation, amount);
+    let formula = formulas.get(operation);
+    if (formula === undefined) {
+      formula = new Estimator(valid, model).estimateOperation(operation);
+      formulas.set(operation, formula);
     }
-    return Math.ceil(typeof amount === 'number' ? amount : amount(variables ?? {}));
+    return Math.ceil(evaluateCost(formula, variables ?? {}));
   };
 }
 
-/** A function if it depends on the variables. */
-type Amount = number | ((given: Variables) => number);
-
-function add(one: Amount, other: Amount): Amount {
-  if (typeof one === 'number' && typeof other === 'number') return one + other;
-  return (given) => valueOf(one, given) + valueOf(other, given);
-}
-
-function multiply(one: Amount, other: Amount): Amount {
-  if (typeof one === 'number' && typeof other === 'number') return one * other;
-  return (given) => valueOf(one, given) * valueOf(other, given);
-}
-
-function largest(amounts: readonly Amount[]): Amount {
-  if (amounts.every((amount) => typeof amount === 'number')) return Math.max(...amounts);
-  // Nested interfaces share their amounts, which must not be computed for each way to them.
-  const known = new WeakMap<Variables, number>();
-  return (given) => {
-    const value = known.get(given) ?? Math.max(...amounts.map((amount) => valueOf(amount, given)));
-    known.set(given, value);
-    return value;
-  };
-}
-
-const valueOf = (amount: Amount, given: Variables): number =>
-  typeof amount === 'number' ? amount : amount(given);
-
-type Sizes = ReadonlyMap<string, Amount>;
-
-interface Prices {
+interface CostModel {
   readonly schema: GraphQLSchema;
   readonly costs: FieldCosts;
-  /** The size of lists that can have a requested one, and have none. Null for their default size. */
+  /** The number of rows to assume for each unsized list. Null to assume the list's default size. */
   readonly unsizedRows: number | null;
 }
 
-class Estimator {
-  readonly #prices: Prices;
-  readonly #scope: { readonly schema: GraphQLSchema; readonly fragments: Fragments };
-  /** Default values of variables. */
-  readonly #defaults = new Map<string, unknown>();
-  /** A field of a fragment is estimated wherever that is spread. */
-  readonly #filterCosts = new Map<FieldNode, Amount>();
-  readonly #ofPossibleTypes = new Map<string, Amount>();
+/** List sizes that the parent field determines, by field name: `employees(first: 5)` sets the size of its `nodes`. */
+type InheritedSizes = ReadonlyMap<string, CostFormula>;
 
-  constructor({ document, operation }: ValidOperation, prices: Prices) {
-    this.#prices = prices;
-    this.#scope = { schema: prices.schema, fragments: fragmentsOf(document) };
+const noSizes: InheritedSizes = new Map();
+
+interface FieldScope extends Pick<CostModel, 'unsizedRows'> {
+  readonly parentType: GraphQLObjectType;
+  readonly sizes: InheritedSizes;
+}
+
+/** Reads the value of one argument. */
+interface ArgumentReader {
+  readonly usesVariables: boolean;
+  readonly read: (variables: Variables) => unknown;
+}
+
+/** Builds the cost formulas for one operation. A formula is a number, or a function of the variables. */
+class Estimator {
+  readonly #model: CostModel;
+  readonly #scope: { readonly schema: GraphQLSchema; readonly fragments: Fragments };
+  readonly #variableDefaults = new Map<string, unknown>();
+  /** Filter costs are cached, because a field in a fragment is estimated wherever the fragment is spread. */
+  readonly #filterCosts = new Map<FieldNode, CostFormula>();
+  /** Costs below interfaces and unions are cached, because exponentially many paths can lead to one selection. */
+  readonly #possibleTypeCosts = new Map<string, CostFormula>();
+
+  constructor({ document, operation }: ValidOperation, model: CostModel) {
+    this.#model = model;
+    this.#scope = { schema: model.schema, fragments: indexFragments(document) };
     for (const { variable, defaultValue } of operation.variableDefinitions ?? []) {
-      if (defaultValue !== undefined)
-        this.#defaults.set(variable.name.value, valueFromASTUntyped(defaultValue));
+      if (defaultValue === undefined) continue;
+      this.#variableDefaults.set(variable.name.value, valueFromASTUntyped(defaultValue));
     }
   }
 
-  /** The cost of merged selection sets. `sizes`: of list fields whose size the parent field determines. */
-  estimate(sets: readonly SelectionSetNode[], type: GraphQLObjectType, sizes: Sizes): Amount {
-    let sum: Amount = 0;
+  estimateOperation({ operation, selectionSet }: OperationDefinitionNode): CostFormula {
+    const rootType = this.#model.schema.getRootType(operation);
+    return rootType == null ? 0 : this.#estimateObject([selectionSet], rootType, noSizes);
+  }
+
+  /** Returns what one row adds to an unsized list: the cost with one row, minus the cost with no rows. */
+  estimateRow(nodes: readonly FieldNode[], parentType: GraphQLObjectType): CostFormula {
+    const withOneRow = this.#estimateField(nodes, { parentType, sizes: noSizes, unsizedRows: 1 });
+    const withNoRows = this.#estimateField(nodes, { parentType, sizes: noSizes, unsizedRows: 0 });
+    return addCosts(withOneRow, multiplyCosts(-1, withNoRows));
+  }
+
+  /** Returns the total cost of the fields that the selection sets select on one object. */
+  #estimateObject(
+    sets: readonly SelectionSetNode[],
+    type: GraphQLObjectType,
+    sizes: InheritedSizes,
+  ): CostFormula {
     const applies = (selection: SelectionNode) => appliesTo(type, selection, this.#scope);
-    for (const merged of collectFields(sets, this.#scope.fragments, applies).values()) {
-      sum = add(sum, this.#estimateField(merged, { type, sizes, unsizedRows: this.#prices.unsizedRows }));
-    }
+    const fields = collectFields(sets, this.#scope.fragments, applies);
+    const fieldScope = { parentType: type, sizes, unsizedRows: this.#model.unsizedRows };
+
+    let sum: CostFormula = 0;
+    for (const nodes of fields.values()) sum = addCosts(sum, this.#estimateField(nodes, fieldScope));
     return sum;
   }
 
-  /** What one row adds to a list without a requested size. */
-  estimateRow(merged: readonly FieldNode[], type: GraphQLObjectType): Amount {
-    const withRows = (unsizedRows: number) =>
-      this.#estimateField(merged, { type, sizes: new Map(), unsizedRows });
-    return add(withRows(1), multiply(-1, withRows(0)));
-  }
-
-  /** The cost of fields with the same response key; validation ensures that name and arguments are equal. */
-  #estimateField(
-    merged: readonly FieldNode[],
-    { type, sizes, unsizedRows }: { type: GraphQLObjectType; sizes: Sizes; unsizedRows: number | null },
-  ): Amount {
-    const [field] = merged;
+  /**
+   * Returns the cost of a field: work + filter + size × (1 + cost of its subfields). `nodes` share one response key,
+   * so validation ensures that their names and arguments are equal.
+   */
+  #estimateField(nodes: readonly FieldNode[], { parentType, sizes, unsizedRows }: FieldScope): CostFormula {
+    const [field] = nodes;
     if (field === undefined) return 0;
-    const {
-      work = 0,
-      filter,
-      items,
-      itemsOf = {},
-    } = this.#prices.costs.get(`${type.name}.${field.name.value}`) ?? {};
-    const size =
-      sizes.get(field.name.value) ?? (items === undefined ? 1 : this.#sizeOf(items, field, unsizedRows));
-    const valueType = valueTypeOf(type, field.name.value);
-    if (!isCompositeType(valueType)) return add(work, size);
-    const sizesInside = Object.entries(itemsOf).map(
-      ([name, itemsInside]) => [name, this.#sizeOf(itemsInside, field, unsizedRows)] as const,
-    );
-    const sets = selectionsInside(merged);
-    const inside = isObjectType(valueType)
-      ? this.estimate(sets, valueType, new Map(sizesInside))
-      : largest([
-          0,
-          ...objectTypesOf(valueType, this.#scope.schema).map((each) => this.#estimateOnce(sets, each)),
-        ]);
-    return add(add(work, filter ? this.#filterCost(filter, field) : 0), multiply(size, add(1, inside)));
+
+    const name = field.name.value;
+    const declaredCost = this.#model.costs.get(`${parentType.name}.${name}`) ?? {};
+    const { work = 0, filter, items, itemsOf: childLists = {} } = declaredCost;
+    const size = sizes.get(name) ?? this.#estimateSize(items, field, unsizedRows);
+
+    const valueType = findValueType(parentType, name);
+    if (!isCompositeType(valueType)) return addCosts(work, size);
+
+    const childSizes = new Map<string, CostFormula>();
+    for (const [childName, childList] of Object.entries(childLists)) {
+      childSizes.set(childName, this.#estimateSize(childList, field, unsizedRows));
+    }
+
+    const sets = getSubSelections(nodes);
+    const subfieldsCost = isObjectType(valueType)
+      ? this.#estimateObject(sets, valueType, childSizes)
+      : this.#estimateCostliestType(sets, valueType);
+
+    const fixedCost = addCosts(work, this.#estimateFilter(filter, field));
+    const itemCost = addCosts(1, subfieldsCost);
+    return addCosts(fixedCost, multiplyCosts(size, itemCost));
   }
 
-  #estimateOnce(sets: readonly SelectionSetNode[], type: GraphQLObjectType): Amount {
-    const key = keyOfSelections(type, sets);
-    const amount = this.#ofPossibleTypes.get(key) ?? this.estimate(sets, type, new Map());
-    this.#ofPossibleTypes.set(key, amount);
-    return amount;
+  /** Returns the cost of the selections for the most expensive object type of an interface or a union. */
+  #estimateCostliestType(sets: readonly SelectionSetNode[], abstractType: GraphQLNamedType): CostFormula {
+    const costs = listObjectTypes(abstractType, this.#scope.schema).map((type) => {
+      const key = buildSelectionKey(type, sets);
+      const cost = this.#possibleTypeCosts.get(key) ?? this.#estimateObject(sets, type, noSizes);
+      this.#possibleTypeCosts.set(key, cost);
+      return cost;
+    });
+    return pickHighestCost(costs);
   }
 
-  #filterCost(costOf: (filter: unknown) => number, field: FieldNode): Amount {
-    const known = this.#filterCosts.get(field);
-    if (known !== undefined) return known;
+  /** Returns the cost of the argument `filter`, or 0 if the field declares no function to price it. */
+  #estimateFilter(priceFilter: FieldCost['filter'], field: FieldNode): CostFormula {
+    if (priceFilter === undefined) return 0;
+
+    const cached = this.#filterCosts.get(field);
+    if (cached !== undefined) return cached;
+
     const argument = field.arguments?.find(({ name }) => name.value === 'filter');
-    const read = argument && this.#readerOf(argument.value);
-    const amount: Amount = typeof read === 'function' ? (given) => costOf(read(given)) : costOf(read);
-    this.#filterCosts.set(field, amount);
-    return amount;
+    const reader = argument === undefined ? undefined : this.#createReader(argument.value);
+    const computeCost = (variables: Variables) => priceFilter(reader?.read(variables));
+
+    const cost = reader?.usesVariables ? computeCost : computeCost({});
+    this.#filterCosts.set(field, cost);
+    return cost;
   }
 
-  #sizeOf({ by = [], max, otherwise }: Items, field: FieldNode, unsizedRows: number | null): Amount {
-    if (by.length === 0) return otherwise;
-    const requested = (field.arguments ?? [])
-      .filter(({ name }) => by.includes(name.value))
-      .map(({ value }) => this.#readerOf(value));
-    const sizeFor = (given: Variables): number => {
-      const sizes = requested
-        .map((read) => (typeof read === 'function' ? read(given) : read))
-        .filter((size) => size != null)
-        // One object stands for a list of one.
-        .map((size) => (typeof size === 'object' ? [size].flat().length : size))
-        // The resolver rejects any other value.
-        .map((size) => (typeof size === 'number' && size >= 0 && size <= max ? size : max));
-      return sizes.length === 0 ? (unsizedRows ?? otherwise) : Math.max(...sizes);
+  /** Returns the number of items in a list, going by the arguments of `field`. Without `list`, there is one value. */
+  #estimateSize(list: Items | undefined, field: FieldNode, unsizedRows: number | null): CostFormula {
+    if (list === undefined) return 1;
+
+    const { by: sizeArgumentNames = [], max, otherwise: defaultSize } = list;
+    if (sizeArgumentNames.length === 0) return defaultSize;
+
+    const readers = (field.arguments ?? [])
+      .filter(({ name }) => sizeArgumentNames.includes(name.value))
+      .map(({ value }) => this.#createReader(value));
+
+    const computeSize = (variables: Variables): number => {
+      const values = readers.map(({ read }) => read(variables)).filter((value) => value != null);
+      if (values.length === 0) return unsizedRows ?? defaultSize;
+      return Math.max(...values.map((value) => toListSize(value, max)));
     };
-    return requested.some((read) => typeof read === 'function') ? sizeFor : sizeFor({});
+    return readers.some(({ usesVariables }) => usesVariables) ? computeSize : computeSize({});
   }
 
-  /** The value, or a function that reads it from the variables. */
-  #readerOf(value: ValueNode): unknown {
-    const read = (given: Variables, name: string): unknown =>
-      Object.hasOwn(given, name) ? given[name] : this.#defaults.get(name);
-    if (value.kind === Kind.VARIABLE) return (given: Variables) => read(given, value.name.value);
-    const names: string[] = [];
-    visit(value, { Variable: ({ name }) => void names.push(name.value) });
-    if (names.length === 0) return valueFromASTUntyped(value);
-    return (given: Variables) =>
-      valueFromASTUntyped(value, Object.fromEntries(names.map((name) => [name, read(given, name)])));
+  #createReader(node: ValueNode): ArgumentReader {
+    if (node.kind === Kind.VARIABLE) {
+      return { usesVariables: true, read: (variables) => this.#readVariable(variables, node.name.value) };
+    }
+
+    const names = listVariableNames(node);
+    if (names.length === 0) {
+      const constant = valueFromASTUntyped(node);
+      return { usesVariables: false, read: () => constant };
+    }
+
+    const read = (variables: Variables): unknown => {
+      const entries = names.map((name) => [name, this.#readVariable(variables, name)]);
+      return valueFromASTUntyped(node, Object.fromEntries(entries));
+    };
+    return { usesVariables: true, read };
+  }
+
+  #readVariable(variables: Variables, name: string): unknown {
+    return Object.hasOwn(variables, name) ? variables[name] : this.#variableDefaults.get(name);
   }
 }
 
-function valueTypeOf(type: GraphQLObjectType, name: string): GraphQLNamedType | null {
-  const field = type.getFields()[name] ?? metaFields.get(name);
+/** Returns the size that an argument asks for: a number itself, or the length of a list of inputs. */
+function toListSize(argument: unknown, max: number): number {
+  if (Array.isArray(argument)) return Math.min(argument.length, max);
+  // GraphQL accepts one object in place of a list.
+  if (typeof argument === 'object') return Math.min(1, max);
+  if (typeof argument === 'number' && argument >= 0) return Math.min(argument, max);
+  // The resolver rejects any other value.
+  return max;
+}
+
+function listVariableNames(node: ValueNode): string[] {
+  const names: string[] = [];
+  visit(node, {
+    Variable({ name }) {
+      names.push(name.value);
+    },
+  });
+  return names;
+}
+
+/** Returns the type of a field without list and non-null wrappers. Null for `__typename`, which has no definition. */
+function findValueType(type: GraphQLObjectType, fieldName: string): GraphQLNamedType | null {
+  const field = type.getFields()[fieldName] ?? metaFields.get(fieldName);
   return field === undefined ? null : getNamedType(field.type);
 }

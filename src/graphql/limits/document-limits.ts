@@ -13,17 +13,20 @@ import {
 } from 'graphql';
 import {
   collectFields,
-  fragmentsOf,
-  selectionsInside,
+  indexFragments,
+  getSubSelections,
   type CollectedFields,
   type Fragments,
 } from '../execution/collect-fields.js';
-import { limitExceeded, type LimitName, type Limits } from './limits.js';
+import { createLimitError, type LimitName, type Limits } from './limits.js';
+
+/** The depth of the root fields of an operation. */
+const rootDepth = 1;
 
 /**
- * Must be called before parsing: for limits that protect the stack of the parser and the time of validation. Stops at the
- * first violation.
- * @throws GraphQLError with LIMIT_EXCEEDED
+ * Checks the limits that need only the tokens of a document. Call it before parsing: these limits protect the stack of
+ * the parser, and bound the time of validation.
+ * @throws GraphQLError with LIMIT_EXCEEDED, at the first violation
  */
 export function checkTokens(source: Source, limits: Limits): void {
   const counts = { tokens: 0, nesting: 0, directives: 0, fragmentSpreads: 0 };
@@ -31,19 +34,21 @@ export function checkTokens(source: Source, limits: Limits): void {
     counts[name] += 1;
     const max = limits[name];
     if (counts[name] <= max) return;
-    throw limitExceeded(name, tokenRules[name](max), { max, at: { source, positions: [token.start] } });
+
+    const rule = tokenRules[name](max);
+    throw createLimitError(name, rule, { max, at: { source, positions: [token.start] } });
   };
 
-  for (const token of tokensOf(source)) {
+  for (const token of readTokens(source)) {
     count('tokens', token);
-    const counted = countedBy.get(token.kind);
-    if (counted !== undefined) count(counted, token);
-    else if (closing.has(token.kind)) counts.nesting -= 1;
+    const limitName = limitsByTokenKind.get(token.kind);
+    if (limitName !== undefined) count(limitName, token);
+    else if (closingBrackets.has(token.kind)) counts.nesting -= 1;
   }
 }
 
-/** Ends at the first invalid character, which the parser reports. */
-function* tokensOf(source: Source): Generator<Token> {
+/** Yields the tokens of a document. Stops silently at an invalid character, which the parser reports later. */
+function* readTokens(source: Source): Generator<Token> {
   const lexer = new Lexer(source);
   for (;;) {
     let token: Token;
@@ -59,7 +64,7 @@ function* tokensOf(source: Source): Generator<Token> {
 
 type TokenLimit = Extract<LimitName, 'tokens' | 'nesting' | 'directives' | 'fragmentSpreads'>;
 
-const countedBy: ReadonlyMap<TokenKind, TokenLimit> = new Map([
+const limitsByTokenKind: ReadonlyMap<TokenKind, TokenLimit> = new Map([
   [TokenKind.BRACE_L, 'nesting'],
   [TokenKind.BRACKET_L, 'nesting'],
   [TokenKind.PAREN_L, 'nesting'],
@@ -67,7 +72,11 @@ const countedBy: ReadonlyMap<TokenKind, TokenLimit> = new Map([
   [TokenKind.SPREAD, 'fragmentSpreads'],
 ]);
 
-const closing: ReadonlySet<TokenKind> = new Set([TokenKind.BRACE_R, TokenKind.BRACKET_R, TokenKind.PAREN_R]);
+const closingBrackets: ReadonlySet<TokenKind> = new Set([
+  TokenKind.BRACE_R,
+  TokenKind.BRACKET_R,
+  TokenKind.PAREN_R,
+]);
 
 const tokenRules: Readonly<Record<TokenLimit, (max: number) => string>> = {
   tokens: (max) => `A document may have ${max} tokens at most`,
@@ -77,41 +86,44 @@ const tokenRules: Readonly<Record<TokenLimit, (max: number) => string>> = {
 };
 
 /**
- * Must be called before validation. Collects fields as execution does: through fragments, and merged by response key. The limit
- * of selections bounds its own work, even if fragments spread each other.
+ * Checks the limits on the structure of a parsed document. Call it before validation. It collects fields as execution
+ * does: through fragments, and merged by response key. The limit on selections also ends this check if fragments spread
+ * each other in a cycle.
  * @throws GraphQLError with LIMIT_EXCEEDED
  */
 export function checkDocumentLimits(document: DocumentNode, limits: Limits): void {
   const operations = document.definitions.filter(isOperation);
-  const { operations: max } = limits;
-  const { length: actual } = operations;
+  const max = limits.operations;
+  const actual = operations.length;
   if (actual > max) {
-    throw limitExceeded('operations', `A document may have ${max} operations at most`, { max, actual });
+    throw createLimitError('operations', `A document may have ${max} operations at most`, { max, actual });
   }
   for (const operation of operations) checkName(operation, limits);
 
   const fragments = document.definitions.filter(isFragment);
-  const checker = new SelectionChecker(fragmentsOf(document), limits);
-  for (const { selectionSet } of operations) checker.check([selectionSet], 1);
-  // Validation reads unused fragments too.
+  const checker = new SelectionChecker(indexFragments(document), limits);
+  for (const { selectionSet } of operations) checker.check([selectionSet], rootDepth);
+
+  // Validation reads unused fragments too. Their fields are not root fields, so they count as one level deeper.
   for (const fragment of fragments) {
-    if (!checker.hasReached(fragment)) checker.check([fragment.selectionSet], 2);
+    if (!checker.hasReached(fragment)) checker.check([fragment.selectionSet], rootDepth + 1);
   }
 }
 
 function checkName({ name }: OperationDefinitionNode, { operationName: max }: Limits): void {
   if (name === undefined || name.value.length <= max) return;
-  throw limitExceeded('operationName', `The name of an operation may have ${max} characters at most`, {
+  throw createLimitError('operationName', `The name of an operation may have ${max} characters at most`, {
     max,
     actual: name.value.length,
     nodes: [name],
   });
 }
 
+/** Walks the selections of one document, keeps running totals, and throws as soon as a limit is exceeded. */
 class SelectionChecker {
   readonly #fragments: Fragments;
   readonly #limits: Limits;
-  readonly #reached = new Set<FragmentDefinitionNode>();
+  readonly #reachedFragments = new Set<FragmentDefinitionNode>();
   #selections = 0;
   #aliases = 0;
   #overlaps = 0;
@@ -121,34 +133,38 @@ class SelectionChecker {
     this.#limits = limits;
   }
 
-  /** Of two fragments with the same name only one is reached; validation reports them. */
+  /**
+   * True if a checked selection spreads this fragment. If two fragments have the same name, only the last is reached.
+   */
   hasReached(fragment: FragmentDefinitionNode): boolean {
-    return this.#reached.has(fragment);
+    return this.#reachedFragments.has(fragment);
   }
 
-  /** Checks the merged selection sets of one object. Root fields have depth 1. */
+  /** Checks the merged selection sets of one object, and everything below them. */
   check(sets: readonly SelectionSetNode[], depth: number): void {
-    const fields = collectFields(sets, this.#fragments, (selection) => this.#count(selection));
-    if (depth === 1) this.#checkRoot(fields);
+    const fields = collectFields(sets, this.#fragments, (selection) => this.#countSelection(selection));
+    if (depth === rootDepth) this.#checkRoot(fields);
+
     for (const merged of fields.values()) {
       this.#checkDepth(merged, depth);
-      this.#checkOverlaps(merged);
-      const inside = selectionsInside(merged);
-      if (inside.length > 0) this.check(inside, depth + 1);
+      this.#countOverlaps(merged);
+      const subSelections = getSubSelections(merged);
+      if (subSelections.length > 0) this.check(subSelections, depth + 1);
     }
   }
 
-  #count(selection: SelectionNode): void {
+  #countSelection(selection: SelectionNode): void {
     this.#selections += 1;
     const max = this.#limits.selections;
     if (this.#selections > max) {
       const rule = `A document may have ${max} selections at most, those of a fragment counted wherever it is spread`;
-      throw limitExceeded('selections', rule, { max, nodes: [selection] });
+      throw createLimitError('selections', rule, { max, nodes: [selection] });
     }
+
     if (selection.kind === Kind.FIELD) this.#countAlias(selection);
     if (selection.kind !== Kind.FRAGMENT_SPREAD) return;
     const fragment = this.#fragments.get(selection.name.value);
-    if (fragment !== undefined) this.#reached.add(fragment);
+    if (fragment !== undefined) this.#reachedFragments.add(fragment);
   }
 
   #countAlias(field: FieldNode): void {
@@ -156,35 +172,39 @@ class SelectionChecker {
     this.#aliases += 1;
     const max = this.#limits.aliases;
     if (this.#aliases <= max) return;
-    throw limitExceeded('aliases', `A document may have ${max} aliases at most`, { max, nodes: [field] });
+    throw createLimitError('aliases', `A document may have ${max} aliases at most`, { max, nodes: [field] });
   }
 
   #checkRoot(fields: CollectedFields): void {
     const max = this.#limits.rootFields;
     if (fields.size <= max) return;
-    const excessive = [...fields.values()][max]?.[0];
-    throw limitExceeded('rootFields', `An operation may have ${max} fields at its root at most`, {
+
+    const firstExcessField = [...fields.values()][max]?.[0];
+    throw createLimitError('rootFields', `An operation may have ${max} fields at its root at most`, {
       max,
       actual: fields.size,
-      ...(excessive && { nodes: [excessive] }),
+      ...(firstExcessField && { nodes: [firstExcessField] }),
     });
   }
 
   #checkDepth(merged: readonly FieldNode[], depth: number): void {
     const max = this.#limits.depth;
     if (depth <= max) return;
-    throw limitExceeded('depth', `Fields may be nested ${max} deep at most`, {
+    throw createLimitError('depth', `Fields may be nested ${max} deep at most`, {
       max,
       nodes: merged.slice(0, 1),
     });
   }
 
-  #checkOverlaps(merged: readonly FieldNode[]): void {
-    this.#overlaps += (merged.length * (merged.length - 1)) / 2;
+  /** Counts the pairs among fields with the same response key, because validation compares each pair. */
+  #countOverlaps(merged: readonly FieldNode[]): void {
+    const pairCount = (merged.length * (merged.length - 1)) / 2;
+    this.#overlaps += pairCount;
+
     const max = this.#limits.overlaps;
     if (this.#overlaps <= max) return;
     const rule = `A document may have ${max} pairs of fields at most that have the same response key`;
-    throw limitExceeded('overlaps', rule, { max, nodes: merged.slice(-1) });
+    throw createLimitError('overlaps', rule, { max, nodes: merged.slice(-1) });
   }
 }
 

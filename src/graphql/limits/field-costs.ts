@@ -8,64 +8,65 @@ import {
 } from 'graphql';
 import { callCost, extensionsIn, fixed, type FieldCost } from '../../records/api/feature.js';
 
+/**
+ * What the cost limit needs to know about fields, by coordinate, such as `Query.employees`: the size of a list
+ * (`items`), and extra `work`. A field without an entry costs 1 for its value.
+ */
 export type FieldCosts = ReadonlyMap<string, FieldCost>;
 
-/** Of the fields that belong to no space. */
-const table: Readonly<Record<string, FieldCost>> = {
+/** The costs of the built-in fields that describe or control the cluster. */
+const clusterFieldCosts: Readonly<Record<string, FieldCost>> = {
+  // The argument `last` sets the size, which is 20 by default.
   'Query.leadershipHistory': { items: { by: ['last'], max: 1_000, otherwise: 20 } },
-  // The largest reasonable replica set has seven nodes.
+  // The largest reasonable replica set has seven nodes, each of which replicates with the six others.
   'Topology.nodes': { items: fixed(7) },
   'ClusterNode.replication': { items: fixed(6) },
   'Topology.declarationProblems': { items: fixed(20) },
   'Mutation.transferLeadership': { work: callCost },
 };
 
-/** By coordinate, such as `Query.employees`. Other fields cost only their values. */
+/** Collects the costs of the cluster's fields, of introspection, and of all fields that have `extensions.cost`. */
 export function fieldCostsOf(schema: GraphQLSchema): FieldCosts {
-  const costs = new Map(Object.entries({ ...table, ...introspectionCosts(schema) }));
-  for (const [coordinate, { cost }] of extensionsIn(schema)) if (cost != null) costs.set(coordinate, cost);
+  const builtInCosts = { ...clusterFieldCosts, ...estimateIntrospectionCosts(schema) };
+  const costs = new Map(Object.entries(builtInCosts));
+  for (const [coordinate, { cost }] of extensionsIn(schema)) {
+    if (cost != null) costs.set(coordinate, cost);
+  }
   return costs;
 }
 
-const average = (items: readonly unknown[], owners: readonly unknown[]): FieldCost => ({
+/** Returns the cost of a list that has the average number of items per owner. */
+const estimateAverageList = (items: readonly unknown[], owners: readonly unknown[]): FieldCost => ({
   items: fixed(items.length / owners.length),
 });
 
-/** Lists of introspection have their average size in this schema: the total is exact if all types are read. */
-function introspectionCosts(schema: GraphQLSchema): Readonly<Record<string, FieldCost>> {
+/** Gives each list of introspection its average size in this schema, so that the total is exact if all types are read. */
+function estimateIntrospectionCosts(schema: GraphQLSchema): Readonly<Record<string, FieldCost>> {
   const types = Object.values(schema.getTypeMap());
-  const directives = schema.getDirectives();
-  const withFields = types.filter((type) => isObjectType(type) || isInterfaceType(type));
-  const fields = withFields.flatMap((type) => Object.values(type.getFields()));
+  const typesWithFields = types.filter((type) => isObjectType(type) || isInterfaceType(type));
+  const abstractTypes = types.filter((type) => isInterfaceType(type) || isUnionType(type));
+
+  const fields = typesWithFields.flatMap((type) => Object.values(type.getFields()));
+  const fieldArguments = fields.flatMap(({ args }) => args);
   const inputFields = types.filter(isInputObjectType).flatMap((type) => Object.values(type.getFields()));
   const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
+  const interfaces = typesWithFields.flatMap((type) => type.getInterfaces());
+  const possibleTypes = abstractTypes.flatMap((type) => schema.getPossibleTypes(type));
+
+  const directives = schema.getDirectives();
+  const directiveArguments = directives.flatMap(({ args }) => args);
+  const directiveLocations = directives.flatMap(({ locations }) => locations);
+
   return {
     '__Schema.types': { items: fixed(types.length) },
     '__Schema.directives': { items: fixed(directives.length) },
-    '__Type.fields': average(fields, types),
-    '__Type.inputFields': average(inputFields, types),
-    '__Type.enumValues': average(enumValues, types),
-    '__Type.interfaces': average(
-      withFields.flatMap((type) => type.getInterfaces()),
-      types,
-    ),
-    '__Type.possibleTypes': average(
-      types.flatMap((type) =>
-        isInterfaceType(type) || isUnionType(type) ? schema.getPossibleTypes(type) : [],
-      ),
-      types,
-    ),
-    '__Field.args': average(
-      fields.flatMap(({ args }) => args),
-      fields,
-    ),
-    '__Directive.args': average(
-      directives.flatMap(({ args }) => args),
-      directives,
-    ),
-    '__Directive.locations': average(
-      directives.flatMap(({ locations }) => locations),
-      directives,
-    ),
+    '__Type.fields': estimateAverageList(fields, types),
+    '__Type.inputFields': estimateAverageList(inputFields, types),
+    '__Type.enumValues': estimateAverageList(enumValues, types),
+    '__Type.interfaces': estimateAverageList(interfaces, types),
+    '__Type.possibleTypes': estimateAverageList(possibleTypes, types),
+    '__Field.args': estimateAverageList(fieldArguments, fields),
+    '__Directive.args': estimateAverageList(directiveArguments, directives),
+    '__Directive.locations': estimateAverageList(directiveLocations, directives),
   };
 }

@@ -21,34 +21,34 @@ export interface Limits {
   readonly selections: number;
   /** Pairs of fields with the same response key, which validation compares. */
   readonly overlaps: number;
-  /** Of one operation with its variables: see cost.ts. */
+  /** The estimated cost of one operation with its variables, about 1 for each value in the response: see cost.ts. */
   readonly cost: number;
 }
 
 export const defaultLimits: Limits = {
-  // 700 employees by id, each with an alias.
+  // Enough for a query of 700 rows by id, each with an alias.
   tokens: 10_000,
   // The parser is recursive. The deepest useful document for this schema nests about 20.
   nesting: 100,
-  // One or two for each optional part of a page.
+  // Enough for one or two directives on each optional part of a web page.
   directives: 100,
-  // One per component of a page. Validation compares each with each.
+  // Enough for one fragment per component of a web page. Validation compares every pair of fragments.
   fragmentSpreads: 100,
   // GraphiQL sends the whole editor to run one operation.
   operations: 50,
   // The name is repeated in up to 100 errors, and in the log.
   operationName: 128,
-  // Introspection queries of tools have 15; employees and topology need 5.
+  // The introspection queries of tools are 15 deep; usual queries for rows or the topology need 5.
   depth: 15,
-  // docs/clients.md promises 100 employees by id in one request; twice that.
+  // Twice the 100 rows by id that docs/clients.md promises for one request.
   rootFields: 200,
-  // 200 root fields, and some of their fields.
+  // Enough for an alias on each of 200 root fields, and on some of their subfields.
   aliases: 500,
-  // 200 employees with all fields are 1,000.
+  // Reading 200 employees by id with all their fields takes 1,000 selections.
   selections: 5_000,
-  // 100 components that select the same two fields.
+  // Enough for 100 components that select the same two fields.
   overlaps: 10_000,
-  // 1,000 changes of leadership in the console are 10,000; twice that.
+  // Twice the cost of the web console's query for 1,000 changes of leadership.
   cost: 20_000,
 };
 
@@ -60,16 +60,17 @@ interface LimitViolation {
   /** Missing if counting stopped at the limit. */
   readonly actual?: number;
   readonly nodes?: readonly ASTNode[];
+  /** The place of the violation in a document that is not parsed yet, and so has no nodes. */
   readonly at?: Pick<GraphQLErrorOptions, 'source' | 'positions'>;
 }
 
-/** `rule` states what is allowed. */
-export function limitExceeded(limit: LimitName, rule: string, violation: LimitViolation): GraphQLError {
+/** Creates a LIMIT_EXCEEDED error. `rule` begins its message, and states what is allowed. */
+export function createLimitError(limit: LimitName, rule: string, violation: LimitViolation): GraphQLError {
   const { max, actual, nodes, at } = violation;
   const message = actual === undefined ? rule : `${rule}; this one has ${actual}`;
-  return new GraphQLError(message, {
-    ...at,
-    ...(nodes && { nodes }),
-    extensions: { code: 'LIMIT_EXCEEDED', limit, max, ...(actual !== undefined && { actual }) },
-  });
+
+  const extensions: Record<string, unknown> = { code: 'LIMIT_EXCEEDED', limit, max };
+  if (actual !== undefined) extensions['actual'] = actual;
+
+  return new GraphQLError(message, { ...at, nodes: nodes ?? null, extensions });
 }

@@ -7,15 +7,15 @@ interface Bucket {
   readonly filledAt: number;
 }
 
-// Debt is larger only if the operator has raised the limits of documents. Waiting time must stay bounded.
+// Caps a negative balance, so that the wait stays bounded. It is reached only if the limits of documents were raised.
 const maxDebtSeconds = 10;
 
 // The least recently used bucket is removed: it is full by then, or requests come from very many addresses.
 const maxSubjects = 10_000;
 
 /**
- * A token bucket for each subject: it holds the operations of one second, and refills continuously. Large operations take
- * several tokens.
+ * A token bucket for each subject: a user, or the address of an anonymous client. A bucket holds the operations of one
+ * second, and refills continuously. Large operations take several tokens.
  */
 export class RateLimiter {
   readonly #perSecond: number;
@@ -31,36 +31,42 @@ export class RateLimiter {
     return this.#buckets.size;
   }
 
-  /** Takes a token and returns 0, or returns the time until there is one. */
+  /** Takes a token and returns 0, or returns the milliseconds until a token is available. */
   take(subject: string): number {
     const now = this.#clock.now();
-    const tokens = this.#tokensOf(subject, now);
+    const tokens = this.#countTokens(subject, now);
     const isAllowed = tokens >= 1;
     this.#buckets.set(subject, { tokens: isAllowed ? tokens - 1 : tokens, filledAt: now });
-    return this.#waitMs(tokens);
+    return this.#computeWaitMs(tokens);
   }
 
-  /** As `take`, but takes no token. */
+  /** Returns the milliseconds until a token is available, or 0. Takes no token. */
   waitMsOf(subject: string): number {
-    return this.#waitMs(this.#tokensOf(subject, this.#clock.now()));
+    return this.#computeWaitMs(this.#countTokens(subject, this.#clock.now()));
   }
 
-  /** Takes more tokens for a large operation. The number can become negative. */
+  /** Takes more tokens for a large operation. The balance can become negative, which delays later operations. */
   charge(subject: string, tokens: number): void {
     if (tokens <= 0) return;
     const now = this.#clock.now();
-    const left = Math.max(this.#tokensOf(subject, now) - tokens, -maxDebtSeconds * this.#perSecond);
-    this.#buckets.set(subject, { tokens: left, filledAt: now });
+    const balance = this.#countTokens(subject, now) - tokens;
+    const lowestBalance = -maxDebtSeconds * this.#perSecond;
+    this.#buckets.set(subject, { tokens: Math.max(balance, lowestBalance), filledAt: now });
   }
 
-  #waitMs(tokens: number): number {
-    return tokens >= 1 ? 0 : Math.ceil(((1 - tokens) / this.#perSecond) * 1_000);
+  #computeWaitMs(tokens: number): number {
+    if (tokens >= 1) return 0;
+
+    const waitSeconds = (1 - tokens) / this.#perSecond;
+    return Math.ceil(waitSeconds * 1_000);
   }
 
-  #tokensOf(subject: string, now: number): number {
+  #countTokens(subject: string, now: number): number {
     const bucket = this.#buckets.get(subject);
     if (bucket === undefined) return this.#perSecond;
-    const filled = bucket.tokens + ((now - bucket.filledAt) / 1_000) * this.#perSecond;
+
+    const elapsedSeconds = (now - bucket.filledAt) / 1_000;
+    const filled = bucket.tokens + elapsedSeconds * this.#perSecond;
     return Math.min(this.#perSecond, filled);
   }
 }

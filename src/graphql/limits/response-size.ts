@@ -2,39 +2,45 @@ import { GraphQLError, OperationTypeNode, type ExecutionResult } from 'graphql';
 import { maxResponseBytes } from '../../records/store/operation.js';
 import type { PreparedOperation } from '../prepare-operation.js';
 
-/** Shorter texts are not counted: the cost of an operation limits their number. */
-const longText = 1_000;
+/** Shorter strings are not counted, because the cost limit of an operation already bounds their number. */
+const minCountedLength = 1_000;
 
-/** Replaces a result that is too large for a response. */
+const bytesPerMebibyte = 2 ** 20;
+
+/**
+ * Returns the result, or an error result if the response would be too large. The rows that an operation reads are
+ * limited already, but aliases can repeat them. Call it before the data becomes JSON, which could exhaust the memory.
+ */
 export function limitResponse(
   result: ExecutionResult,
   { plan, contextValue }: Pick<PreparedOperation, 'plan' | 'contextValue'>,
 ): ExecutionResult {
+  // A query that has read no large page or row cannot reach the limit, so it is not measured.
   const isQuery = plan?.operation.operation === OperationTypeNode.QUERY;
   if (isQuery && !contextValue.store.hasReadMuch) return result;
-  return exceedsResponse(result.data) ? { errors: [responseTooLarge()], data: null } : result;
+
+  const bytesLeft = subtractLongStrings(maxResponseBytes, result.data);
+  return bytesLeft < 0 ? { errors: [createTooLargeError()], data: null } : result;
 }
 
-/**
- * The rows that an operation reads are limited already, but aliases repeat them. Must be called before the data becomes JSON, for
- * which there may be no memory.
- */
-export const exceedsResponse = (data: unknown): boolean => bytesLeftAfter(data, maxResponseBytes) < 0;
-
-/** Stops below 0. */
-function bytesLeftAfter(value: unknown, bytes: number): number {
-  if (typeof value === 'string') return value.length < longText ? bytes : bytes - Buffer.byteLength(value);
-  if (typeof value !== 'object' || value === null) return bytes;
-  let left = bytes;
-  for (const item of Array.isArray(value) ? value : Object.values(value)) {
-    left = bytesLeftAfter(item, left);
-    if (left < 0) break;
+/** Returns `budgetBytes` minus the bytes of all long strings in the value. Stops as soon as the result is negative. */
+function subtractLongStrings(budgetBytes: number, value: unknown): number {
+  if (typeof value === 'string') {
+    return value.length < minCountedLength ? budgetBytes : budgetBytes - Buffer.byteLength(value);
   }
-  return left;
+  if (typeof value !== 'object' || value === null) return budgetBytes;
+
+  const children = Array.isArray(value) ? value : Object.values(value);
+  let bytesLeft = budgetBytes;
+  for (const child of children) {
+    bytesLeft = subtractLongStrings(bytesLeft, child);
+    if (bytesLeft < 0) break;
+  }
+  return bytesLeft;
 }
 
-export function responseTooLarge(): GraphQLError {
-  const message = `A response may have ${maxResponseBytes / 2 ** 20} MiB at most. Mutations were applied; queries can select less`;
+function createTooLargeError(): GraphQLError {
+  const message = `A response may have ${maxResponseBytes / bytesPerMebibyte} MiB at most. Mutations were applied; queries can select less`;
   const extensions = { code: 'LIMIT_EXCEEDED', limit: 'responseBytes', max: maxResponseBytes };
   return new GraphQLError(message, { extensions });
 }

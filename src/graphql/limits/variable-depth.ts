@@ -1,19 +1,28 @@
 import type { GraphQLError } from 'graphql';
-import { limitExceeded } from './limits.js';
+import { createLimitError } from './limits.js';
 
-// A JSON field can have 100 levels, and stands inside an input.
-const max = 128;
+// The value of a JSON field can have 100 levels, and is itself nested in input objects.
+const maxDepth = 128;
 
-/** Must be called before anything else reads the variables: filters are recursive, and so is the code that coerces them. */
-export const checkVariableDepth = (variables: unknown): GraphQLError | null =>
-  isDeeper(variables, max + 1)
-    ? limitExceeded('variableDepth', `A variable may be nested ${max} deep at most`, { max })
-    : null;
+/**
+ * Returns an error if a variable is nested too deeply, or else null. Call it before anything else reads the variables:
+ * filters are recursive, and the code that coerces them could overflow the stack.
+ */
+export function checkVariableDepth(variables: unknown): GraphQLError | null {
+  // The object that holds the variables is one more level.
+  if (!isDeeperThan(variables, maxDepth + 1)) return null;
 
-function isDeeper(value: unknown, levels: number): boolean {
+  const rule = `A variable may be nested ${maxDepth} deep at most`;
+  return createLimitError('variableDepth', rule, { max: maxDepth });
+}
+
+function isDeeperThan(value: unknown, levels: number): boolean {
   if (typeof value !== 'object' || value === null) return false;
   if (levels === 0) return true;
-  for (const item of Array.isArray(value) ? value : Object.values(value))
-    if (isDeeper(item, levels - 1)) return true;
+
+  const children = Array.isArray(value) ? value : Object.values(value);
+  for (const child of children) {
+    if (isDeeperThan(child, levels - 1)) return true;
+  }
   return false;
 }
