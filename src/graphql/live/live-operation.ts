@@ -10,70 +10,117 @@ import { clusterPermissionsOf } from '../../auth/field-permissions.js';
 import { kindOf } from '../../base/operation-kind.js';
 import type { Space } from '../../records/model/space.js';
 import type { ValidOperation } from '../documents.js';
-import { collectFields, fragmentsOf, selectionsInside } from '../execution/collect-fields.js';
+import {
+  collectFields,
+  getSubSelections,
+  indexFragments,
+  type CollectedFields,
+} from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';
-import { selectedFields } from '../execution/selected-fields.js';
-import { limitExceeded } from '../limits/limits.js';
+import { walkSelectedFields, type SelectedField } from '../execution/selected-fields.js';
+import { createLimitError } from '../limits/limits.js';
 
-/** What the document of a live query tells about it, in either form. */
+/**
+ * What the document of a live query tells about it. A live query sends its result again whenever the result changes.
+ * It is written as `query @live { … }` or as `subscription { live { … } }`.
+ */
 export interface LiveOperation {
-  /** Those whose rows or lists it selects. */
+  /** The Tarantool spaces whose rows or lists the query selects. */
   readonly spaces: readonly Space[];
-  /** True if it calls code of the project, whose results can depend on the caller. */
+  /** True if the query calls custom code of the project, whose results can depend on the caller. */
   readonly isPersonal: boolean;
 }
 
-type Inspected = GraphQLError | LiveOperation | null;
+/** An error if the query cannot be served live; null if the operation is not a live query. */
+type Inspection = GraphQLError | LiveOperation | null;
 
-/** Makes the function that returns null for other operations, and the error for a query that cannot be followed. */
+/** Creates the function that recognizes and checks live queries. Results are cached for each operation. */
 export function createLiveInspector(
   schema: GraphQLSchema,
-  { spaces, maxRootFields: max }: { readonly spaces: readonly Space[]; readonly maxRootFields: number },
-): (operation: ValidOperation) => Inspected {
-  const ofCluster = clusterPermissionsOf(spaces);
-  const byType = new Map(
-    spaces.flatMap((space) => ['', 'Connection'].map((end) => [space.names.type + end, space])),
-  );
-  const known = new WeakMap<OperationDefinitionNode, Inspected>();
+  { spaces, maxRootFields }: { readonly spaces: readonly Space[]; readonly maxRootFields: number },
+): (operation: ValidOperation) => Inspection {
+  const queryType = schema.getQueryType();
+  const clusterFieldPermissions = clusterPermissionsOf(spaces);
+  const spacesByTypeName = indexSpacesByTypeName(spaces);
+  const cache = new WeakMap<OperationDefinitionNode, Inspection>();
 
-  function inspect(valid: ValidOperation): Inspected {
-    const [selected, fragments] = [[...selectedFields(schema, valid)], fragmentsOf(valid.document)];
-    const top = collectFields([valid.operation.selectionSet], fragments);
-    const isQuery = valid.operation.operation === OperationTypeNode.QUERY;
-    if (!isQuery && selected[0]?.field.extensions.isLive !== true) return null;
-    const roots = [
-      ...(isQuery ? top : collectFields(selectionsInside([...top.values()].flat()), fragments)).values(),
-    ];
-    if (roots.length > max)
-      return limitExceeded('rootFields', `A live query may have ${max} fields at its root at most`, {
-        max,
-        actual: roots.length,
-      });
-    for (const node of roots.flat()) {
-      if (metaFields.has(node.name.value)) return refusal(node, 'send it as a query of its own');
-      if (`Query.${node.name.value}` in ofCluster)
-        return refusal(node, 'subscribe to topologySnapshots or leadershipChanged');
-      const advice = schema.getQueryType()?.getFields()[node.name.value]?.extensions.notLive;
-      if (advice !== undefined) return refusal(node, advice);
+  function inspect(valid: ValidOperation): Inspection {
+    const selected = [...walkSelectedFields(schema, valid)];
+    const isQueryForm = valid.operation.operation === OperationTypeNode.QUERY;
+    const isSubscriptionForm = selected[0]?.field.extensions.isLive === true;
+    if (!isQueryForm && !isSubscriptionForm) return null;
+
+    const error = checkQueryFields(collectQueryFields(valid));
+    if (error !== null) return error;
+
+    const selectedSpaces = new Set<Space>();
+    for (const { field } of selected) {
+      const space = spacesByTypeName.get(getNamedType(field.type).name);
+      if (space !== undefined) selectedSpaces.add(space);
     }
-    return {
-      spaces: [...new Set(selected.flatMap(({ field }) => byType.get(getNamedType(field.type).name) ?? []))],
-      // The queries of resolver classes have no extensions.
-      isPersonal: selected.some(
-        ({ type, field: { extensions } }) =>
-          extensions.isPersonal ?? (type === schema.getQueryType() && extensions.requires === undefined),
-      ),
-    };
+    return { spaces: [...selectedSpaces], isPersonal: selected.some(dependsOnCaller) };
+  }
+
+  /** Returns an error if there are too many root fields, or if a root field cannot be live. */
+  function checkQueryFields(fields: CollectedFields): GraphQLError | null {
+    if (fields.size > maxRootFields) {
+      const rule = `A live query may have ${maxRootFields} fields at its root at most`;
+      return createLimitError('rootFields', rule, { max: maxRootFields, actual: fields.size });
+    }
+
+    for (const node of [...fields.values()].flat()) {
+      const advice = findAlternativeToLive(node.name.value);
+      if (advice !== undefined) return createNotLiveError(node, advice);
+    }
+    return null;
+  }
+
+  /** Returns what a client should do instead of selecting this root field, or undefined if the field can be live. */
+  function findAlternativeToLive(fieldName: string): string | undefined {
+    if (metaFields.has(fieldName)) return 'send it as a query of its own';
+
+    const isAboutCluster = `Query.${fieldName}` in clusterFieldPermissions;
+    if (isAboutCluster) return 'subscribe to topologySnapshots or leadershipChanged';
+
+    return queryType?.getFields()[fieldName]?.extensions.notLive;
+  }
+
+  function dependsOnCaller({ type, field }: SelectedField): boolean {
+    // Queries of type-graphql resolver classes are custom code too. They are recognized by having no extensions.
+    const isResolverClassQuery = type === queryType && field.extensions.requires === undefined;
+    return field.extensions.isPersonal ?? isResolverClassQuery;
   }
 
   return (valid) => {
+    // `query @live` counts as a subscription here, so only ordinary queries and mutations return early.
     if (kindOf(valid.operation) !== OperationTypeNode.SUBSCRIPTION) return null;
-    if (!known.has(valid.operation)) known.set(valid.operation, inspect(valid));
-    return known.get(valid.operation) ?? null;
+
+    if (!cache.has(valid.operation)) cache.set(valid.operation, inspect(valid));
+    return cache.get(valid.operation) ?? null;
   };
 }
 
-const refusal = (node: FieldNode, advice: string): GraphQLError =>
+/** Maps the names of the row type and of the connection type of each space to that space. */
+function indexSpacesByTypeName(spaces: readonly Space[]): ReadonlyMap<string, Space> {
+  const spacesByTypeName = new Map<string, Space>();
+  for (const space of spaces) {
+    spacesByTypeName.set(space.names.type, space);
+    spacesByTypeName.set(`${space.names.type}Connection`, space);
+  }
+  return spacesByTypeName;
+}
+
+/** Returns the selected fields of `Query`: at the top of `query @live`, or inside `subscription { live }`. */
+function collectQueryFields({ document, operation }: ValidOperation): CollectedFields {
+  const fragments = indexFragments(document);
+  const topFields = collectFields([operation.selectionSet], fragments);
+  if (operation.operation === OperationTypeNode.QUERY) return topFields;
+
+  const liveFieldNodes = [...topFields.values()].flat();
+  return collectFields(getSubSelections(liveFieldNodes), fragments);
+}
+
+const createNotLiveError = (node: FieldNode, advice: string): GraphQLError =>
   new GraphQLError(`${node.name.value} cannot be live: ${advice}`, {
     nodes: node,
     extensions: { code: 'NOT_AVAILABLE', http: { status: 400 } },

@@ -3,7 +3,7 @@ import { createGenerator, end, type ClosableGenerator } from '../../base/closabl
 import type { LiveQuery } from '../../records/store/live/live-query.js';
 import type { FailedOperation } from '../errors/error-handler.js';
 import { executeShared } from '../execute-prepared.js';
-import { cacheKeyOf } from '../plugins.js';
+import { buildCallerCacheKey } from '../plugins.js';
 import type { PreparedOperation } from '../prepare-operation.js';
 import { ApiReplacedError } from '../resuming.js';
 import type { LiveOperation } from './live-operation.js';
@@ -11,43 +11,63 @@ import type { LiveOperation } from './live-operation.js';
 interface LiveOptions {
   readonly format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult;
   readonly requestTimeoutMs: number;
-  /** Aborted when the gateway serves another API. */
+  /** Aborted when the gateway has switched to a new schema. */
   readonly replaced: AbortSignal;
 }
 
-/** Makes the function that opens a live query. Equal ones of callers with equal access share their runs and their JSON. */
-export function createLiveResults(
+/**
+ * Creates the function that opens a live query: a query that runs again when its rows change, and streams each new
+ * result as JSON. Equal queries of callers with equal access share their runs.
+ */
+export function createLiveQueryOpener(
   options: LiveOptions,
 ): (prepared: PreparedOperation, live: LiveOperation) => ClosableGenerator<string> {
-  const open = new Map<string, SharedQuery>();
+  const openQueries = new Map<string, SharedQuery>();
   options.replaced.addEventListener('abort', () => {
-    for (const shared of open.values()) shared.endForRelease();
+    for (const query of openQueries.values()) query.moveToNewSchema();
   });
+
   return (prepared, live) => {
-    const { operationName, variableValues, contextValue: context } = prepared;
-    const caller = live.isPersonal ? cacheKeyOf(context) : context.store.key;
-    const key = JSON.stringify([context.tracker.text, operationName, variableValues, caller]);
-    const shared =
-      open.get(key) ?? new SharedQuery(prepared, live, { ...options, onEnd: () => open.delete(key) });
-    open.set(key, shared);
-    if (options.replaced.aborted) shared.endForRelease();
-    return shared.subscribe(prepared);
+    const key = buildSharingKey(prepared, live);
+    let query = openQueries.get(key);
+    if (query === undefined) {
+      query = new SharedQuery(prepared, live, { ...options, onEnd: () => openQueries.delete(key) });
+      openQueries.set(key, query);
+    }
+
+    if (options.replaced.aborted) query.moveToNewSchema();
+    return query.subscribe(prepared);
   };
 }
 
-interface Newest {
+/** Returns a key that is equal for live queries that have the same results. */
+function buildSharingKey(prepared: PreparedOperation, live: LiveOperation): string {
+  const { operationName, variableValues, contextValue: context } = prepared;
+  // `store.key` stands for the caller's access to rows. A personal query can also depend on who the caller is.
+  const callerKey = live.isPersonal ? buildCallerCacheKey(context) : context.store.key;
+  return JSON.stringify([context.tracker.text, operationName, variableValues, callerKey]);
+}
+
+interface RunResult {
+  /** The number of the run that produced the result, counted from 1. Zero before the first result. */
   readonly run: number;
   readonly json: string;
   readonly errors: FormattedExecutionResult['errors'];
 }
 
-/** Nothing is queued for a subscriber: it takes the newest result when its client is ready for one. */
+interface Subscriber {
+  /** Ends the subscriber's wait for the next result. Does nothing if it is not waiting. */
+  wake: () => void;
+}
+
+/** One live query with its subscribers. Nothing is queued: a subscriber takes the newest result when its client is ready. */
 class SharedQuery {
   readonly #query: LiveQuery<ExecutionResult>;
   readonly #onEnd: () => void;
-  readonly #subscribers = new Set<{ wake: () => void }>();
-  #runs = 0;
-  #newest: Newest = { run: 0, json: '', errors: undefined };
+  readonly #subscribers = new Set<Subscriber>();
+  #startedRuns = 0;
+  #newest: RunResult = { run: 0, json: '', errors: undefined };
+  /** The error that has ended the query. Null unless the query has failed. */
   #failure: { readonly error: unknown } | null = null;
 
   constructor(
@@ -57,67 +77,94 @@ class SharedQuery {
   ) {
     const { document, variableValues: variables, contextValue } = prepared;
     const { store, tracker, identity } = contextValue;
-    const wakeAll = () => this.#subscribers.forEach(({ wake }) => wake());
+
     const onResult = (result: ExecutionResult, isSnapshot: boolean): number => {
       const formatted = options.format(result, { tracker, document, variables });
-      const json = JSON.stringify(isSnapshot ? formatted : { ...formatted, extensions: { isSnapshot } });
-      this.#newest = {
-        run: this.#runs,
-        json: json === this.#newest.json ? this.#newest.json : json,
-        errors: formatted.errors,
-      };
-      wakeAll();
+      // The client is told if the reads of a result may not all show the same moment.
+      const response = isSnapshot ? formatted : { ...formatted, extensions: { isSnapshot } };
+      const json = JSON.stringify(response);
+      this.#publish(json, formatted.errors);
+      // The store weighs each live query by the size of its result.
       return json.length;
     };
-    const onError = (error: unknown): void => {
-      this.#failure = { error };
-      options.onEnd();
-      wakeAll();
-    };
+
     const request = {
       spaces,
       subject: identity.subject,
       timeoutMs: options.requestTimeoutMs,
+      // Only a query that has just moved to a new schema waits for the database nodes to learn that schema.
       waitsForNodesUntil: contextValue.isResumed ? contextValue.deadlineAt : -Infinity,
       onResult,
-      onError,
+      onError: (error: unknown) => this.#fail(error),
     };
     this.#onEnd = options.onEnd;
-    this.#query = store.live(request, async (ofRun, deadlineAt) => {
-      this.#runs += 1;
-      return executeShared(prepared, { store: ofRun, deadlineAt });
+    this.#query = store.live(request, async (runStore, deadlineAt) => {
+      this.#startedRuns += 1;
+      return executeShared(prepared, { store: runStore, deadlineAt });
     });
   }
 
-  /** Makes each subscriber continue in the new API. */
-  endForRelease(): void {
+  /** Ends the query with the error that makes each subscriber resume under the new schema. */
+  moveToNewSchema(): void {
     this.#query.fail(new ApiReplacedError());
   }
 
+  /** Adds a subscriber, and returns its stream of results. A result that equals the previous result is skipped. */
   subscribe({ contextValue: { tracker } }: PreparedOperation): ClosableGenerator<string> {
-    // An earlier result can be older than what this client has seen or written.
-    const [subscriber, earlierRuns] = [{ wake: () => {} }, this.#runs];
-    let sent = '';
+    const subscriber: Subscriber = { wake: () => {} };
+    // A run that has already begun can be older than what this client has seen or written, so a new run is requested.
+    const runsBeforeSubscribing = this.#startedRuns;
     this.#subscribers.add(subscriber);
     this.#query.refresh();
+
+    let lastSentJson = '';
     const next = async (): Promise<IteratorResult<string, undefined>> => {
       while (this.#subscribers.has(subscriber)) {
         if (this.#failure !== null) throw this.#failure.error;
+
         const { run, json, errors } = this.#newest;
-        if (run > earlierRuns && json !== sent) {
+        if (run > runsBeforeSubscribing && json !== lastSentJson) {
           tracker.reportResult(errors);
-          return { done: false, value: (sent = json) };
+          lastSentJson = json;
+          return { done: false, value: json };
         }
-        await new Promise<void>((resolve) => (subscriber.wake = resolve));
+
+        await new Promise<void>((resolve) => {
+          subscriber.wake = resolve;
+        });
       }
       return end;
     };
-    return createGenerator(next, () => {
-      const wasLast = this.#subscribers.delete(subscriber) && this.#subscribers.size === 0;
-      subscriber.wake();
-      if (!wasLast || this.#failure !== null) return;
+    return createGenerator(next, () => this.#unsubscribe(subscriber));
+  }
+
+  /** Removes a subscriber, and closes the query after its last subscriber. */
+  #unsubscribe(subscriber: Subscriber): void {
+    const wasSubscribed = this.#subscribers.delete(subscriber);
+    const wasLast = wasSubscribed && this.#subscribers.size === 0;
+    subscriber.wake();
+
+    // A failed query has ended already.
+    if (wasLast && this.#failure === null) {
       this.#query.close();
       this.#onEnd();
-    });
+    }
+  }
+
+  #publish(json: string, errors: RunResult['errors']): void {
+    // An unchanged result keeps its string instance, which each subscriber can compare without reading the characters.
+    const sharedJson = json === this.#newest.json ? this.#newest.json : json;
+    this.#newest = { run: this.#startedRuns, json: sharedJson, errors };
+    this.#wakeSubscribers();
+  }
+
+  #fail(error: unknown): void {
+    this.#failure = { error };
+    this.#onEnd();
+    this.#wakeSubscribers();
+  }
+
+  #wakeSubscribers(): void {
+    for (const subscriber of this.#subscribers) subscriber.wake();
   }
 }
