@@ -7,62 +7,81 @@ import type {
 } from '@apollo/server';
 import type { DocumentNode, ExecutionResult, GraphQLError, GraphQLSchema } from 'graphql';
 import type { GatewayContext } from './context.js';
-import { headOf } from './errors/http-error.js';
+import { decideRefusalHead } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
 import { hasFreshRead } from './fresh-reads.js';
 import type { Pipeline } from './pipeline.js';
-import { cacheKeyOf } from './plugins.js';
-import type { OperationRequest, PreparedOperation } from './prepare-operation.js';
+import { buildCallerCacheKey } from './plugins.js';
+import { isPrepared, type OperationRequest, type PreparedOperation } from './prepare-operation.js';
 
-/* The pipeline checks each request before Apollo Server gets it. This file makes the life cycle follow that result. */
+/*
+ * The gateway's pipeline parses, validates, limits and authorizes each request before Apollo Server gets it. This file
+ * makes the request life cycle of Apollo Server follow the result of those checks, so that the project's plugins see
+ * their usual hooks.
+ */
+
+/** Apollo's response cache plugin begins its keys with this prefix ("full query cache"). */
+const responseCachePrefix = 'fqc:';
 
 export interface ApolloContext {
-  readonly checked: CheckedRequest;
+  readonly checked: CheckedApolloRequest;
 }
 
-export class CheckedRequest {
+/** The state of one request on its way through Apollo Server. */
+export class CheckedApolloRequest {
   readonly context: GatewayContext;
   readonly hasPlugins: boolean;
+  /** The operation if it passed the checks of the pipeline, or else the errors that refuse it. */
   result: PreparedOperation | readonly GraphQLError[];
   /** What a plugin has thrown. Apollo Server replaces it with an error that has neither its message nor its stack. */
   failure: Error | null = null;
   #executionStartedAt: number | null = null;
   #executionEndedAt: number | null = null;
 
-  constructor(result: CheckedRequest['result'], context: GatewayContext, hasPlugins: boolean) {
+  constructor(result: CheckedApolloRequest['result'], context: GatewayContext, hasPlugins: boolean) {
     this.result = result;
     this.context = context;
     this.hasPlugins = hasPlugins;
   }
 
-  /** The request for Apollo Server, with the text of a persisted query. */
-  requestOf({ query, operationName, variables, extensions }: OperationRequest): GraphQLRequest {
+  /** Builds the request for Apollo Server. The hash of a persisted query is replaced by its text. */
+  buildApolloRequest({ query, operationName, variables, extensions }: OperationRequest): GraphQLRequest {
     const request: GraphQLRequest = { query: this.context.tracker.text ?? query ?? '' };
     if (operationName != null) request.operationName = operationName;
     if (variables != null) request.variables = variables;
     if (extensions != null) request.extensions = extensions;
-    // Apollo Server refuses persisted queries before it parses anything.
-    if (!this.#mayBeParsed()) request.extensions = { ...extensions, persistedQuery: {} };
-    else if (extensions?.['persistedQuery'])
+
+    // Persisted queries are turned off in Apollo Server, so it refuses a request with this extension before parsing.
+    // Adding the extension stops a request early; removing it lets a real persisted query through.
+    if (!this.#mayBeParsed()) {
+      request.extensions = { ...extensions, persistedQuery: {} };
+    } else if (extensions?.['persistedQuery']) {
       request.extensions = { ...extensions, persistedQuery: undefined };
+    }
     return request;
   }
 
-  /** `copy` is the context as the plugins have it. */
-  async execute(copy: object): Promise<ExecutionResult> {
+  /** Executes the operation. `pluginContext` is Apollo Server's copy of the context, which plugins may have extended. */
+  async execute(pluginContext: object): Promise<ExecutionResult> {
     const { result, context } = this;
-    if (!('document' in result)) return { errors: result };
-    // Apollo Server puts `willResolveField` under a symbol, and wraps the resolvers. A plan skips most of them.
-    const plan = Object.getOwnPropertySymbols(copy).length > 0 ? null : result.plan;
+    if (!isPrepared(result)) return { errors: result };
+
+    // If a plugin has `willResolveField`, Apollo Server stores the hook in the context under a symbol, and wraps the
+    // resolvers. An execution plan skips most resolvers, so graphql-js must execute the operation instead.
+    const hasFieldHook = Object.getOwnPropertySymbols(pluginContext).length > 0;
+    const plan = hasFieldHook ? null : result.plan;
+
     this.#executionStartedAt = context.clock.now();
-    const executed = await executePrepared({ ...result, plan, contextValue: Object.assign(copy, context) });
+    const contextValue = Object.assign(pluginContext, context);
+    const executed = await executePrepared({ ...result, plan, contextValue });
     this.#executionEndedAt = context.clock.now();
-    // On no other path does the error of a resolver set the status.
+
+    // The error of a resolver must not set the HTTP status, because it cannot do so without plugins either.
     for (const { extensions } of executed.errors ?? []) delete extensions['http'];
     return executed;
   }
 
-  /** The milliseconds that the request has spent so far, by step. */
+  /** Returns the milliseconds spent so far in each step. The keys appear in the message about a missed deadline. */
   measureSteps(): Readonly<Record<string, number>> {
     const { clock, tracker } = this.context;
     const now = clock.now();
@@ -70,96 +89,142 @@ export class CheckedRequest {
     return { plugins: now - tracker.startedAt - executionMs, 'its execution': executionMs };
   }
 
-  /** A refused request is parsed only for plugins, and not if that could exceed a limit. */
+  /** True if Apollo Server may parse the document. A refused request is parsed only so that plugins can see it. */
   #mayBeParsed(): boolean {
-    const { result, context, hasPlugins } = this;
-    if ('document' in result) return true;
-    const isTooLarge = result.some(({ extensions }) => extensions['code'] === 'LIMIT_EXCEEDED');
-    return (
-      hasPlugins && context.tracker.text !== null && (context.tracker.definition !== null || !isTooLarge)
-    );
+    if (isPrepared(this.result)) return true;
+
+    const { tracker } = this.context;
+    if (!this.hasPlugins || tracker.text === null) return false;
+
+    // A document that the pipeline found too large to parse or validate must not be parsed here either.
+    const wasValidated = tracker.definition !== null;
+    const exceedsLimit = this.result.some(({ extensions }) => extensions['code'] === 'LIMIT_EXCEEDED');
+    return wasValidated || !exceedsLimit;
   }
 }
 
-/** The first plugin. A refused request gets as far as its error allows, and fails with the errors of the pipeline. */
-export function applyChecks(pipeline: Pipeline): ApolloServerPlugin<ApolloContext> {
-  // Plugins see each document parsed and validated once, as with the cache of Apollo Server.
-  const validated = new WeakSet<DocumentNode>();
-  const following: GraphQLRequestListener<ApolloContext> = {
-    async didEncounterErrors({ errors, request: { variables }, contextValue }) {
-      const { result, context } = contextValue.checked;
-      // Apollo Server formats the array that it hands to this hook.
-      if (!('document' in result)) Object.assign(errors, result, { length: result.length });
-      const document = 'document' in result ? result.document : null;
-      pipeline.handleErrors(errors, { ...context, document, variables });
-    },
-    async didResolveSource(requestContext) {
-      const { source, request, contextValue } = requestContext;
-      const { checked } = contextValue;
-      // Only what the pipeline has checked is executed, also if a plugin has replaced a part of the request.
-      if ('document' in checked.result && isChanged({ ...request, query: source }, checked.result))
-        checked.result = pipeline.prepare(request, checked.context);
-      if ('document' in checked.result && validated.has(checked.result.document))
-        skipValidation(requestContext, checked.result);
-    },
-    async didResolveOperation({ contextValue: { checked }, overallCachePolicy }) {
-      if (!('document' in checked.result)) throw checked.result[0];
-      // Response caches and proxies follow this policy, and no plugin can raise it by a hint.
-      if (hasFreshRead(checked.result)) overallCachePolicy.restrict({ maxAge: 0 });
-      validated.add(checked.result.document);
-    },
-    async willSendResponse({ response: { http }, contextValue: { checked } }) {
-      if ('document' in checked.result) return;
-      const { status, headers } = headOf(checked.result);
-      http.status = status;
-      for (const [name, value] of Object.entries(headers)) http.headers.set(name, value);
-    },
-  };
-  // Without plugins nothing listens to the execution, and this hook costs a third of the way through `executorOf`.
-  const answering: GraphQLRequestListener<ApolloContext> = {
-    async responseForOperation({ response: { http }, contextValue: { checked } }) {
-      const { status, result } = await pipeline.execute(checked.result, checked.context);
-      return { http: { status, headers: http.headers }, body: { kind: 'single', singleResult: result } };
-    },
-  };
+/** Creates the plugin that connects Apollo Server to the pipeline. It must come before all other plugins. */
+export function createPipelinePlugin(pipeline: Pipeline): ApolloServerPlugin<ApolloContext> {
+  const lifeCycleListener = createLifeCycleListener(pipeline);
+  const shortcutListener = createShortcutListener(pipeline);
+
   return {
     async requestDidStart(requestContext) {
       const { result, hasPlugins } = requestContext.contextValue.checked;
-      if (hasPlugins) separateResponses(requestContext);
-      if (hasPlugins || !('document' in result)) return following;
+      if (hasPlugins) partitionResponseCacheByCaller(requestContext);
+      if (hasPlugins || !isPrepared(result)) return lifeCycleListener;
+
       skipValidation(requestContext, result);
-      return answering;
+      return shortcutListener;
     },
+
     async unexpectedErrorProcessingRequest({ requestContext, error }) {
       requestContext.contextValue.checked.failure = error;
     },
   };
 }
 
-/** Apollo Server parses and validates only if it has no document. Its own store would be a second cache, with keys to compute. */
-const skipValidation = (requestContext: object, { document }: PreparedOperation): void =>
-  void Object.assign(requestContext, { document });
+/**
+ * Creates the hooks for the full life cycle. A refused request gets as far as its error allows, and then fails with
+ * the errors of the pipeline.
+ */
+function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<ApolloContext> {
+  // Plugins see each document parsed and validated once, as with the cache of Apollo Server.
+  const validatedDocuments = new WeakSet<DocumentNode>();
 
-/** Apollo's response cache shares its entries between all callers by default, which would defeat permissions. Its keys begin with `fqc:`. */
-function separateResponses(requestContext: GraphQLRequestContext<ApolloContext>): void {
-  const { cache, contextValue } = requestContext;
-  const own = (key: string) =>
-    key.startsWith('fqc:') ? key + cacheKeyOf(contextValue.checked.context) : key;
-  const separated: typeof cache = {
-    get: (key) => cache.get(own(key)),
-    set: (key, value, options) => cache.set(own(key), value, options),
-    delete: (key) => cache.delete(own(key)),
+  return {
+    async didResolveSource(requestContext) {
+      const { source, request, contextValue } = requestContext;
+      const { checked } = contextValue;
+      if (!isPrepared(checked.result)) return;
+
+      // If a plugin has replaced a part of the request, the pipeline must check it again.
+      if (differsFromPrepared({ ...request, query: source }, checked.result)) {
+        checked.result = pipeline.prepare(request, checked.context);
+      }
+      if (isPrepared(checked.result) && validatedDocuments.has(checked.result.document)) {
+        skipValidation(requestContext, checked.result);
+      }
+    },
+
+    async didResolveOperation({ contextValue, overallCachePolicy }) {
+      const { result } = contextValue.checked;
+      if (!isPrepared(result)) throw result[0];
+
+      // Response caches and proxies follow this policy, and no plugin can raise it by a hint.
+      if (hasFreshRead(result)) overallCachePolicy.restrict({ maxAge: 0 });
+      validatedDocuments.add(result.document);
+    },
+
+    async didEncounterErrors({ errors, request, contextValue }) {
+      const { result, context } = contextValue.checked;
+      // Apollo Server sends the array that it hands to this hook, so the errors can only be replaced in place.
+      if (!isPrepared(result)) overwriteArray(errors, result);
+
+      const document = isPrepared(result) ? result.document : null;
+      pipeline.handleErrors(errors, { ...context, document, variables: request.variables });
+    },
+
+    async willSendResponse({ response, contextValue }) {
+      const { result } = contextValue.checked;
+      if (isPrepared(result)) return;
+
+      const { status, headers } = decideRefusalHead(result);
+      response.http.status = status;
+      for (const [name, value] of Object.entries(headers)) response.http.headers.set(name, value);
+    },
   };
-  Object.assign(requestContext, { cache: separated });
 }
 
-const isChanged = (request: GraphQLRequest, prepared: PreparedOperation): boolean =>
+/**
+ * Creates the hook that answers a valid request if the project has no plugins. Nothing listens to the execution then,
+ * and this hook has a third of the overhead of `createApolloExecutor`.
+ */
+function createShortcutListener(pipeline: Pipeline): GraphQLRequestListener<ApolloContext> {
+  return {
+    async responseForOperation({ response: { http }, contextValue: { checked } }) {
+      const { status, result } = await pipeline.execute(checked.result, checked.context);
+      return { http: { status, headers: http.headers }, body: { kind: 'single', singleResult: result } };
+    },
+  };
+}
+
+function overwriteArray<T>(target: readonly T[], items: readonly T[]): void {
+  Object.assign(target, items, { length: items.length });
+}
+
+/**
+ * Hands the validated document to Apollo Server, which then neither parses nor validates. The option `documentStore`
+ * would do the same, but as a second cache, with keys to compute.
+ */
+function skipValidation(requestContext: object, { document }: PreparedOperation): void {
+  Object.assign(requestContext, { document });
+}
+
+/** Adds the caller to the keys of Apollo's response cache. Entries that all callers share would defeat permissions. */
+function partitionResponseCacheByCaller(requestContext: GraphQLRequestContext<ApolloContext>): void {
+  const { cache, contextValue } = requestContext;
+  const toCallerKey = (key: string) =>
+    key.startsWith(responseCachePrefix) ? key + buildCallerCacheKey(contextValue.checked.context) : key;
+
+  const callerCache: typeof cache = {
+    get: (key) => cache.get(toCallerKey(key)),
+    set: (key, value, options) => cache.set(toCallerKey(key), value, options),
+    delete: (key) => cache.delete(toCallerKey(key)),
+  };
+  Object.assign(requestContext, { cache: callerCache });
+}
+
+const differsFromPrepared = (request: GraphQLRequest, prepared: PreparedOperation): boolean =>
   request.query !== prepared.contextValue.tracker.text ||
   request.operationName !== (prepared.operationName ?? undefined) ||
   request.variables !== (prepared.variableValues ?? undefined);
 
-/** The option `gateway` is the only way to give Apollo Server an executor between the hooks of the execution. */
-export const executorOf = (
+/**
+ * Creates the value for Apollo Server's option `gateway`. That option is the only way to replace the executor and
+ * still have the execution hooks of plugins called.
+ */
+export const createApolloExecutor = (
   apiSchema: GraphQLSchema,
 ): ApolloServerOptionsWithGateway<ApolloContext>['gateway'] => ({
   onSchemaLoadOrUpdate(listener) {

@@ -11,13 +11,18 @@ import { GraphQLError } from 'graphql';
 import type { Logger } from 'pino';
 import { within } from '../base/clock.js';
 import { asError, messageOf, OperatorError } from '../base/errors.js';
-import { applyChecks, CheckedRequest, executorOf, type ApolloContext } from './apollo-checks.js';
+import {
+  createPipelinePlugin,
+  CheckedApolloRequest,
+  createApolloExecutor,
+  type ApolloContext,
+} from './apollo-checks.js';
 import type { GatewayContext } from './context.js';
-import { validationOptionsOf } from './documents.js';
+import { buildValidationOptions } from './documents.js';
 import { describeDeadline } from './errors/deadline.js';
 import { appliedKey, formatError } from './errors/format-error.js';
 import type { HttpResult, Pipeline } from './pipeline.js';
-import { disablesSuggestions, pluginContextOf, readPluginId, type Plugin } from './plugins.js';
+import { disablesSuggestions, createPluginContext, readPluginId, type Plugin } from './plugins.js';
 import type { OperationRequest } from './prepare-operation.js';
 
 export interface ApolloOptions {
@@ -28,14 +33,14 @@ export interface ApolloOptions {
 
 type HttpRequest = Omit<HTTPGraphQLRequest, 'headers'> & { readonly headers: Iterable<[string, string]> };
 
-/** For the hooks of a start or a stop: enough to call another service. */
+/** How long the start or stop hooks of plugins may take: enough to call another service. */
 const hookTimeoutMs = 30_000;
-const hookTimeout = () => new Error(`a hook has not ended within ${hookTimeoutMs / 1000} s`);
+const createHookTimeoutError = () => new Error(`a hook has not ended within ${hookTimeoutMs / 1000} s`);
 
-/** After the deadline of an operation, whose own errors tell the client more. */
-const graceMs = 1_000;
+/** How long to wait for plugins after the deadline, so that the operation can fail first with a more precise error. */
+const deadlineGraceMs = 1_000;
 
-function deadlineExceeded(checked: CheckedRequest): GraphQLError {
+function createDeadlineError(checked: CheckedApolloRequest): GraphQLError {
   const { tracker, deadlineAt } = checked.context;
   const message = describeDeadline(
     { tracker, timeoutMs: deadlineAt - tracker.startedAt },
@@ -45,8 +50,8 @@ function deadlineExceeded(checked: CheckedRequest): GraphQLError {
 }
 
 /**
- * Takes operations through the request life cycle of Apollo Server. Limits, permissions, persisted queries and the executor are
- * those of the pipeline, as on the other transports.
+ * Takes HTTP operations through the request life cycle of Apollo Server, so that its plugins work. Limits, permissions,
+ * persisted queries and the executor come from the pipeline: the steps that all transports share.
  */
 export class Apollo {
   readonly #pipeline: Pipeline;
@@ -57,11 +62,11 @@ export class Apollo {
     this.#pipeline = pipeline;
     this.#hasPlugins = plugins.length > 0;
     this.#server = new ApolloServer<ApolloContext>({
-      gateway: executorOf(pipeline.schema),
+      gateway: createApolloExecutor(pipeline.schema),
       logger,
       formatError,
       introspection,
-      validationOptions: validationOptionsOf({
+      validationOptions: buildValidationOptions({
         introspection,
         disablesSuggestions: disablesSuggestions(plugins),
       }),
@@ -69,81 +74,109 @@ export class Apollo {
       documentStore: null,
       includeStacktraceInErrorResponses: false,
       stopOnTerminationSignals: false,
-      plugins: [applyChecks(pipeline)],
+      plugins: [createPipelinePlugin(pipeline)],
     });
+
+    // Plugins have a wider context type than the server declares; `#executeWithPlugins` supplies that context.
     const server: Pick<ApolloServer<never>, 'addPlugin'> = this.#server;
-    for (const plugin of [...plugins, ...disabledUnlessIn(plugins)]) server.addPlugin(plugin);
+    for (const plugin of [...plugins, ...createDisablingPlugins(plugins)]) server.addPlugin(plugin);
   }
 
-  /** Rejects with OperatorError. */
+  /** Starts the server and its plugins. Rejects with OperatorError. */
   start(): Promise<void> {
-    return within(() => this.#server.start(), hookTimeoutMs, hookTimeout).catch((cause: unknown) => {
-      throw new OperatorError('Cannot start the plugins', [messageOf(cause)], { cause });
-    });
+    return within(() => this.#server.start(), hookTimeoutMs, createHookTimeoutError).catch(
+      (cause: unknown) => {
+        throw new OperatorError('Cannot start the plugins', [messageOf(cause)], { cause });
+      },
+    );
   }
 
-  /** Never rejects. */
+  /** Stops the server and its plugins. Logs a failure, and never rejects. */
   async stop(): Promise<void> {
     // Usage reporting records an operation one turn after its response, and only until the stop.
     await nextTurn();
-    await within(() => this.#server.stop(), hookTimeoutMs, hookTimeout).catch((error: unknown) =>
+    await within(() => this.#server.stop(), hookTimeoutMs, createHookTimeoutError).catch((error: unknown) =>
       this.#server.logger.error(`Cannot stop the plugins: ${messageOf(error)}`),
     );
   }
 
-  /** Checks and executes an operation. `httpOf` is called only for plugins. Never rejects, unless the checks have a defect. */
+  /**
+   * Checks and executes an operation. `getHttpRequest` is called only if there are plugins. Never rejects, unless the
+   * checks have a defect.
+   */
   async execute(
-    given: OperationRequest,
+    request: OperationRequest,
     context: GatewayContext,
-    httpOf: () => HttpRequest,
+    getHttpRequest: () => HttpRequest,
   ): Promise<HttpResult> {
-    const { tracker, idempotencyKeys } = context;
-    const checked = new CheckedRequest(this.#pipeline.prepare(given, context), context, this.#hasPlugins);
+    const prepared = this.#pipeline.prepare(request, context);
+    const checked = new CheckedApolloRequest(prepared, context, this.#hasPlugins);
+
     try {
-      const { http, body } = await (this.#hasPlugins
-        ? this.#executeForPlugins(given, checked, httpOf())
-        : this.#server.executeOperation(checked.requestOf(given), { contextValue: { checked } }));
+      const { http, body } = this.#hasPlugins
+        ? await this.#executeWithPlugins(request, checked, getHttpRequest())
+        : await this.#executeWithoutPlugins(request, checked);
       if (body.kind !== 'single') throw new TypeError('A plugin has made a response of several parts');
-      tracker.end(body.singleResult.errors);
-      // A plugin has refused the request, and named no status.
-      const isRefused =
-        http.status === 500 && body.singleResult.errors?.[0]?.extensions?.['code'] === 'BAD_REQUEST';
-      return {
-        status: isRefused ? 400 : (http.status ?? 200),
-        headers: http.headers,
-        result: body.singleResult,
-      };
+
+      const result = body.singleResult;
+      context.tracker.end(result.errors);
+      return { status: decideStatus(http.status, result), headers: http.headers, result };
     } catch (thrown) {
-      const error =
-        thrown instanceof GraphQLError
-          ? thrown
-          : new GraphQLError('', { originalError: checked.failure ?? asError(thrown) });
-      if (idempotencyKeys.applied.size > 0) error.extensions[appliedKey] = true;
-      return { status: 500, headers: [], result: { errors: this.#pipeline.formatErrors([error], tracker) } };
+      return this.#reportFailure(thrown, checked);
     }
   }
 
-  #executeForPlugins(given: OperationRequest, checked: CheckedRequest, http: HttpRequest) {
+  #executeWithoutPlugins(request: OperationRequest, checked: CheckedApolloRequest) {
+    return this.#server.executeOperation(checked.buildApolloRequest(request), { contextValue: { checked } });
+  }
+
+  /** Adds the HTTP request and the context that plugins expect, and rejects if a plugin outlasts the deadline. */
+  #executeWithPlugins(request: OperationRequest, checked: CheckedApolloRequest, httpRequest: HttpRequest) {
     const { context } = checked;
-    const execute = () =>
-      this.#server.executeOperation(
-        { ...checked.requestOf(given), http: { ...http, headers: new HeaderMap(http.headers) } },
-        { contextValue: { ...pluginContextOf(context), checked } },
-      );
-    return within(execute, context.deadlineAt + graceMs - context.clock.now(), () =>
-      deadlineExceeded(checked),
-    );
+    const execute = () => {
+      const apolloRequest = checked.buildApolloRequest(request);
+      const http = { ...httpRequest, headers: new HeaderMap(httpRequest.headers) };
+      const contextValue = { ...createPluginContext(context), checked };
+      return this.#server.executeOperation({ ...apolloRequest, http }, { contextValue });
+    };
+
+    const timeoutMs = context.deadlineAt + deadlineGraceMs - context.clock.now();
+    return within(execute, timeoutMs, () => createDeadlineError(checked));
+  }
+
+  /** Ends an operation for which Apollo Server has produced no usable response, and returns status 500. */
+  #reportFailure(thrown: unknown, { context, failure }: CheckedApolloRequest): HttpResult {
+    const error =
+      thrown instanceof GraphQLError
+        ? thrown
+        : new GraphQLError('', { originalError: failure ?? asError(thrown) });
+
+    const hasCommittedWrites = context.idempotencyKeys.applied.size > 0;
+    if (hasCommittedWrites) error.extensions[appliedKey] = true;
+
+    const errors = this.#pipeline.formatErrors([error], context.tracker);
+    return { status: 500, headers: [], result: { errors } };
   }
 }
 
-/** Plugins that Apollo Server would add by itself, some for an environment variable. Cache control halves the speed of lists. */
-function disabledUnlessIn(plugins: readonly Plugin[]): Plugin[] {
-  const given = new Set(plugins.map(readPluginId));
+function decideStatus(apolloStatus: number | undefined, { errors }: HttpResult['result']): number {
+  // Apollo Server answers with 500 if a plugin refuses a request without naming a status.
+  const isRefusedByPlugin = apolloStatus === 500 && errors?.[0]?.extensions?.['code'] === 'BAD_REQUEST';
+  if (isRefusedByPlugin) return 400;
+  return apolloStatus ?? 200;
+}
+
+/**
+ * Returns plugins that turn off the built-in plugins that are not in `plugins`. Apollo Server would add them by itself,
+ * some because of an environment variable. Cache control alone halves the speed of lists.
+ */
+function createDisablingPlugins(plugins: readonly Plugin[]): Plugin[] {
+  const configuredIds = new Set(plugins.map(readPluginId));
   return [
     ApolloServerPluginCacheControlDisabled(),
     ApolloServerPluginInlineTraceDisabled(),
     ApolloServerPluginLandingPageDisabled(),
     ApolloServerPluginSchemaReportingDisabled(),
     ApolloServerPluginUsageReportingDisabled(),
-  ].filter((plugin) => !given.has(readPluginId(plugin)));
+  ].filter((plugin) => !configuredIds.has(readPluginId(plugin)));
 }

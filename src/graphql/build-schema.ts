@@ -30,9 +30,9 @@ import { avoiding, topologiesQueryOf } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
-import { resolvers as ownResolvers } from './resolvers.js';
+import { resolvers as defaultResolvers } from './resolvers.js';
 
-// type-graphql requires one for any subscription, even if each has its own source of events.
+// type-graphql requires a PubSub as soon as there is a subscription, even if each has its own source of events.
 const noPubSub: PubSub = {
   publish() {
     throw new Error('Subscriptions have their own sources');
@@ -46,7 +46,7 @@ const noPubSub: PubSub = {
 const authChecker: AuthChecker<FieldAuthContext> = ({ context: { identity } }, required) =>
   required.every((permission) => identity.permissions.has(permission));
 
-const options: Omit<BuildSchemaOptions, 'resolvers'> = {
+const typeGraphqlOptions: Omit<BuildSchemaOptions, 'resolvers'> = {
   authChecker,
   validate: false,
   // graphql-js checks the complete schema before its first use.
@@ -61,78 +61,112 @@ export interface SchemaOptions {
   readonly introspection?: boolean;
 }
 
-/** Resolvers get everything they need from the context of each operation. `others`: beside those of the gateway. */
+/**
+ * Builds the GraphQL schema from the declared Tarantool spaces, the project's type-graphql resolver classes, and its
+ * custom operations. The schema holds no connections: resolvers get what they need from the context of each operation.
+ */
 export function buildGatewaySchema(
   spaces: readonly Space[],
-  others: readonly ClassType[] = ownResolvers,
+  resolverClasses: readonly ClassType[] = defaultResolvers,
   operations: readonly OwnOperation[] = [],
   { federation = false, introspection = false }: SchemaOptions = {},
 ): GraphQLSchema {
-  nameNewerTypes([
-    ...spaces.map(({ names }) => names.type),
-    ...operations.flatMap(shapesOf).flatMap((shape) => ('name' in shape ? shape.name : [])),
-  ]);
-  nameTopologies(topologiesQueryOf(spaces));
-  const schema = buildSchemaSync({
-    ...options,
-    resolvers: [LeadershipResolver, ...others],
+  renameConflictingTypes(listProjectTypeNames(spaces, operations));
+  renameTopologiesQuery(topologiesQueryOf(spaces));
+
+  let schema = buildSchemaSync({
+    ...typeGraphqlOptions,
+    resolvers: [LeadershipResolver, ...resolverClasses],
     orphanedTypes: rowTypesOf(spaces),
   });
-  const withOperations = addOperations(addFeatures(schema, spaces, firstFeatures), operations);
-  const withFeatures = addFormerNames(addFeatures(withOperations, spaces, laterFeatures));
-  const complete = addHealthTypes(withFeatures);
-  if (!federation) return complete;
+
+  // A feature adds generated types and fields. The first features have fixed names; the later features choose names
+  // that the project's operations have left free.
+  schema = addFeatures(schema, spaces, firstFeatures);
+  schema = addOperations(schema, operations);
+  schema = addFeatures(schema, spaces, laterFeatures);
+  schema = addFormerNames(schema);
+  schema = addHealthTypes(schema);
+  if (!federation) return schema;
+
+  // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
   const requires = introspection ? [] : [subgraphPermission];
-  return addFeatures(complete, spaces, [
-    () => entities(spaces, { requires, printSdl: () => printSubgraph(complete, spaces) }),
-  ]);
+  const printSdl = () => printSubgraph(schema, spaces);
+  const federationFeature = () => entities(spaces, { requires, printSdl });
+  return addFeatures(schema, spaces, [federationFeature]);
 }
 
-/** Version 0.5 did not have these types, so their names give way to all others. */
+function listProjectTypeNames(spaces: readonly Space[], operations: readonly OwnOperation[]): string[] {
+  const rowTypeNames = spaces.map(({ names }) => names.type);
+  const operationTypes = operations.flatMap(shapesOf);
+  const operationTypeNames = operationTypes.flatMap((type) => ('name' in type ? [type.name] : []));
+  return [...rowTypeNames, ...operationTypeNames];
+}
+
+/** Adds the types for the health of nodes, under names that are still free: their usual names are not reserved. */
 function addHealthTypes(schema: GraphQLSchema): GraphQLSchema {
-  const taken = Object.keys(schema.getTypeMap());
-  const typeDefs = printHealthTypes((wanted) => avoiding(wanted, taken));
+  const takenNames = Object.keys(schema.getTypeMap());
+  const typeDefs = printHealthTypes((wantedName) => avoiding(wantedName, takenNames));
   return extend(schema, [{ typeDefs, members: {} }], { assumeValidSDL: true });
 }
 
-/** Version 0.3 did not have these types, so a project can have their names. */
-function nameNewerTypes(taken: readonly string[]): void {
-  for (const [name, type] of Object.entries({ DeclarationProblem, ShardBuckets, TopologySnapshot })) {
+/** Renames built-in types whose names the project uses, in the global metadata of type-graphql. */
+function renameConflictingTypes(takenNames: readonly string[]): void {
+  // These names are not reserved, so that projects written for version 0.3 stay valid.
+  const unreservedTypes = { DeclarationProblem, ShardBuckets, TopologySnapshot };
+  for (const [name, type] of Object.entries(unreservedTypes)) {
     const metadata = getMetadataStorage().objectTypes.find(({ target }) => target === type);
-    if (metadata !== undefined) metadata.name = avoiding(name, taken);
+    if (metadata !== undefined) metadata.name = avoiding(name, takenNames);
   }
 }
 
-function nameTopologies(name: string): void {
-  for (const query of getMetadataStorage().queries)
+/** Sets the name of the built-in query `topologies`, in the global metadata of type-graphql. */
+function renameTopologiesQuery(name: string): void {
+  for (const query of getMetadataStorage().queries) {
     if (query.target === LeadershipResolver && query.methodName === 'topologies') query.schemaName = name;
+  }
 }
 
-/** The enum of a field keeps the order of its values, as in introspection: forms list them as options. */
-function printSorted(schema: GraphQLSchema): string {
-  return printSchema(lexicographicSortSchema(schema)).replace(
-    /^enum (\w+) \{[^}]*\}/gm,
-    (sorted, name: string) => {
-      const type = schema.getType(name);
-      return type?.extensions['keepsOrder'] === true ? printType(type) : sorted;
-    },
-  );
-}
-
-/** The text of schema.graphql, independent of the order of declarations. */
+/** Returns the text of schema.graphql, which does not depend on the order of declarations. */
 export function printGatewaySchema(schema: GraphQLSchema): string {
   const text = `${printSorted(schema)}\n`;
-  // `printSchema` omits the directives of fields, but code generators need this one.
-  const ends = parse(text).definitions.flatMap((type) => {
-    if (type.kind !== Kind.OBJECT_TYPE_DEFINITION) return [];
-    const fields = assertObjectType(schema.getType(type.name.value)).getFields();
-    const isMarked = (field: string) =>
-      fields[field]?.astNode?.directives?.some(({ name }) => name.value === 'semanticNonNull');
-    return (type.fields ?? []).filter(({ name }) => isMarked(name.value)).map(({ loc }) => loc?.end);
-  });
-  return [0, ...ends].map((start, index) => text.slice(start, ends[index])).join(' @semanticNonNull');
+
+  // `printSchema` omits the directives of fields, but code generators need `@semanticNonNull`.
+  let annotated = '';
+  let copiedUntil = 0;
+  for (const fieldEnd of findSemanticNonNullEnds(schema, text)) {
+    annotated += `${text.slice(copiedUntil, fieldEnd)} @semanticNonNull`;
+    copiedUntil = fieldEnd;
+  }
+  return annotated + text.slice(copiedUntil);
 }
 
-/** The text that a router composes. `schema` must be built without `federation`. */
+/** Matches a whole `enum Name { … }`, and captures the name. */
+const enumDefinitionPattern = /^enum (\w+) \{[^}]*\}/gm;
+
+/** Prints the schema alphabetically, except the values of enums with `keepsOrder`, which forms list as options. */
+function printSorted(schema: GraphQLSchema): string {
+  const sortedText = printSchema(lexicographicSortSchema(schema));
+  return sortedText.replace(enumDefinitionPattern, (sortedEnum, name: string) => {
+    const type = schema.getType(name);
+    return type?.extensions['keepsOrder'] === true ? printType(type) : sortedEnum;
+  });
+}
+
+/** Yields the offset in `schemaText` of the end of each field that has `@semanticNonNull` in the schema. */
+function* findSemanticNonNullEnds(schema: GraphQLSchema, schemaText: string): Generator<number> {
+  for (const definition of parse(schemaText).definitions) {
+    if (definition.kind !== Kind.OBJECT_TYPE_DEFINITION) continue;
+
+    const fields = assertObjectType(schema.getType(definition.name.value)).getFields();
+    for (const printedField of definition.fields ?? []) {
+      const directives = fields[printedField.name.value]?.astNode?.directives ?? [];
+      const hasDirective = directives.some(({ name }) => name.value === 'semanticNonNull');
+      if (hasDirective && printedField.loc !== undefined) yield printedField.loc.end;
+    }
+  }
+}
+
+/** Returns the schema text that an Apollo Federation router composes. `schema` must be built without `federation`. */
 export const printSubgraph = (schema: GraphQLSchema, spaces: readonly Space[]): string =>
   addSubgraphDirectives(printGatewaySchema(schema), spaces);

@@ -22,9 +22,9 @@ export interface GatewayContext
   extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
-  /** The identity as the authenticator has made it. `identity` adds the permissions that this declaration implies. */
+  /** The identity as the authenticator has made it. `identity` adds the permissions that the declared spaces imply. */
   readonly authenticated: Identity;
-  /** True if the operation has begun before a release. */
+  /** True for a subscription that began under an earlier schema, and continues under this schema. */
   readonly isResumed: boolean;
 }
 
@@ -38,7 +38,7 @@ export interface OperationSource extends TransportInfo {
   /** Aborted when the client disconnects. */
   readonly signal: CancelSignal;
   readonly identity: Identity;
-  /** Of a subscription that has begun with an earlier declaration. */
+  /** The tracker of a subscription that began under an earlier schema. Absent for a new operation. */
   readonly tracker?: OperationTracker;
 }
 
@@ -52,58 +52,65 @@ export interface ContextOptions {
 }
 
 /**
- * Makes the function that lets the permissions of an identity also answer for rules, and for the former names of spaces. It returns the
- * same object each time.
+ * Creates a function that extends the permissions of an identity to cover the former names of renamed spaces and, if
+ * the identity has token claims, the row-level rules. For the same identity, the function returns the same object.
  */
 export function createRuledIdentities(spaces: readonly Space[]): (identity: Identity) => Identity {
-  if (spaces.every(({ rules, renamedFrom }) => rules.size === 0 && renamedFrom === null))
-    return (identity) => identity;
-  const [withRules, withFormer] = [createRulePermissions(spaces), createFormerPermissions(spaces)];
-  const known = new WeakMap<Identity, Identity>();
-  const permissionsOf = ({ claims, permissions }: Identity) =>
-    claims === null ? withFormer(permissions) : withRules(withFormer(permissions));
+  const hasNothingToAdd = spaces.every(({ rules, renamedFrom }) => rules.size === 0 && renamedFrom === null);
+  if (hasNothingToAdd) return (identity) => identity;
+
+  const addRulePermissions = createRulePermissions(spaces);
+  const addFormerNamePermissions = createFormerPermissions(spaces);
+  const cache = new WeakMap<Identity, Identity>();
+
   return (identity) => {
-    const ruled = known.get(identity) ?? { ...identity, permissions: permissionsOf(identity) };
-    known.set(identity, ruled);
-    return ruled;
+    const cached = cache.get(identity);
+    if (cached !== undefined) return cached;
+
+    let permissions = addFormerNamePermissions(identity.permissions);
+    if (identity.claims !== null) permissions = addRulePermissions(permissions);
+
+    const extended = { ...identity, permissions };
+    cache.set(identity, extended);
+    return extended;
   };
 }
 
-/** `isReplaced`: see `LogSource`. */
+/**
+ * Creates the function that builds the context of each operation. `isReplaced` resolves to true once the gateway
+ * serves a newer declaration of the spaces than `options.spaces`.
+ */
 export function createContextFactory(
   options: ContextOptions,
   isReplaced: () => Promise<boolean>,
 ): (source: OperationSource) => GatewayContext {
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const router = createBucketRouter(shards, clock);
+  const home = router?.home ?? firstShard(shards).replicaSet;
   const openStore = createStores(
-    { spaces, router, clock, isPlain: shards.isPlain, home: router?.home ?? firstShard(shards).replicaSet },
+    { spaces, router, clock, isPlain: shards.isPlain, home },
     { permissions: permissionsWith(spaces), isReplaced },
   );
   const leadership = createLeadershipFeed(shards, clock);
-  const withRules = createRuledIdentities(spaces);
+  const extendIdentity = createRuledIdentities(spaces);
 
-  return ({
-    requestId,
-    idempotencyKey,
-    signal,
-    identity: given,
-    transport,
-    byGet,
-    traceContext = null,
-    tracker: begun,
-  }) => {
-    const identity = withRules(given);
+  // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
+  return (source) => {
+    const { requestId, idempotencyKey, signal, transport, byGet, traceContext = null } = source;
+    const identity = extendIdentity(source.identity);
     const { subject } = identity;
-    // Without a spread, which V8 does not optimize: this runs for every operation.
     const tracker =
-      begun ?? new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
-    const isResumed = begun !== undefined;
-    const deadlineAt = (isResumed ? clock.now() : tracker.startedAt) + requestTimeoutMs;
+      source.tracker ??
+      new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
+
+    const isResumed = source.tracker !== undefined;
+    const timeoutStartsAt = isResumed ? clock.now() : tracker.startedAt;
+    const deadlineAt = timeoutStartsAt + requestTimeoutMs;
+
     return {
       tracker,
       identity,
-      authenticated: given,
+      authenticated: source.identity,
       isResumed,
       clock,
       deniedFields: new DeniedFields(),

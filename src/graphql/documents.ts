@@ -12,16 +12,27 @@ import {
 import { LRUCache } from 'lru-cache';
 import type { ErrorCode } from './errors/error-codes.js';
 import { GraphQLHttpError } from './errors/http-error.js';
-import { withNestingHint } from './errors/nesting-hint.js';
+import { addNestingHint } from './errors/nesting-hint.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
 import type { Limits } from './limits/limits.js';
-import { withLiveHint } from './live/live-hints.js';
+import { addLiveHint } from './live/live-hints.js';
 
-/** A valid document, or its errors, which have codes. */
-type PreparedDocument = { /** False if it was cached. */ readonly isNew: boolean } & (
-  | { readonly document: DocumentNode }
-  | { readonly document: DocumentNode | null; readonly errors: readonly GraphQLError[] }
-);
+interface ValidDocument {
+  /** False if the document came from the cache. */
+  readonly isNew: boolean;
+  readonly document: DocumentNode;
+}
+
+interface InvalidDocument {
+  /** Always true, because invalid documents are not cached. */
+  readonly isNew: boolean;
+  /** Null if the text has a syntax error, or exceeds a limit. */
+  readonly document: DocumentNode | null;
+  /** Each error has `extensions.code`. */
+  readonly errors: readonly GraphQLError[];
+}
+
+type PreparedDocument = ValidDocument | InvalidDocument;
 
 /** One operation of a valid document. */
 export interface ValidOperation {
@@ -38,7 +49,7 @@ export interface SchemaVisibility {
   readonly disablesSuggestions?: boolean;
 }
 
-/** True if no error may name a part of the schema that its request does not have. */
+/** True if errors must not reveal names from the schema, as "Did you mean …?" does. */
 export const hidesSuggestions = ({ introspection, disablesSuggestions = false }: SchemaVisibility): boolean =>
   !introspection || disablesSuggestions;
 
@@ -46,16 +57,18 @@ export interface DocumentOptions extends SchemaVisibility {
   readonly limits: Limits;
 }
 
-// Creating one takes half a millisecond; the default of graphql-js, 100, would block the process for 70 ms.
+// Creating a validation error takes half a millisecond; the default of graphql-js, 100, would block the process for 70
+// ms.
 const maxErrors = 10;
 
-// 700 employees by id, each with an alias, are 40,000. Data belongs into variables, which can be larger: they are not parsed and cached.
+// A query for 700 rows by id, each with an alias, has 40,000 characters. Bulk data belongs in variables, which can be
+// larger because they are neither parsed as GraphQL nor cached.
 const maxCharacters = 100 * 1024;
 
 // About 200 documents of a real front end. A parsed document takes about 50 times the memory of its text.
 const maxCachedCharacters = 200_000;
 
-export const validationOptionsOf = (visibility: SchemaVisibility) => ({
+export const buildValidationOptions = (visibility: SchemaVisibility) => ({
   maxErrors,
   hideSuggestions: hidesSuggestions(visibility),
 });
@@ -70,55 +83,68 @@ export function createDocumentCache(
 ): (text: string) => PreparedDocument {
   const { introspection, limits } = options;
   const rules = introspection ? specifiedRules : [...specifiedRules, NoSchemaIntrospectionCustomRule];
-  const validationOptions = validationOptionsOf(options);
+  const validationOptions = buildValidationOptions(options);
   const cache = new LRUCache<string, DocumentNode>({
     maxSize: maxCachedCharacters,
     sizeCalculation: (_document, text) => text.length,
   });
-  // Spares the most recent text a lookup, for which a long string is hashed.
-  let last: { readonly text: string; readonly document: DocumentNode } | null = null;
+  // Comparing with the last cache hit is cheaper than a lookup, which hashes a long string.
+  let lastHit: { readonly text: string; readonly document: DocumentNode } | null = null;
 
-  function prepareNew(text: string): PreparedDocument {
-    if (text.length > maxCharacters) return { isNew: true, document: null, errors: [tooLong()] };
-    const visible = hidesSuggestions(options) ? null : schema;
-    const hinted = (error: GraphQLError) => withNestingHint(withLiveHint(error, text, visible), visible);
+  /** Adds hints for common mistakes to the error, and a code unless it has one, as the errors of limits do. */
+  function annotateError(error: GraphQLError, text: string, defaultCode: ErrorCode): void {
+    const visibleSchema = hidesSuggestions(options) ? null : schema;
+    addLiveHint(error, text, visibleSchema);
+    addNestingHint(error, visibleSchema);
+    if (error.extensions['code'] === undefined) error.extensions['code'] = defaultCode;
+  }
+
+  function prepareAndCache(text: string): PreparedDocument {
+    if (text.length > maxCharacters) return { isNew: true, document: null, errors: [createTooLongError()] };
+
     let document: DocumentNode;
     try {
-      const source = new Source(text);
-      checkTokens(source, limits);
-      document = parse(source);
-      checkDocumentLimits(document, limits);
+      document = parseWithinLimits(text, limits);
     } catch (error) {
       if (!(error instanceof GraphQLError)) throw error;
-      return { isNew: true, document: null, errors: [withCode(hinted(error), 'GRAPHQL_PARSE_FAILED')] };
+      annotateError(error, text, 'GRAPHQL_PARSE_FAILED');
+      return { isNew: true, document: null, errors: [error] };
     }
+
     const errors = validate(schema, document, rules, validationOptions);
     if (errors.length > 0) {
-      const coded = errors.map((error) => withCode(hinted(error), 'GRAPHQL_VALIDATION_FAILED'));
-      return { isNew: true, document, errors: coded };
+      for (const error of errors) annotateError(error, text, 'GRAPHQL_VALIDATION_FAILED');
+      return { isNew: true, document, errors };
     }
+
     cache.set(text, document);
     return { isNew: true, document };
   }
 
   return (text) => {
-    if (last?.text === text) return { isNew: false, document: last.document };
+    if (lastHit?.text === text) return { isNew: false, document: lastHit.document };
+
     const document = cache.get(text);
-    if (document === undefined) return prepareNew(text);
-    last = { text, document };
+    if (document === undefined) return prepareAndCache(text);
+
+    lastHit = { text, document };
     return { isNew: false, document };
   };
 }
 
-const tooLong = (): GraphQLHttpError =>
+const createTooLongError = (): GraphQLHttpError =>
   new GraphQLHttpError(
     `A document may have ${maxCharacters} characters at most: send long values as variables`,
     { code: 'PAYLOAD_TOO_LARGE' },
     { status: 413, headers: {} },
   );
 
-/** Errors of limits have a code already. */
-function withCode(error: GraphQLError, code: ErrorCode): GraphQLError {
-  if (error.extensions['code'] === undefined) Object.assign(error.extensions, { code });
-  return error;
+/** @throws GraphQLError for a syntax error or an exceeded limit */
+function parseWithinLimits(text: string, limits: Limits): DocumentNode {
+  const source = new Source(text);
+  checkTokens(source, limits);
+
+  const document = parse(source);
+  checkDocumentLimits(document, limits);
+  return document;
 }

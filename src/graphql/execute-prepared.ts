@@ -10,12 +10,17 @@ import type { PreparedOperation } from './prepare-operation.js';
 
 /** Executes a query, a mutation, or one event of a subscription. */
 export function executePrepared(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
-  return operation.budget === null ? run(operation) : runMetered(operation, operation.budget);
+  return operation.budget === null
+    ? executeAndLimitSize(operation)
+    : executeWithCostMeter(operation, operation.budget);
 }
 
 const neverAborted: CancelSignal = { aborted: false, addEventListener() {}, removeEventListener() {} };
 
-/** Executes an operation again, for several subscribers. It goes on when the one that began it leaves. */
+/**
+ * Executes one event of a subscription, or one run of a live query, on behalf of several subscribers. The execution
+ * ignores the abort signal of `prepared`, so that it goes on if that subscriber disconnects.
+ */
 export function executeShared(
   prepared: PreparedOperation,
   { store, deadlineAt }: Pick<GatewayContext, 'store' | 'deadlineAt'>,
@@ -31,24 +36,35 @@ export function executeShared(
   return executePrepared({ ...prepared, rootValue, contextValue });
 }
 
-async function runMetered(operation: PreparedOperation, budget: CostBudget): Promise<ExecutionResult> {
+/** Executes an operation whose cost depends on the rows that it finds, and stops it if the cost exceeds the budget. */
+async function executeWithCostMeter(
+  operation: PreparedOperation,
+  budget: CostBudget,
+): Promise<ExecutionResult> {
+  const context = operation.contextValue;
   const costMeter = new CostMeter(budget);
-  const { store, deadlineAt, signal } = operation.contextValue;
-  // Each execution has a context of its own. A copy would lack the hidden properties of Apollo Server.
-  Object.assign(operation.contextValue, {
-    costMeter,
-    store: store.during({ deadlineAt, signal: costMeter.signalWith(signal), groupBudget: new GroupBudget() }),
+  const store = context.store.during({
+    deadlineAt: context.deadlineAt,
+    signal: costMeter.extendSignal(context.signal),
+    groupBudget: new GroupBudget(),
   });
-  const result = await run(operation);
-  return costMeter.stoppedBy === null ? result : { errors: [costMeter.stoppedBy], data: null };
+  // The context is changed in place, because a copy would lack the hidden properties of Apollo Server. That is safe:
+  // each execution has its own context.
+  Object.assign(context, { costMeter, store });
+
+  const result = await executeAndLimitSize(operation);
+  if (costMeter.stoppedBy !== null) return { errors: [costMeter.stoppedBy], data: null };
+  return result;
 }
 
-function run(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
+/** Executes the precomputed plan, or else uses graphql-js. A result that is too large is replaced by an error. */
+function executeAndLimitSize(operation: PreparedOperation): ExecutionResult | Promise<ExecutionResult> {
   const { plan, contextValue, variableValues, hideSuggestions, rootValue } = operation;
   const result =
     plan === null
       ? execute(operation)
       : executePlan(plan, { contextValue, variableValues, hideSuggestions, rootValue });
+
   return result instanceof Promise
     ? result.then((settled) => limitResponse(settled, operation))
     : limitResponse(result, operation);

@@ -1,21 +1,38 @@
-import { getVariableValues, valueFromASTUntyped, visit } from 'graphql';
+import { getVariableValues, valueFromASTUntyped, visit, type ValueNode } from 'graphql';
 import { asObject } from '../base/json.js';
 import type { PreparedOperation } from './prepare-operation.js';
 
-/** True if the document has a read that no cache may answer: a LINEARIZABLE read, or a read with a bookmark. */
-export function hasFreshRead({ schema, document, variableValues, contextValue }: PreparedOperation): boolean {
-  const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
+/**
+ * True if no cache may answer the operation, because an argument `read` in its document asks for fresh data: either
+ * with LINEARIZABLE consistency, or with a bookmark, which names a write that the result must include.
+ */
+export function hasFreshRead(operation: PreparedOperation): boolean {
   let isFound = false;
-  visit(document, {
+  visit(operation.document, {
     Argument({ name, value }) {
       if (isFound || name.value !== 'read') return;
-      const used = new Set<string>();
-      visit(value, { Variable: (variable) => void used.add(variable.name.value) });
-      const usedDefinitions = definitions.filter(({ variable }) => used.has(variable.name.value));
-      const { coerced } = getVariableValues(schema, usedDefinitions, variableValues ?? {}, { maxErrors: 1 });
-      const { consistency, bookmark } = asObject(valueFromASTUntyped(value, coerced));
+
+      const { consistency, bookmark } = asObject(evaluateArgument(value, operation));
       isFound = consistency === 'LINEARIZABLE' || bookmark != null;
     },
   });
   return isFound;
+}
+
+/** Returns the value of an argument with its variables filled in. Coerces only the variables that the argument uses. */
+function evaluateArgument(
+  value: ValueNode,
+  { schema, variableValues, contextValue }: PreparedOperation,
+): unknown {
+  const usedNames = new Set<string>();
+  visit(value, {
+    Variable({ name }) {
+      usedNames.add(name.value);
+    },
+  });
+
+  const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
+  const usedDefinitions = definitions.filter(({ variable }) => usedNames.has(variable.name.value));
+  const { coerced } = getVariableValues(schema, usedDefinitions, variableValues ?? {}, { maxErrors: 1 });
+  return valueFromASTUntyped(value, coerced);
 }

@@ -19,19 +19,22 @@ interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 
   readonly observers: readonly OperationObserver[];
 }
 
-const none: readonly string[] = [];
+const noCodes: readonly string[] = [];
 
-/** Follows one operation through the pipeline, and tells the observers. */
+/** Records the progress of one GraphQL operation, and reports it to the observers: logs, metrics and traces. */
 export class OperationTracker implements ObservedOperation, ReadObserver {
   readonly requestId: string;
   readonly subject: string;
   readonly transport: Transport;
   readonly traceContext: TraceContext | null;
   readonly startedAt: number;
+  /** The text of the document. Null until it is known. */
   text: string | null = null;
+  /** The operation within its document. Null until the document is validated. */
   definition: OperationDefinitionNode | null = null;
+  /** True once the operation has passed all checks. */
   isAdmitted = false;
-  /** Of a mutation that was admitted. */
+  /** The idempotency keys of a mutation, once they are checked. Null for other operations. */
   idempotencyKeys: IdempotencyKeys | null = null;
   readonly #clock: Clock;
   readonly #observers: readonly OperationObserver[];
@@ -60,23 +63,24 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
     return Math.max(0, this.elapsedMs - idleMs);
   }
 
-  /** True for a live query, too. */
+  /** True for a subscription, and for a live query (`query @live`). */
   get isSubscription(): boolean {
     return this.definition !== null && kindOf(this.definition) === OperationTypeNode.SUBSCRIPTION;
   }
 
-  /** Only the first call counts. */
+  /** Reports that the operation has passed all checks. Further calls do nothing. */
   admit(): void {
     if (this.isAdmitted) return;
     this.isAdmitted = true;
     for (const observer of this.#observers) observer.started?.(this);
   }
 
-  /** An own mutation runs again. */
+  /** Reports that the custom mutation with this name is run again. */
   reportRepetition(name: string): void {
     for (const observer of this.#observers) observer.repeated?.(name);
   }
 
+  /** Reports the number of rows that a read has examined in a Tarantool space. */
   reportExamined(space: string, rows: number): void {
     for (const observer of this.#observers) observer.examined?.(space, rows);
   }
@@ -86,30 +90,33 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
     for (const observer of this.#observers) observer.readEnded?.(this, read, durationMs);
   }
 
-  /** One result is ready. Unless more may follow, that is the end. */
+  /** Reports one event of a subscription, or ends any other operation. */
   reportResult(errors: readonly GraphQLFormattedError[] | undefined): void {
     if (!this.isSubscription) {
       this.end(errors);
       return;
     }
-    const codes = codesOf(errors);
+
+    const codes = listErrorCodes(errors);
     for (const observer of this.#observers) observer.eventSent?.(this, codes);
   }
 
-  /** Only the first call counts. */
+  /** Reports the end of the operation, with its errors. Further calls do nothing. */
   end(errors?: readonly GraphQLFormattedError[]): void {
-    if (!this.#hasEnded) this.endWith(codesOf(errors));
+    if (!this.#hasEnded) this.endWith(listErrorCodes(errors));
   }
 
+  /** Reports the end of the operation, with the codes of its errors. Further calls do nothing. */
   endWith(codes: readonly string[]): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     if (this.#observers.length === 0) return;
+
     const result = { durationMs: this.#clock.now() - this.startedAt, codes };
     for (const observer of this.#observers) observer.completed?.(this, result);
   }
 }
 
-function codesOf(errors: readonly GraphQLFormattedError[] | undefined): readonly string[] {
-  return errors === undefined ? none : errors.map(({ extensions }) => String(extensions?.['code']));
+function listErrorCodes(errors: readonly GraphQLFormattedError[] | undefined): readonly string[] {
+  return errors === undefined ? noCodes : errors.map(({ extensions }) => String(extensions?.['code']));
 }

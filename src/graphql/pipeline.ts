@@ -12,7 +12,7 @@ import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js
 import type { OwnOperation } from '../extensions/declaration.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
 import {
-  authorizedFieldsOf,
+  collectAuthorizedFields,
   fieldPermissionsOf,
   type FieldPermissions,
 } from './authorization/permission-table.js';
@@ -26,41 +26,49 @@ import {
 import type { ErrorCode } from './errors/error-codes.js';
 import { createErrorHandler, type ErrorHandler, type FailedOperation } from './errors/error-handler.js';
 import { formatError } from './errors/format-error.js';
-import { headOf } from './errors/http-error.js';
+import { decideRefusalHead } from './errors/http-error.js';
 import { executePrepared } from './execute-prepared.js';
 import { addCostMeter } from './limits/cost-meter.js';
 import type { OperationTracker } from './operation-tracker.js';
 import {
-  createPrepare,
-  type Prepare,
+  createOperationPreparer,
+  isPrepared,
+  type PrepareOperation,
   type PreparedOperation,
   type PrepareOptions,
 } from './prepare-operation.js';
-import { resolvers as ownResolvers } from './resolvers.js';
-import { resuming, type Resume, type Resumption } from './resuming.js';
-import { createSubscribe, type Subscribe } from './subscriptions.js';
+import { resolvers as defaultResolvers } from './resolvers.js';
+import { resumeAcrossReleases, type ResumeOperation, type Resumption } from './resuming.js';
+import { createSubscriptionOpener, type OpenSubscription } from './subscriptions.js';
 
 export interface PipelineOptions extends ContextOptions, PrepareOptions, Pick<SchemaOptions, 'federation'> {
   readonly logger: Logger;
   readonly authenticator: Authenticator;
-  /** Beside those of the gateway. Default: those of resolvers.ts. */
+  /** Resolver classes to serve in addition to the built-in resolvers. Default: the list in resolvers.ts. */
   readonly resolvers?: readonly ClassType[] | undefined;
-  /** Those of the project. */
+  /** The custom operations of the project. */
   readonly operations?: readonly OwnOperation[] | undefined;
-  /** Resolves to the pipeline for new operations, after a replacement in progress. Default: this one. */
+  /**
+   * Resolves to the pipeline that serves new operations, once a release in progress has ended. Default: this pipeline.
+   */
   readonly served?: () => Promise<Pipeline>;
 }
 
-/** What the response to an operation over HTTP has. */
+/** The HTTP response to an operation. */
 export interface HttpResult {
   readonly status: number;
   readonly headers: Iterable<readonly [string, string]>;
   readonly result: FormattedExecutionResult;
 }
 
+/** An `ExecutionResult` whose properties may also be explicitly undefined. */
 type OperationResult = { readonly [Key in keyof ExecutionResult]: ExecutionResult[Key] | undefined };
 
-/** The steps of an operation that are the same on every transport: authenticate, create a context, prepare, format the result. */
+/**
+ * The steps of an operation that are the same on every transport: authenticate, create a context, prepare (run all
+ * checks), execute, and format the result. A pipeline serves one schema. A release of a new schema replaces the
+ * pipeline, and open subscriptions move to its successor.
+ */
 export class Pipeline {
   readonly schema: GraphQLSchema;
   readonly permissions: FieldPermissions;
@@ -68,34 +76,52 @@ export class Pipeline {
   readonly authenticator: Authenticator;
   /** Must be called when the operation is received: its deadline counts from here. */
   readonly createContext: (source: OperationSource) => GatewayContext;
-  readonly prepare: Prepare;
-  readonly subscribe: (prepared: PreparedOperation) => ReturnType<Subscribe>;
+  readonly prepare: PrepareOperation;
+  readonly subscribe: (prepared: PreparedOperation) => ReturnType<OpenSubscription>;
   readonly handleErrors: ErrorHandler;
   readonly #options: PipelineOptions;
-  readonly #subscribe: Subscribe;
+  readonly #openSubscription: OpenSubscription;
   readonly #replaced = new AbortController();
 
   constructor(options: PipelineOptions) {
-    const { spaces, resolvers = ownResolvers, operations = [], served = async () => this } = options;
+    const { spaces, resolvers = defaultResolvers, operations = [], served = async () => this } = options;
     const schema = buildGatewaySchema(spaces, resolvers, operations, options);
     const permissions = fieldPermissionsOf(schema, {
       ...clusterPermissionsOf(spaces),
-      ...authorizedFieldsOf(resolvers),
+      ...collectAuthorizedFields(resolvers),
     });
+
     addCostMeter(schema);
     addFieldAuthorization(schema, permissions);
+
     this.#options = options;
     this.schema = schema;
     this.permissions = permissions;
     this.authenticator = options.authenticator;
-    this.createContext = createContextFactory(options, async () => (await served()) !== this);
+
+    const isReplaced = async () => (await served()) !== this;
+    this.createContext = createContextFactory(options, isReplaced);
     this.handleErrors = createErrorHandler(schema, { ...options, permissions });
-    this.prepare = createPrepare(schema, { ...options, permissions, handleErrors: this.handleErrors });
-    this.#subscribe = createSubscribe(this.#format.bind(this), options, this.#replaced.signal);
+    this.prepare = createOperationPreparer(schema, {
+      ...options,
+      permissions,
+      handleErrors: this.handleErrors,
+    });
+    this.#openSubscription = createSubscriptionOpener(
+      this.#format.bind(this),
+      options,
+      this.#replaced.signal,
+    );
+
     this.subscribe = async (prepared) => {
-      const results = await this.#subscribe(prepared);
-      if (!(Symbol.asyncIterator in results)) return results;
-      return resuming(results, async (resumption) => (await served()).#resume(prepared, resumption));
+      const results = await this.#openSubscription(prepared);
+      const isStream = Symbol.asyncIterator in results;
+      if (!isStream) return results;
+
+      return resumeAcrossReleases(results, async (resumption) => {
+        const successor = await served();
+        return successor.#resume(prepared, resumption);
+      });
     };
   }
 
@@ -105,41 +131,53 @@ export class Pipeline {
   }
 
   /** Executes a query or a mutation over HTTP, or formats its refusal. */
-  async execute(prepared: ReturnType<Prepare>, { tracker, identity }: GatewayContext): Promise<HttpResult> {
-    if (!('document' in prepared)) {
-      const { status, headers } = headOf(prepared);
+  async execute(
+    prepared: ReturnType<PrepareOperation>,
+    { tracker, identity }: GatewayContext,
+  ): Promise<HttpResult> {
+    if (!isPrepared(prepared)) {
+      const { status, headers } = decideRefusalHead(prepared);
       const errors = this.formatErrors(prepared, tracker);
       return { status, headers: Object.entries(headers), result: { errors } };
     }
+
     const operation = { tracker, identity, document: prepared.document, variables: prepared.variableValues };
-    const result = this.formatResult(await executePrepared(prepared), operation);
+    const executed = await executePrepared(prepared);
+    const result = this.formatResult(executed, operation);
     // Without data nothing was executed: the variables are invalid.
     return { status: result.data === undefined ? 400 : 200, headers: [], result };
   }
 
-  /** Continues a subscription of an earlier pipeline, if it still passes all checks. */
-  async #resume(earlier: PreparedOperation, { after = null, events }: Resumption): ReturnType<Resume> {
-    const { operationName, variableValues: variables, contextValue: begun } = earlier;
-    const { tracker, transport, byGet, signal } = begun;
+  /**
+   * Continues a subscription of an earlier pipeline. Resolves to its further results or, if it no longer passes the
+   * checks, to a final error result as JSON.
+   */
+  async #resume(
+    earlier: PreparedOperation,
+    { after = null, events }: Resumption,
+  ): ReturnType<ResumeOperation> {
+    const { operationName, variableValues: variables, contextValue: earlierContext } = earlier;
+    const { tracker, transport, byGet, signal } = earlierContext;
     const context = this.createContext({
       tracker,
       transport,
       byGet,
       signal,
-      identity: begun.authenticated,
+      identity: earlierContext.authenticated,
       requestId: tracker.requestId,
       idempotencyKey: null,
     });
-    const { identity } = context;
-    const prepared = this.prepare(
-      { query: tracker.text, operationName, variables },
-      { ...context, resumeAfter: after },
-    );
-    const results = 'document' in prepared ? await this.#subscribe(prepared, events) : { errors: prepared };
-    if (Symbol.asyncIterator in results) return results;
-    return JSON.stringify(
-      this.formatResult(results, { tracker, identity, document: earlier.document, variables }),
-    );
+
+    const request = { query: tracker.text, operationName, variables };
+    const prepared = this.prepare(request, { ...context, resumeAfter: after });
+    const results = isPrepared(prepared)
+      ? await this.#openSubscription(prepared, events)
+      : { errors: prepared };
+    const isStream = Symbol.asyncIterator in results;
+    if (isStream) return results;
+
+    const operation = { tracker, identity: context.identity, document: earlier.document, variables };
+    return JSON.stringify(this.formatResult(results, operation));
   }
 
   /** Calls back when the identity expires; long-lived connections must then close. Never calls back after the signal. */
@@ -159,19 +197,25 @@ export class Pipeline {
     return formatted;
   }
 
-  /** As `formatResult`, for an operation that ends without a result. */
+  /** Formats the errors of an operation that has no result, and reports its end to the observers. */
   formatErrors(errors: readonly GraphQLError[], tracker: OperationTracker): readonly GraphQLFormattedError[] {
     const { errors: formatted = [] } = this.#format({ errors }, { tracker });
     tracker.end(formatted);
     return formatted;
   }
 
-  #format({ data, errors, extensions }: OperationResult, failed: FailedOperation): FormattedExecutionResult {
-    if (errors) this.handleErrors(errors, failed);
-    return {
-      ...(errors && { errors: errors.map((error) => formatError(error.toJSON(), error)) }),
-      ...(data !== undefined && { data }),
-      ...(extensions && { extensions }),
-    };
+  /** Adds details to the errors, logs internal causes, and converts the result for the client. */
+  #format(
+    { data, errors, extensions }: OperationResult,
+    operation: FailedOperation,
+  ): FormattedExecutionResult {
+    const formatted: FormattedExecutionResult = {};
+    if (errors) {
+      this.handleErrors(errors, operation);
+      formatted.errors = errors.map((error) => formatError(error.toJSON(), error));
+    }
+    if (data !== undefined) formatted.data = data;
+    if (extensions) formatted.extensions = extensions;
+    return formatted;
   }
 }

@@ -6,34 +6,43 @@ import type { GatewayContext } from './context.js';
 
 export type Plugin = ApolloServerPlugin<GatewayContext & PluginContext>;
 
-/** @deprecated The plugins of a clone. They come before those in `plugins.ts` of a project: docs/apollo.md. */
+/**
+ * Apollo Server plugins for users who run a clone of this repository. They are called before the project's plugins.
+ * @deprecated Export plugins from `plugins.ts` beside the project's `config.yaml`: docs/apollo.md.
+ */
 export const plugins: readonly Plugin[] = [];
 
-/** An own operation can depend on the subject, and on any claim. */
-export const cacheKeyOf = ({ identity, store }: GatewayContext): string =>
+/**
+ * Returns a key that is equal only for callers who may share cached results. `store.key` stands for the caller's access
+ * to rows; a custom operation can also depend on the subject and on any claim of the token.
+ */
+export const buildCallerCacheKey = ({ identity, store }: GatewayContext): string =>
   JSON.stringify([identity.subject, store.key, identity.claims]);
 
-/** What plugins get as `contextValue`. */
-export const pluginContextOf = (context: GatewayContext): GatewayContext & PluginContext => ({
+/** Returns the object that plugins get as `contextValue`. */
+export const createPluginContext = (context: GatewayContext): GatewayContext & PluginContext => ({
   ...context,
   caller: callerOf(context.identity),
-  cacheKey: cacheKeyOf(context),
+  cacheKey: buildCallerCacheKey(context),
 });
 
 /** @throws OperatorError if there are plugins that nothing would call */
-export function checkPlugins(all: readonly unknown[], settings: { readonly directExecution: boolean }): void {
-  if (all.length === 0 || !settings.directExecution) return;
+export function checkPlugins(
+  pluginList: readonly unknown[],
+  settings: { readonly directExecution: boolean },
+): void {
+  if (pluginList.length === 0 || !settings.directExecution) return;
   throw new OperatorError('Conflicting settings', [
     'DIRECT_EXECUTION is on, but only Apollo Server calls plugins: unset it, or remove the plugins from plugins.ts',
   ]);
 }
 
-/** The name by which Apollo Server knows one of its own plugins. */
+/** Returns the id of one of Apollo Server's built-in plugins, or undefined for any other plugin. */
 export const readPluginId = (plugin: object): unknown => Reflect.get(plugin, '__internal_plugin_id__');
 
 /**
- * True if the list has `ApolloServerPluginDisableSuggestions`. The plugin edits the errors of Apollo Server's validation, but clients
- * get the errors of the pipeline.
+ * True if the list has `ApolloServerPluginDisableSuggestions`. That plugin only edits the errors of Apollo Server's
+ * validation. Clients get the errors of the gateway's own validation, which must therefore hide suggestions itself.
  */
-export const disablesSuggestions = (all: readonly object[]): boolean =>
-  all.some((plugin) => readPluginId(plugin) === 'DisableSuggestions');
+export const disablesSuggestions = (pluginList: readonly object[]): boolean =>
+  pluginList.some((plugin) => readPluginId(plugin) === 'DisableSuggestions');

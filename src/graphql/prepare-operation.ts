@@ -19,7 +19,7 @@ import {
 } from './documents.js';
 import type { ErrorHandler } from './errors/error-handler.js';
 import { GraphQLHttpError } from './errors/http-error.js';
-import { collectFields, fragmentsOf } from './execution/collect-fields.js';
+import { collectFields, indexFragments } from './execution/collect-fields.js';
 import { createPlanner, type OperationPlan } from './execution/plan.js';
 import { createCostCheck } from './limits/cost-check.js';
 import type { CostBudget } from './limits/cost-meter.js';
@@ -42,11 +42,11 @@ export interface OperationRequest {
 /** An operation that passed all checks. */
 export interface PreparedOperation extends ExecutionArgs {
   readonly contextValue: GatewayContext;
-  /** Null if graphql-js must execute it. */
+  /** The precomputed execution plan. Null if graphql-js must execute the operation. */
   readonly plan: OperationPlan | null;
-  /** Null if its estimated cost is within the limit. */
+  /** The cost limit to enforce during execution. Null if the estimated cost is within the limit. */
   readonly budget: CostBudget | null;
-  /** Null unless it is a live query. */
+  /** The details of a live query, whose result is sent again whenever it changes. Null for other operations. */
   readonly live: LiveOperation | null;
 }
 
@@ -55,7 +55,7 @@ const charactersPerToken = 4_000;
 
 export interface PrepareOptions extends DocumentOptions {
   readonly spaces: readonly Space[];
-  /** Whether Apollo Server parses and validates each document again for its plugins, which the rate limit must count. */
+  /** True if Apollo Server may parse and validate documents again for its plugins, which the rate limit must count. */
   readonly hasPlugins?: boolean;
   /** Null for no rate limit. */
   readonly rateLimiter: RateLimiter | null;
@@ -64,15 +64,29 @@ export interface PrepareOptions extends DocumentOptions {
 }
 
 /** Runs all checks, the cheapest first. Returns the operation, or its errors. */
-export type Prepare = (
+export type PrepareOperation = (
   request: OperationRequest,
   context: GatewayContext,
 ) => PreparedOperation | readonly GraphQLError[];
 
-export function createPrepare(
+/** True if the request passed all checks; false if `result` is the list of errors that refuse it. */
+export const isPrepared = (
+  result: PreparedOperation | readonly GraphQLError[],
+): result is PreparedOperation => 'document' in result;
+
+/** A request on its way through the checks. */
+interface PendingRequest {
+  readonly request: OperationRequest;
+  readonly context: GatewayContext;
+  /** Takes further tokens from the caller's rate limit, for expensive work. */
+  readonly charge: (tokens: number) => void;
+}
+
+/** Creates the function that takes a request through all checks that precede its execution, on any transport. */
+export function createOperationPreparer(
   schema: GraphQLSchema,
   options: PrepareOptions & { readonly permissions: FieldPermissions; readonly handleErrors: ErrorHandler },
-): Prepare {
+): PrepareOperation {
   const { trustedDocuments, permissions, handleErrors } = options;
   const persistedQueries = new PersistedQueries(trustedDocuments);
   const prepareDocument = createDocumentCache(schema, options);
@@ -84,68 +98,112 @@ export function createPrepare(
     maxRootFields: options.limits.rootFields,
   });
 
-  return ({ query, operationName, variables, extensions }, contextValue) => {
-    const { tracker, identity } = contextValue;
-    // An operation is charged once, at its start.
-    const rateLimiter = contextValue.isResumed ? null : options.rateLimiter;
-    const charge = (tokens: number) => rateLimiter?.charge(identity.subject, tokens);
+  /** Parses and validates the document, and picks the requested operation from it. */
+  function parseOperation(
+    text: string,
+    { request, context, charge }: PendingRequest,
+  ): ValidOperation | readonly GraphQLError[] {
+    const { operationName, variables, extensions } = request;
+    const { tracker, identity } = context;
+
+    const parsed = prepareDocument(text);
+    if (parsed.isNew || options.hasPlugins === true) charge(Math.floor(text.length / charactersPerToken));
+    if ('errors' in parsed) {
+      handleErrors(parsed.errors, { tracker, identity, document: parsed.document, operationName, variables });
+      return parsed.errors;
+    }
+
+    const { document } = parsed;
+    const operation = getOperationAST(document, operationName);
+    if (operation == null) return [createUnknownOperationError(operationName)];
+    return { document, operation, variables, extensions };
+  }
+
+  /** Checks transport, cost and permissions, and sets up the context of a mutation. Stops at the first error. */
+  function checkAndSetUp(
+    valid: ValidOperation,
+    { context, charge }: PendingRequest,
+  ): Pick<PreparedOperation, 'budget' | 'live'> | GraphQLError {
+    const transportError = checkOperationType(kindOf(valid.operation), context);
+    if (transportError !== null) return transportError;
+
+    const live = inspectLive(valid);
+    if (live instanceof GraphQLError) return live;
+
+    const budget = checkCost(valid, charge);
+    if (budget instanceof GraphQLError) return budget;
+
+    const permissionError = authorize(valid, context.identity);
+    if (permissionError !== null) return permissionError;
+
+    const keyError = setUpIdempotencyKeys(valid, context);
+    if (keyError !== null) return keyError;
+
+    const transactionError = beginTransaction(schema, valid, context);
+    if (transactionError !== null) return transactionError;
+
+    return { budget, live };
+  }
+
+  return (request, context) => {
+    const { tracker, identity } = context;
+
+    // A subscription that resumes after a change of the schema was already charged at its start.
+    const rateLimiter = context.isResumed ? null : options.rateLimiter;
     const waitMs = rateLimiter?.take(identity.subject) ?? 0;
     if (waitMs > 0) return [rateLimited(waitMs)];
-    const tooDeep = checkVariableDepth(variables);
-    if (tooDeep !== null) return [tooDeep];
-    const found = persistedQueries.find({ query, extensions });
-    if (found instanceof GraphQLError) return [found];
-    if (found.text === '') return [noQuery()];
-    tracker.text = found.text;
-    const prepared = prepareDocument(found.text);
-    if (prepared.isNew || options.hasPlugins === true) {
-      charge(Math.floor(found.text.length / charactersPerToken));
-    }
-    if ('errors' in prepared) {
-      const { document, errors } = prepared;
-      handleErrors(errors, { tracker, identity, document, operationName, variables });
-      return errors;
-    }
-    const { document } = prepared;
-    const operation = getOperationAST(document, operationName);
-    if (operation == null) return [unresolved(operationName)];
+
+    const depthError = checkVariableDepth(request.variables);
+    if (depthError !== null) return [depthError];
+
+    const query = persistedQueries.find(request);
+    if (query instanceof GraphQLError) return [query];
+    if (query.text === '') return [createNoQueryError()];
+    tracker.text = query.text;
+
+    const charge = (tokens: number) => rateLimiter?.charge(identity.subject, tokens);
+    const pending = { request, context, charge };
+    const parsed = parseOperation(query.text, pending);
+    const isValid = 'operation' in parsed;
+    if (!isValid) return parsed;
+    const { document, operation } = parsed;
     tracker.definition = operation;
-    const valid = { document, operation, variables, extensions };
-    const live = checkOperationType(kindOf(operation), contextValue) ?? inspectLive(valid);
-    if (live instanceof GraphQLError) return [live];
-    const budget = checkCost(valid, charge);
-    if (budget instanceof GraphQLError) return [budget];
-    const error =
-      authorize(valid, identity) ??
-      checkIdempotencyKey(valid, contextValue) ??
-      beginTransaction(schema, valid, contextValue);
-    if (error !== null) return [error];
-    persistedQueries.remember(found);
-    trustedDocuments?.logUntrusted(found.text, operation.name?.value);
+
+    const checked = checkAndSetUp(parsed, pending);
+    if (checked instanceof GraphQLError) return [checked];
+
+    persistedQueries.remember(query);
+    trustedDocuments?.logUntrusted(query.text, operation.name?.value);
     tracker.admit();
+
     return {
       schema,
       hideSuggestions: hidesSuggestions(options),
       document,
-      operationName,
-      variableValues: variables,
-      contextValue,
-      // V8 copies an object faster if the copy gets no new property.
+      operationName: request.operationName,
+      variableValues: request.variables,
+      contextValue: context,
+      // Subscriptions copy this object with each event as `rootValue`. V8 copies faster if no property is new.
       rootValue: undefined,
       plan: plan(document, operation),
-      budget,
-      live,
+      budget: checked.budget,
+      live: checked.live,
     };
   };
 }
 
-/** Returns the error of an invalid key, before any mutation is applied. */
-function checkIdempotencyKey(
+/**
+ * Registers the idempotency key and the root fields of a mutation. Returns an error if the key is invalid, or else
+ * null.
+ */
+function setUpIdempotencyKeys(
   { document, operation, extensions }: ValidOperation,
   { idempotencyKeys, tracker }: GatewayContext,
 ): GraphQLError | null {
   if (operation.operation !== OperationTypeNode.MUTATION) return null;
-  const responseKeys = [...collectFields([operation.selectionSet], fragmentsOf(document)).keys()];
+
+  const rootFields = collectFields([operation.selectionSet], indexFragments(document));
+  const responseKeys = [...rootFields.keys()];
   try {
     idempotencyKeys.begin(extensions?.['idempotencyKey'], responseKeys);
   } catch (error) {
@@ -155,11 +213,11 @@ function checkIdempotencyKey(
   return null;
 }
 
-const noQuery = (): GraphQLHttpError =>
+const createNoQueryError = (): GraphQLHttpError =>
   new GraphQLHttpError('The request has no query', { code: 'BAD_REQUEST' }, { status: 400, headers: {} });
 
-/** The messages of graphql-js. */
-function unresolved(operationName: string | null | undefined): GraphQLError {
+/** Creates the error for a missing or unknown operation name, with the message that graphql-js uses. */
+function createUnknownOperationError(operationName: string | null | undefined): GraphQLError {
   const message =
     operationName == null
       ? 'Must provide operation name if query contains multiple operations.'

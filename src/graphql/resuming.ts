@@ -3,7 +3,8 @@ import type { RecordContext } from '../records/context.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
 
 /*
- * After a release, each open operation passes the checks of the new API, and runs there:
+ * A release replaces the schema (the API) of a running gateway. Each open subscription or live query must then pass
+ * the checks of the new API, and continues there:
  *
  * | operation               | moves                                       | continues                         |
  * | ----------------------- | ------------------------------------------- | --------------------------------- |
@@ -15,13 +16,13 @@ import { DeclarationReplacedError } from '../records/query/position.js';
 
 /** Where an operation continues in the new API. */
 export interface Resumption {
-  /** A position or a cursor in the log of changes. */
+  /** For a subscription to row changes: the position or cursor in the change log after which it continues. */
   readonly after?: RecordContext['resumeAfter'];
-  /** The open source of events, which does not depend on the declaration. */
+  /** For any other subscription: its open source of events, which does not depend on the schema. */
   readonly events?: AsyncIterator<unknown>;
 }
 
-/** Ends the results of an operation in the API that was replaced. */
+/** Thrown by a stream of results to say that its operation must continue in the new API. */
 export class ApiReplacedError extends Error {
   override readonly name = 'ApiReplacedError';
   readonly resumption: Resumption;
@@ -33,34 +34,44 @@ export class ApiReplacedError extends Error {
 }
 
 /** Resolves to the further results, or to the last result if the new API refuses the operation. */
-export type Resume = (resumption: Resumption) => Promise<ClosableGenerator<string> | string>;
+export type ResumeOperation = (resumption: Resumption) => Promise<ClosableGenerator<string> | string>;
 
-/** Continues the results of an operation whenever the API is replaced, without a gap. */
-export function resuming(first: ClosableGenerator<string>, resume: Resume): ClosableGenerator<string> {
-  let results = first;
+/** Wraps a stream of JSON results so that it continues without a gap whenever the API is replaced. */
+export function resumeAcrossReleases(
+  initialResults: ClosableGenerator<string>,
+  resume: ResumeOperation,
+): ClosableGenerator<string> {
+  let results = initialResults;
   let isOpen = true;
+
   const close = async (): Promise<typeof end> => {
     isOpen = false;
     await results.return(undefined);
     return end;
   };
+
   const next = async (): Promise<IteratorResult<string, undefined>> => {
     try {
-      return await (isOpen ? results.next() : close());
+      // The client can leave while `resume` is pending. The resumed stream must then be closed too.
+      if (!isOpen) return await close();
+      return await results.next();
     } catch (error) {
       const resumed = await resume(findResumption(error));
       if (typeof resumed === 'string') {
+        // The new API refuses the operation: send its errors as the last result.
         await close();
         return { done: false, value: resumed };
       }
+
       results = resumed;
       return next();
     }
   };
+
   return createGenerator(next, close);
 }
 
-/** @throws the error, unless a release has caused it */
+/** Returns where to continue after an error that a release has caused. Rethrows any other error. */
 function findResumption(error: unknown): Resumption {
   if (error instanceof ApiReplacedError) return error.resumption;
   if (error instanceof DeclarationReplacedError) return { after: error.after };
@@ -68,7 +79,7 @@ function findResumption(error: unknown): Resumption {
 }
 
 /** Puts an event that was read already in front of its source. */
-export function startingWith(event: unknown, events: AsyncIterator<unknown>): AsyncIterator<unknown> {
+export function prependEvent(event: unknown, events: AsyncIterator<unknown>): AsyncIterator<unknown> {
   let isRead = false;
   return {
     async next() {

@@ -5,9 +5,9 @@ import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { OperationTracker } from './operation-tracker.js';
 import type { Pipeline } from './pipeline.js';
-import type { PreparedOperation } from './prepare-operation.js';
+import { isPrepared, type PreparedOperation } from './prepare-operation.js';
 
-interface Run {
+interface RunOptions {
   readonly pipeline: Pipeline;
   readonly tracker: OperationTracker;
   /** Sends a result, as JSON, to the client. The next event is read after it resolves. */
@@ -20,21 +20,27 @@ interface Run {
  */
 export async function runOperation(
   prepared: PreparedOperation | readonly GraphQLError[],
-  { pipeline, tracker, next }: Run,
+  { pipeline, tracker, next }: RunOptions,
 ): Promise<void> {
-  if (!('document' in prepared)) {
+  if (!isPrepared(prepared)) {
     const errors = pipeline.formatErrors(prepared, tracker);
     return next(JSON.stringify({ errors }));
   }
+
   const { document, variableValues: variables, contextValue } = prepared;
   const operation = { tracker, identity: contextValue.identity, document, variables };
   try {
     const result = isSubscription(prepared)
       ? await pipeline.subscribe(prepared)
       : await executePrepared(prepared);
-    if (!(Symbol.asyncIterator in result))
-      return await next(JSON.stringify(pipeline.formatResult(result, operation)));
-    for await (const text of untilAborted(result, contextValue.signal)) await next(text);
+
+    if (Symbol.asyncIterator in result) {
+      closeOnAbort(result, contextValue.signal);
+      for await (const json of result) await next(json);
+    } else {
+      const formatted = pipeline.formatResult(result, operation);
+      await next(JSON.stringify(formatted));
+    }
   } catch (error) {
     // Thrown by the event source of a subscription, not by graphql-js.
     const errors = [new GraphQLError(String(error), { originalError: asError(error) })];
@@ -44,16 +50,15 @@ export async function runOperation(
   }
 }
 
-/** True for a live query, too. */
+/** True for a subscription, and for a live query (`query @live`). */
 export function isSubscription(operation: PreparedOperation): boolean {
   const definition = getOperationAST(operation.document, operation.operationName);
   return definition != null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
 }
 
 /** Closes the event source when the signal aborts, even while it waits for the next event. */
-function untilAborted<T>(events: AsyncGenerator<T>, signal: CancelSignal): AsyncGenerator<T> {
+function closeOnAbort(events: AsyncGenerator<string>, signal: CancelSignal): void {
   const close = () => void events.return(undefined);
   if (signal.aborted) close();
   else signal.addEventListener('abort', close, { once: true });
-  return events;
 }

@@ -2,41 +2,44 @@ import { randomUUID } from 'node:crypto';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { printGatewaySchema } from './build-schema.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
-import { checkPlugins, disablesSuggestions, plugins as pluginsOfClone, type Plugin } from './plugins.js';
+import { checkPlugins, disablesSuggestions, plugins as repositoryPlugins, type Plugin } from './plugins.js';
 
 interface ApiOptions
   extends Omit<PipelineOptions, 'hasPlugins' | 'disablesSuggestions'>, Omit<ApolloOptions, 'plugins'> {
   /** True to execute without Apollo Server. */
   readonly directExecution: boolean;
-  /** Those of the project. */
+  /** The Apollo Server plugins of the project. */
   readonly plugins?: readonly Plugin[] | undefined;
 }
 
 /** What the files of a project declare. */
 export type ApiSource = Pick<ApiOptions, 'spaces' | 'operations' | 'plugins'>;
 
-/** Everything that derives from one source, with its caches. */
+/** The schema that is built from one `ApiSource`, with everything that executes its operations. */
 interface Api {
   readonly id: string;
   readonly spaces: ApiSource['spaces'];
   readonly pipeline: Pipeline;
-  /** Null with direct execution. */
+  /** Null if operations are executed without Apollo Server. */
   readonly apollo: Apollo | null;
   readonly printSchema: () => string;
 }
 
 /**
- * The API of all transports. Each operation reads `current` once, so a replacement ends no operation and no connection.
- * Subscriptions and live queries continue with the new API: resuming.ts.
+ * Holds the API that all transports serve, and replaces it while the gateway runs. Each operation reads `current` once,
+ * so a replacement ends no operation and no connection. Subscriptions and live queries continue with the new API:
+ * resuming.ts.
  */
 export class ServedApi {
   readonly #options: ApiOptions;
   #current: Api;
   #isStarted = false;
+  /** Resolves when the latest replacement has succeeded or failed. Never rejects. */
   #replacing: Promise<unknown> = Promise.resolve();
 
   constructor(options: ApiOptions) {
-    this.#options = { ...options, served: () => this.#replacing.then(() => this.#current.pipeline) };
+    const waitForCurrentPipeline = () => this.#replacing.then(() => this.#current.pipeline);
+    this.#options = { ...options, served: waitForCurrentPipeline };
     this.#current = createApi(this.#options);
   }
 
@@ -49,21 +52,26 @@ export class ServedApi {
     this.#isStarted = true;
   }
 
-  /** Builds the API of a source, waits for `beforeServing`, and serves it. If either fails, the current one stays. */
+  /** Builds a new API, waits for `beforeServing`, and serves the new API. If a step fails, the current API stays. */
   async replace(source: ApiSource, beforeServing: () => Promise<void>): Promise<void> {
-    let unused = createApi({ ...this.#options, ...source });
-    await unused.apollo?.start();
-    const serve = async (): Promise<void> => {
+    const newApi = createApi({ ...this.#options, ...source });
+    await newApi.apollo?.start();
+
+    // The API that ends up unused is stopped: the old API after a switch, or the new API after a failure.
+    let unusedApi = newApi;
+    const switchToNewApi = async (): Promise<void> => {
       await beforeServing();
-      [this.#current, unused] = [unused, this.#current];
-      unused.pipeline.retire();
+      unusedApi = this.#current;
+      this.#current = newApi;
+      unusedApi.pipeline.retire();
     };
-    const replacing = serve();
-    this.#replacing = Promise.allSettled([replacing]);
+
+    const switching = switchToNewApi();
+    this.#replacing = Promise.allSettled([switching]);
     try {
-      await replacing;
+      await switching;
     } finally {
-      await unused.apollo?.stop();
+      await unusedApi.apollo?.stop();
     }
   }
 
@@ -73,19 +81,25 @@ export class ServedApi {
 }
 
 function createApi(options: ApiOptions): Api {
-  const plugins = [...pluginsOfClone, ...(options.plugins ?? [])];
+  const plugins = [...repositoryPlugins, ...(options.plugins ?? [])];
   checkPlugins(plugins, options);
   const pipeline = new Pipeline({
     ...options,
     hasPlugins: plugins.length > 0,
     disablesSuggestions: disablesSuggestions(plugins),
   });
-  let text: string | undefined;
+
+  let schemaText: string | undefined;
+  const printSchema = (): string => {
+    schemaText ??= printGatewaySchema(pipeline.schema);
+    return schemaText;
+  };
+
   return {
     id: randomUUID(),
     spaces: options.spaces,
     pipeline,
     apollo: options.directExecution ? null : new Apollo(pipeline, { ...options, plugins }),
-    printSchema: () => (text ??= printGatewaySchema(pipeline.schema)),
+    printSchema,
   };
 }

@@ -1,32 +1,28 @@
 import {
   createSourceEventStream,
-  getOperationAST,
   getVariableValues,
-  visit,
   type DocumentNode,
   type ExecutionResult,
   type GraphQLFormattedError,
-  type GraphQLSchema,
   type FormattedExecutionResult,
 } from 'graphql';
 import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
-import { extensionsIn } from '../records/api/feature.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import { GroupBudget } from '../records/store/group-budget.js';
 import type { ContextOptions } from './context.js';
 import type { FailedOperation } from './errors/error-handler.js';
 import { executeShared } from './execute-prepared.js';
-import { collectFields, fragmentsOf } from './execution/collect-fields.js';
-import { createLiveResults } from './live/live-results.js';
-import { cacheKeyOf } from './plugins.js';
+import { createLiveQueryOpener } from './live/live-results.js';
 import type { PreparedOperation } from './prepare-operation.js';
-import { ApiReplacedError, startingWith } from './resuming.js';
+import { ApiReplacedError, prependEvent } from './resuming.js';
+import { buildSubscriptionKey } from './subscription-key.js';
 
 /**
- * Resolves to the results, each as JSON, or to an error. Returning the generator closes the event source. `openEvents` is the source
- * of a subscription that has begun before a release.
+ * Opens a subscription or a live query. Resolves to a stream of JSON results, or to one result with errors. Returning
+ * the generator closes the event source. `openEvents` is the source of a subscription that began under an earlier
+ * schema.
  */
-export type Subscribe = (
+export type OpenSubscription = (
   prepared: PreparedOperation,
   openEvents?: AsyncIterator<unknown>,
 ) => Promise<ClosableGenerator<string> | ExecutionResult>;
@@ -36,79 +32,67 @@ interface SharedResult {
   readonly errors: readonly GraphQLFormattedError[] | undefined;
 }
 
+/** The results of one event for one document, by subscription key. */
+type ResultsByKey = Map<string, Promise<SharedResult>>;
+
 interface EventResults {
-  readonly sharedUntil: number;
-  /** By document and by the key of `keyOf`. */
-  readonly results: Map<DocumentNode, Map<string, Promise<SharedResult>>>;
+  readonly expiresAt: number;
+  readonly byDocument: Map<DocumentNode, ResultsByKey>;
 }
 
-/** An event can be kept for late subscribers, but its results have the related rows of their time. */
-const sharedForMs = 5_000;
-/** All results are dropped after this many characters. */
-const maxSharedLength = 32 * 2 ** 20;
+type FormatResult = (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult;
+type TimingOptions = Pick<ContextOptions, 'clock' | 'requestTimeoutMs'>;
+
+/** How long a result is reused. A late subscriber can get the same event, but the related rows in a result go stale. */
+const resultLifetimeMs = 5_000;
+/** The cache of results is emptied whenever this many characters of JSON have been produced. */
+const maxCachedCharacters = 32 * 2 ** 20;
 
 /**
- * Executes subscriptions. Identical ones (document, operation, variables and key of the store) share the execution and the JSON of
- * each event; the transport adds the id of the operation.
+ * Creates the function that opens subscriptions and live queries. `replaced` aborts when the gateway serves a new
+ * schema. The streams then throw `ApiReplacedError`, which tells the caller where to resume them.
  */
-export function createSubscribe(
-  format: (result: ExecutionResult, operation: FailedOperation) => FormattedExecutionResult,
-  { clock, requestTimeoutMs }: Pick<ContextOptions, 'clock' | 'requestTimeoutMs'>,
+export function createSubscriptionOpener(
+  format: FormatResult,
+  timing: TimingOptions,
   replaced: AbortSignal,
-): Subscribe {
-  let resultsByEvent = new WeakMap<object, EventResults>();
-  let sharedLength = 0;
-  const openLive = createLiveResults({ format, requestTimeoutMs, replaced });
+): OpenSubscription {
+  const executor = new SharedEventExecutor(format, timing);
+  const openLiveQuery = createLiveQueryOpener({
+    format,
+    requestTimeoutMs: timing.requestTimeoutMs,
+    replaced,
+  });
 
-  function resultOf(event: unknown, prepared: PreparedOperation, key: string): Promise<SharedResult> {
-    if (typeof event !== 'object' || event === null) return executeEvent(event, prepared);
-    const known = resultsByEvent.get(event);
-    const ofEvent: EventResults =
-      known !== undefined && clock.now() < known.sharedUntil
-        ? known
-        : { sharedUntil: clock.now() + sharedForMs, results: new Map() };
-    resultsByEvent.set(event, ofEvent);
-    const ofDocument = ofEvent.results.get(prepared.document) ?? new Map<string, Promise<SharedResult>>();
-    ofEvent.results.set(prepared.document, ofDocument);
-    const result = ofDocument.get(key) ?? executeEvent(event, prepared);
-    ofDocument.set(key, result);
-    return result;
-  }
-
-  async function executeEvent(event: unknown, prepared: PreparedOperation): Promise<SharedResult> {
-    const { contextValue, document, variableValues: variables } = prepared;
-    const deadlineAt = clock.now() + requestTimeoutMs;
-    const result = await executeShared(
-      prepared,
-      { store: contextValue.store.during({ deadlineAt, groupBudget: new GroupBudget() }), deadlineAt },
-      event,
-    );
-    const formatted = format(result, { tracker: contextValue.tracker, document, variables });
-    const json = JSON.stringify(formatted);
-    sharedLength += json.length;
-    if (sharedLength > maxSharedLength) [resultsByEvent, sharedLength] = [new WeakMap(), 0];
-    return { json, errors: formatted.errors };
-  }
-
+  /** Maps each event to the JSON of its result. */
   function followEvents(
     events: AsyncIterator<unknown>,
     prepared: PreparedOperation,
   ): ClosableGenerator<string> {
     const { tracker } = prepared.contextValue;
-    let key: string | undefined;
+    let subscriptionKey: string | undefined;
+    // The position of the last row change in the change log. Stays null for other kinds of events.
     let lastCursor: string | null = null;
+
     const next = async (): Promise<IteratorResult<string, undefined>> => {
-      // A subscriber that is behind would get its remaining changes by the former rules.
+      // A subscriber that is behind must not get its remaining changes under the access rules of the old schema.
       if (replaced.aborted && lastCursor !== null) {
         await events.return?.();
         throw new ApiReplacedError({ after: lastCursor });
       }
-      const { done, value } = await events.next();
+
+      const { done, value: event } = await events.next();
       if (done === true) return end;
-      if (value instanceof RowChange) lastCursor = value.cursor;
-      else if (replaced.aborted) throw new ApiReplacedError({ events: startingWith(value, events) });
-      key ??= keyOf(prepared, value);
-      const { json, errors } = await resultOf(value, prepared, key);
+
+      if (event instanceof RowChange) {
+        lastCursor = event.cursor;
+      } else if (replaced.aborted) {
+        // Other events have no cursor, so the new schema takes over the open source, beginning with this event.
+        throw new ApiReplacedError({ events: prependEvent(event, events) });
+      }
+
+      subscriptionKey ??= buildSubscriptionKey(prepared, event);
+      const { json, errors } = await executor.executeOnce(event, prepared, subscriptionKey);
       tracker.reportResult(errors);
       return { done: false, value: json };
     };
@@ -117,61 +101,85 @@ export function createSubscribe(
 
   return async (prepared, openEvents) => {
     if (prepared.live !== null) {
-      const { schema, variableValues, contextValue } = prepared;
-      const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
-      const { errors } = getVariableValues(schema, definitions, variableValues ?? {}, {
-        hideSuggestions: prepared.hideSuggestions === true,
-      });
-      return errors === undefined ? openLive(prepared, prepared.live) : { errors };
+      const errors = findVariableErrors(prepared);
+      return errors === undefined ? openLiveQuery(prepared, prepared.live) : { errors };
     }
     if (openEvents !== undefined) return followEvents(openEvents, prepared);
+
     const source = await createSourceEventStream(prepared);
-    return Symbol.asyncIterator in source ? followEvents(source[Symbol.asyncIterator](), prepared) : source;
+    const isStream = Symbol.asyncIterator in source;
+    if (!isStream) return source;
+    return followEvents(source[Symbol.asyncIterator](), prepared);
   };
 }
 
-/** Equal for subscriptions of one document that have the same results. */
-function keyOf(prepared: PreparedOperation, event: unknown): string {
-  const { operationName = null, variableValues = null, contextValue } = prepared;
-  // Cursor and filter differ between subscribers, but only select the events. Other resolvers can use their arguments.
-  const variables =
-    event instanceof RowChange
-      ? Object.entries(variableValues ?? {}).filter(([name]) => variablesBelowRoot(prepared).has(name))
-      : variableValues;
-  const caller = isPersonal(prepared) ? cacheKeyOf(contextValue) : contextValue.store.key;
-  return JSON.stringify([operationName, variables, caller]);
+/** Returns undefined if all variables are valid. */
+function findVariableErrors(prepared: PreparedOperation): ExecutionResult['errors'] {
+  const { schema, variableValues, contextValue } = prepared;
+  const definitions = contextValue.tracker.definition?.variableDefinitions ?? [];
+  const hideSuggestions = prepared.hideSuggestions === true;
+  return getVariableValues(schema, definitions, variableValues ?? {}, { hideSuggestions }).errors;
 }
 
-const personalNames = new WeakMap<GraphQLSchema, ReadonlySet<string | undefined>>();
+/**
+ * Executes and serializes each event once for all identical subscriptions. Subscriptions are identical if they have
+ * the same document and the same key, which stands for operation name, variables and the caller's access.
+ */
+class SharedEventExecutor {
+  readonly #format: FormatResult;
+  readonly #timing: TimingOptions;
+  #resultsByEvent = new WeakMap<object, EventResults>();
+  #cachedCharacters = 0;
 
-/** True if the document has the name of a computed field, on any type. */
-function isPersonal({ schema, document }: PreparedOperation): boolean {
-  const names =
-    personalNames.get(schema) ??
-    new Set(
-      [...extensionsIn(schema)].flatMap(([name, member]) => (member.isPersonal ? name.split('.')[1] : [])),
-    );
-  personalNames.set(schema, names);
-  let isFound = false;
-  if (names.size > 0) visit(document, { Field: ({ name }) => void (isFound ||= names.has(name.value)) });
-  return isFound;
-}
+  constructor(format: FormatResult, timing: TimingOptions) {
+    this.#format = format;
+    this.#timing = timing;
+  }
 
-const knownVariables = new WeakMap<object, ReadonlySet<string>>();
+  /** Resolves to the result for an event, and reuses the execution of an identical subscription if there is one. */
+  executeOnce(event: unknown, prepared: PreparedOperation, subscriptionKey: string): Promise<SharedResult> {
+    // Only objects can be keys of a WeakMap.
+    if (typeof event !== 'object' || event === null) return this.#execute(event, prepared);
 
-/** The names of the variables that a document uses outside the arguments of the root field. */
-function variablesBelowRoot({ document, operationName }: PreparedOperation): ReadonlySet<string> {
-  const operation = getOperationAST(document, operationName);
-  if (operation == null) return new Set();
-  const known = knownVariables.get(operation);
-  if (known !== undefined) return known;
-  const roots = [...collectFields([operation.selectionSet], fragmentsOf(document)).values()].flat();
-  const names = new Set<string>();
-  visit(document, {
-    VariableDefinition: () => false,
-    Argument: (node) => (roots.some((root) => root.arguments?.includes(node)) ? false : undefined),
-    Variable: ({ name }) => void names.add(name.value),
-  });
-  knownVariables.set(operation, names);
-  return names;
+    const results = this.#getOrCreateResults(event, prepared.document);
+    const result = results.get(subscriptionKey) ?? this.#execute(event, prepared);
+    results.set(subscriptionKey, result);
+    return result;
+  }
+
+  #getOrCreateResults(event: object, document: DocumentNode): ResultsByKey {
+    const now = this.#timing.clock.now();
+    let eventResults = this.#resultsByEvent.get(event);
+    if (eventResults === undefined || now >= eventResults.expiresAt) {
+      eventResults = { expiresAt: now + resultLifetimeMs, byDocument: new Map() };
+      this.#resultsByEvent.set(event, eventResults);
+    }
+
+    let results = eventResults.byDocument.get(document);
+    if (results === undefined) {
+      results = new Map();
+      eventResults.byDocument.set(document, results);
+    }
+    return results;
+  }
+
+  async #execute(event: unknown, prepared: PreparedOperation): Promise<SharedResult> {
+    const { contextValue, document, variableValues: variables } = prepared;
+    const { clock, requestTimeoutMs } = this.#timing;
+
+    // Each event has its own deadline and its own budget for aggregations.
+    const deadlineAt = clock.now() + requestTimeoutMs;
+    const store = contextValue.store.during({ deadlineAt, groupBudget: new GroupBudget() });
+    const result = await executeShared(prepared, { store, deadlineAt }, event);
+
+    const formatted = this.#format(result, { tracker: contextValue.tracker, document, variables });
+    const json = JSON.stringify(formatted);
+
+    this.#cachedCharacters += json.length;
+    if (this.#cachedCharacters > maxCachedCharacters) {
+      this.#resultsByEvent = new WeakMap();
+      this.#cachedCharacters = 0;
+    }
+    return { json, errors: formatted.errors };
+  }
 }

@@ -3,35 +3,52 @@ import type { PlannedMutation } from '../records/api/feature.js';
 import { Transaction, transactionDirective } from '../records/api/mutations/transaction.js';
 import type { GatewayContext } from './context.js';
 import type { ValidOperation } from './documents.js';
-import { collectFields, fragmentsOf, isSkipped } from './execution/collect-fields.js';
+import { collectFields, indexFragments, isSkipped } from './execution/collect-fields.js';
 
-/** Gives the context of a `mutation @transaction` its mutations. Returns the error if one of them is not generated. */
+/**
+ * For a `mutation @transaction`, collects the selected mutations into `context.transaction`, which later commits them
+ * together. Only the mutations that the gateway generates for its spaces can take part: a custom mutation makes this
+ * function return an error. Returns null in all other cases.
+ */
 export function beginTransaction(
   schema: GraphQLSchema,
   { document, operation, variables }: ValidOperation,
   context: GatewayContext,
 ): GraphQLError | null {
-  if (operation.directives?.some(({ name }) => name.value === transactionDirective) !== true) return null;
+  const isTransaction = operation.directives?.some(({ name }) => name.value === transactionDirective);
+  if (!isTransaction) return null;
+
   const { coerced } = getVariableValues(schema, operation.variableDefinitions ?? [], variables ?? {});
   // Execution reports invalid variables, and resolves nothing.
   if (coerced === undefined) return null;
-  const selected = collectFields(
+
+  const rootFields = collectFields(
     [operation.selectionSet],
-    fragmentsOf(document),
-    (each) => !isSkipped(each, coerced),
+    indexFragments(document),
+    (selection) => !isSkipped(selection, coerced),
   );
+
   const mutations = new Map<string, () => PlannedMutation>();
-  for (const [key, [node]] of selected) {
-    const field = node && schema.getMutationType()?.getFields()[node.name.value];
-    if (node === undefined || field === undefined) continue;
+  const mutationFields = schema.getMutationType()?.getFields();
+  for (const [responseKey, nodes] of rootFields) {
+    // Fields with the same response key have equal names and arguments, so the first stands for all.
+    const [node] = nodes;
+    if (node === undefined) continue;
+
+    // `__typename` has no definition.
+    const field = mutationFields?.[node.name.value];
+    if (field === undefined) continue;
+
+    // Only generated mutations have `plan`, which turns their arguments into writes.
     const { plan } = field.extensions;
     if (plan === undefined) {
       const message = `@${transactionDirective} is for generated mutations: send ${field.name} in a request of its own`;
       const extensions = { code: 'GRAPHQL_VALIDATION_FAILED', http: { status: 400 } };
       return new GraphQLError(message, { nodes: node, extensions });
     }
-    mutations.set(key, () => plan(getArgumentValues(field, node, coerced)));
+    mutations.set(responseKey, () => plan(getArgumentValues(field, node, coerced)));
   }
+
   context.transaction = new Transaction(mutations);
   return null;
 }

@@ -1,11 +1,12 @@
 import { OperationTypeNode } from 'graphql';
 import { GraphQLHttpError } from './errors/http-error.js';
 
+/** How an operation arrives: plain HTTP, one of two WebSocket subprotocols, or server-sent events. */
 export type Transport = 'http' | 'graphql-transport-ws' | 'graphql-ws' | 'sse';
 
 export interface TransportInfo {
   readonly transport: Transport;
-  /** GET requests must not change anything. */
+  /** True for a GET request, which must not change anything. */
   readonly byGet: boolean;
 }
 
@@ -15,16 +16,16 @@ export function checkOperationType(
   { transport, byGet }: TransportInfo,
 ): GraphQLHttpError | null {
   if (type === OperationTypeNode.MUTATION && byGet) {
-    return methodNotAllowed('Mutations are served by POST only', 'POST');
+    return createMethodNotAllowedError('Mutations are served by POST only', 'POST');
   }
   // Apollo Server would execute a subscription as a query, with the result null.
   if (type === OperationTypeNode.SUBSCRIPTION && transport === 'http') {
     const message =
       'Subscriptions are served over WebSocket, and as event streams: send the header accept: text/event-stream. So is query @live; if your client sends every query over HTTP, write subscription { live { … } }';
-    return methodNotAllowed(message, 'GET, POST');
+    return createMethodNotAllowedError(message, 'GET, POST');
   }
   return null;
 }
 
-const methodNotAllowed = (message: string, allow: string): GraphQLHttpError =>
+const createMethodNotAllowedError = (message: string, allow: string): GraphQLHttpError =>
   new GraphQLHttpError(message, { code: 'METHOD_NOT_ALLOWED' }, { status: 405, headers: { allow } });

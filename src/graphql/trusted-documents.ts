@@ -9,16 +9,16 @@ export interface TrustedManifest {
   readonly texts: ReadonlyMap<string, string>;
 }
 
-// More are generated texts, and the log has enough examples.
+// More distinct documents than this are probably generated, and the log has enough examples by then.
 const maxLogged = 1_000;
 
-/** The documents in the manifest of the operator. */
+/** An allowlist of GraphQL documents, from the manifest that the gateway is configured with. */
 export class TrustedDocuments {
   readonly #manifest: TrustedManifest;
   readonly #logger: Pick<Logger, 'warn'>;
   readonly #texts: ReadonlySet<string>;
-  /** By their hashes. */
-  readonly #logged = new Set<string>();
+  /** The SHA-256 hashes of the untrusted documents that were logged. */
+  readonly #loggedHashes = new Set<string>();
 
   constructor(manifest: TrustedManifest, logger: Pick<Logger, 'warn'>) {
     this.#manifest = manifest;
@@ -26,23 +26,29 @@ export class TrustedDocuments {
     this.#texts = new Set(manifest.texts.values());
   }
 
-  textOf(id: string): string | undefined {
+  findText(id: string): string | undefined {
     return this.#manifest.texts.get(id);
   }
 
-  /** Returns the error for a text that must not be executed; `null` is the text of an unknown id. */
+  /**
+   * Returns an error if the document must not be executed, or else null. Pass null for an id that has no known text.
+   */
   check(text: string | null): GraphQLError | null {
-    if (this.#manifest.mode === 'log' || (text !== null && this.#texts.has(text))) return null;
+    if (this.#manifest.mode === 'log') return null;
+    if (text !== null && this.#texts.has(text)) return null;
+
     const extensions = { code: 'DOCUMENT_NOT_TRUSTED' };
     return new GraphQLError('The document is not in the trusted documents manifest', { extensions });
   }
 
   /** Logs each executed document that is not in the manifest once, without its text, which can contain personal data. */
   logUntrusted(text: string, operationName: string | undefined): void {
-    if (this.#texts.has(text) || this.#logged.size >= maxLogged) return;
+    if (this.#texts.has(text) || this.#loggedHashes.size >= maxLogged) return;
+
     const sha256 = createHash('sha256').update(text).digest('hex');
-    if (this.#logged.has(sha256)) return;
-    this.#logged.add(sha256);
+    if (this.#loggedHashes.has(sha256)) return;
+
+    this.#loggedHashes.add(sha256);
     this.#logger.warn({ sha256, operationName }, 'Executed a document that is not in the manifest');
   }
 }
