@@ -16,7 +16,8 @@ import type { Settings } from './settings.js';
  * | `public-allowed`   | no           | maybe: `DANGEROUSLY_ALLOW_UNAUTHENTICATED` is set      |
  * | `public-forbidden` | no           | yes, and that setting is missing: the start is refused |
  *
- * With `ANONYMOUS_PERMISSIONS`, a client without a token is a visitor in the first three modes.
+ * If `ANONYMOUS_PERMISSIONS` is set, the first three modes accept a client without a token as a visitor, who has
+ * only these permissions. Limits apply per subject: the user of a token, or the address of a client without one.
  */
 type AccessMode =
   'token-required' | 'visitors-only' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
@@ -28,40 +29,46 @@ export function accessModeOf(settings: Settings): AccessMode {
   return isLoopbackHost(settings.host) ? 'loopback-only' : 'public-forbidden';
 }
 
-/** True for a loopback address that no proxy is declared for. Only then does `start` accept development tokens. */
+/**
+ * True if the gateway listens on a loopback address, and no proxy in front of it is declared. Only then does the
+ * command `start` accept development tokens.
+ */
 export const servesOnlyThisMachine = ({ host, trustedProxies }: Settings): boolean =>
   isLoopbackHost(host) && trustedProxies.length === 0;
 
-/** What is served beside the API: by default everything in mode `loopback-only`, and nothing in the others. */
+/** Returns what is served beside the API: by default everything in mode `loopback-only`, and nothing in the others. */
 export function webFeaturesOf(settings: Settings): {
   readonly introspection: boolean;
   readonly pages: readonly PageName[];
 } {
   const isLocal = accessModeOf(settings) === 'loopback-only';
+  const defaultPages = isLocal ? pageNames : [];
   const { introspection, webUis } = settings;
   return {
     introspection: introspection === null ? isLocal : introspection === 'on',
-    pages: webUis ?? (isLocal ? pageNames : []),
+    pages: webUis ?? defaultPages,
   };
 }
 
-// A page of a front end sends about twenty operations at once; only a program goes on at this rate.
+/** A page of a front end sends about twenty operations at once; only a program sustains this rate. */
 const defaultRateLimit = 100;
 
-/** Operations per second of one subject; 0: no limit. */
+/** Returns the maximum number of operations per second of one subject; 0 means no limit. */
 export function rateLimitOf(settings: Settings): number {
-  return settings.rateLimit ?? (accessModeOf(settings) === 'loopback-only' ? 0 : defaultRateLimit);
+  if (settings.rateLimit !== null) return settings.rateLimit;
+  return accessModeOf(settings) === 'loopback-only' ? 0 : defaultRateLimit;
 }
 
-// More than the tabs of one person or the connections of one program. Without tokens, all clients behind a proxy share its address.
+/**
+ * More connections than the browser tabs of one person, or one program, need. The margin is for clients without
+ * tokens behind a proxy, which all share its address.
+ */
 const defaultMaxConnections = 100;
 
-/** WebSockets and event streams of one subject; 0: no limit. */
+/** Returns the maximum number of WebSockets and event streams of one subject; 0 means no limit. */
 export function maxConnectionsOf(settings: Settings): number {
-  return (
-    settings.maxConnectionsPerSubject ??
-    (accessModeOf(settings) === 'loopback-only' ? 0 : defaultMaxConnections)
-  );
+  if (settings.maxConnectionsPerSubject !== null) return settings.maxConnectionsPerSubject;
+  return accessModeOf(settings) === 'loopback-only' ? 0 : defaultMaxConnections;
 }
 
 /** The users of the default config.yaml and of docs/sharding.md, with their public passwords. */
@@ -72,13 +79,14 @@ export const defaultCredentials: ReadonlyMap<string, string> = new Map([
   ['storage', 'storage'],
 ]);
 
-/** The users in config.yaml, and the gateway's own, that have their default password. */
-export function usersWithDefaultPassword(
+/** Returns the Tarantool users, from config.yaml and the gateway's login, that still have their default password. */
+export function findUsersWithDefaultPassword(
   { users }: Pick<ClusterDefinition, 'users'>,
   login: Login,
 ): readonly string[] {
-  const known = new Map<string, string | null>([...users, [login.user, login.password]]);
-  return [...known]
+  const passwordsByUser = new Map(users);
+  passwordsByUser.set(login.user, login.password);
+  return [...passwordsByUser]
     .filter(([user, password]) => defaultCredentials.get(user) === password)
     .map(([user]) => user);
 }
@@ -91,23 +99,23 @@ export function usersWithDefaultPassword(
 export function checkAccessMode({ settings, cluster, login }: Configuration): readonly string[] {
   const { host } = settings;
   const mode = accessModeOf(settings);
-  const users = isLoopbackHost(host) ? [] : usersWithDefaultPassword(cluster, login);
-  const problems = [
-    ...(mode === 'public-forbidden' ? [authenticationRequired] : []),
-    ...(users.length > 0
-      ? [
-          `default passwords: change those of ${users.join(', ')} in ${cluster.path} (docs/operations.md), ${orLoopback}`,
-        ]
-      : []),
-  ];
+  const exposedUsers = isLoopbackHost(host) ? [] : findUsersWithDefaultPassword(cluster, login);
+
+  const problems: string[] = [];
+  if (mode === 'public-forbidden') problems.push(authenticationRequired);
+  if (exposedUsers.length > 0) {
+    problems.push(
+      `default passwords: change those of ${exposedUsers.join(', ')} in ${cluster.path} (docs/operations.md), ${loopbackAdvice}`,
+    );
+  }
   if (problems.length > 0) throw new OperatorError(`Refusing to listen on ${host}`, problems);
-  return mode === 'public-allowed'
-    ? [
-        `DANGEROUSLY_ALLOW_UNAUTHENTICATED is set: every client that reaches ${host} can read and change all data, and transfer leadership`,
-      ]
-    : [];
+
+  if (mode !== 'public-allowed') return [];
+  return [
+    `DANGEROUSLY_ALLOW_UNAUTHENTICATED is set: every client that reaches ${host} can read and change all data, and transfer leadership`,
+  ];
 }
 
-const orLoopback = 'or set HOST to 127.0.0.1';
+const loopbackAdvice = 'or set HOST to 127.0.0.1';
 
-const authenticationRequired = `authentication is off and the address is not loopback: set JWT_JWKS_URL or JWT_KEY_FILE (docs/security.md), ${orLoopback}`;
+const authenticationRequired = `authentication is off and the address is not loopback: set JWT_JWKS_URL or JWT_KEY_FILE (docs/security.md), ${loopbackAdvice}`;

@@ -1,10 +1,11 @@
 import { asError, ConfigError } from '../base/errors.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
-import { type Definition, type ClusterContent, defineCluster } from './definition.js';
+import { type DefinitionResult, type ClusterContent, defineCluster } from './definition.js';
 import { parseTarantoolYaml } from './tarantool-yaml.js';
 
+/** The nodes, users and spaces of a Tarantool cluster, as its config.yaml describes them. */
 export interface ClusterDefinition extends ClusterContent {
-  /** The absolute path of its config.yaml. */
+  /** The absolute path of the config.yaml. */
   readonly path: string;
 }
 
@@ -23,16 +24,19 @@ export async function readClusterConfig(path: string): Promise<ClusterDefinition
   return parseClusterConfig(path, await readConfigText(path));
 }
 
-/** @throws ConfigError as {@link readClusterConfig} */
+/**
+ * Parses the content of the config.yaml at `path`.
+ * @throws ConfigError with all problems
+ */
 export function parseClusterConfig(path: string, text: string): ClusterDefinition {
-  const definition = define(path, text);
-  if (definition.kind === 'invalid') throw refuse(path, definition.problems);
+  const definition = parseDefinition(path, text);
+  if (definition.kind === 'invalid') throw createConfigError(path, definition.problems);
   return { path, ...definition.cluster };
 }
 
 /**
- * The login of a user: with the given password, else with the one in the configuration.
- * @throws ConfigError without a password
+ * Returns the login of a user: with the given password, else with the one in the configuration.
+ * @throws ConfigError if neither has a password
  */
 export function chooseLogin(
   cluster: ClusterDefinition,
@@ -40,51 +44,56 @@ export function chooseLogin(
 ): Login {
   const { user } = wanted;
   if (wanted.password !== null) return { user, password: wanted.password };
+  // Nodes that do not run our Lua role can be read as `guest`, Tarantool's user without a password.
   if (cluster.isPlain && user === 'guest') return { user, password: '' };
+
   const password = cluster.users.get(user);
   if (password === undefined) {
-    const known = [...cluster.users.keys()].join(', ') || 'none';
-    throw refuse(cluster.path, [
-      `unknown user ${JSON.stringify(user)} (credentials.users: ${known}): add it there, or set TARANTOOL_USER and TARANTOOL_PASSWORD`,
+    const knownUsers = [...cluster.users.keys()].join(', ') || 'none';
+    throw createConfigError(cluster.path, [
+      `unknown user ${JSON.stringify(user)} (credentials.users: ${knownUsers}): add it there, or set TARANTOOL_USER and TARANTOOL_PASSWORD`,
     ]);
   }
   if (password === null) {
-    throw refuse(cluster.path, [
+    throw createConfigError(cluster.path, [
       `the password of user ${JSON.stringify(user)} is missing, or a {{ context }} variable that only nodes can read: set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD`,
     ]);
   }
   return { user, password };
 }
 
-/** Thousands of spaces, or some hundred thousand rows. */
-const maxBytes = 16 * 2 ** 20;
+/** Room for thousands of spaces, or for some hundred thousand initial rows. */
+const maxConfigBytes = 16 * 2 ** 20;
 
-/** Rejects with ConfigError. */
+const wrongPathCodes = ['ENOENT', 'ENOTDIR', 'EISDIR'];
+
+/** Reads a config.yaml without parsing it. Rejects with ConfigError. */
 export async function readConfigText(path: string): Promise<string> {
   try {
-    return await readTextFile(path, maxBytes);
+    return await readTextFile(path, maxConfigBytes);
   } catch (error) {
-    const isWrongPath = error instanceof TextFileError && /^E(NOENT|NOTDIR|ISDIR)$/.test(error.code ?? '');
+    const isWrongPath = error instanceof TextFileError && wrongPathCodes.includes(error.code ?? '');
     const fix = isWrongPath ? ': set CLUSTER_CONFIG to the path of a Tarantool 3 config.yaml' : '';
-    throw refuse(path, [`${asError(error).message}${fix}`], error);
+    throw createConfigError(path, [`${asError(error).message}${fix}`], error);
   }
 }
 
-/** A damaged file can have thousands. */
-const maxProblems = 5;
+/** The number of syntax errors to report. A damaged file can have thousands of them. */
+const maxSyntaxErrors = 5;
 
-function define(path: string, text: string): Definition {
+/** Throws ConfigError for invalid YAML. Problems with the options are returned in the result. */
+function parseDefinition(path: string, text: string): DefinitionResult {
   try {
     const { value, problems } = parseTarantoolYaml(text);
     if (problems.length === 0) return defineCluster(value);
-    throw refuse(path, [`it is not YAML: ${problems.slice(0, maxProblems).join('; ')}`]);
+    throw createConfigError(path, [`it is not YAML: ${problems.slice(0, maxSyntaxErrors).join('; ')}`]);
   } catch (error) {
     if (error instanceof ConfigError) throw error;
-    // A circle of aliases exhausts the stack.
-    throw refuse(path, [`invalid content: ${asError(error).message}`], error);
+    // For example, a cycle of YAML aliases overflows the stack.
+    throw createConfigError(path, [`invalid content: ${asError(error).message}`], error);
   }
 }
 
-function refuse(path: string, problems: readonly string[], cause?: unknown): ConfigError {
+function createConfigError(path: string, problems: readonly string[], cause?: unknown): ConfigError {
   return new ConfigError(`Invalid cluster configuration ${path}`, problems, { cause });
 }

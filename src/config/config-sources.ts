@@ -1,32 +1,43 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type ConfigMap, asMap, mergeScopes, valueAt } from './scopes.js';
 
-/** What a configuration can refer to beside its own text. */
-const otherSources: readonly (readonly [path: readonly string[], problem: string])[] = [
-  [['include'], 'include: the gateway reads one file'],
-  [['config', 'etcd'], 'config.etcd: the gateway does not read a configuration in etcd'],
-  [['config', 'storage'], 'config.storage: the gateway does not read a configuration in a remote storage'],
+/** The options by which Tarantool loads configuration from outside config.yaml. */
+const externalSources = [
+  { path: ['include'], problem: 'include: the gateway reads one file' },
+  { path: ['config', 'etcd'], problem: 'config.etcd: the gateway does not read a configuration in etcd' },
+  {
+    path: ['config', 'storage'],
+    problem: 'config.storage: the gateway does not read a configuration in a remote storage',
+  },
 ];
 
+/** Returns everything that the gateway derives from a parsed config.yaml. */
+type InterpretConfig = (document: ConfigMap) => unknown;
+
+/** Returns problems with the parts of a config.yaml that the nodes would apply, but that the gateway cannot. */
+export function checkSources(document: ConfigMap, interpret: InterpretConfig): readonly string[] {
+  const problems = externalSources
+    .filter(({ path }) => valueAt(document, ...path) != null)
+    .map(({ problem }) => `${problem}: set CLUSTER_CONFIG to a file that has all of it, and not this option`);
+  if (problems.length > 0) return problems;
+  return checkConditionalSections(document, interpret);
+}
+
 /**
- * Problems with parts of the configuration that the gateway does not read. A section of `conditional` depends on the version of a node,
- * which the gateway does not know: the section must not change what `define` finds.
+ * Whether a section of `conditional` applies depends on the Tarantool version of a node, which the gateway does not
+ * know. So a section is a problem unless `interpret` gives the same result with and without it.
  */
-export function checkSources(
-  document: ConfigMap,
-  define: (document: ConfigMap) => unknown,
-): readonly string[] {
-  const elsewhere = otherSources
-    .filter(([path]) => valueAt(document, ...path) != null)
-    .map(([, problem]) => `${problem}: set CLUSTER_CONFIG to a file that has all of it, and not this option`);
+function checkConditionalSections(document: ConfigMap, interpret: InterpretConfig): readonly string[] {
   const { conditional } = document;
-  if (!Array.isArray(conditional) || elsewhere.length > 0) return elsewhere;
-  const without = define(mergeScopes(document));
-  return conditional.flatMap((section, index) =>
-    isDeepStrictEqual(define(mergeScopes(document, asMap(section))), without)
-      ? []
-      : [
-          `conditional[${index}] changes nodes, users, spaces or timeouts, and the gateway does not know the version of the nodes: move these out of it`,
-        ],
-  );
+  if (!Array.isArray(conditional)) return [];
+
+  // Merged with nothing, so that both sides of the comparison are copied in the same way.
+  const withoutSections = interpret(mergeScopes(document));
+  return conditional.flatMap((section, index) => {
+    const withSection = interpret(mergeScopes(document, asMap(section)));
+    if (isDeepStrictEqual(withSection, withoutSections)) return [];
+    return [
+      `conditional[${index}] changes nodes, users, spaces or timeouts, and the gateway does not know the version of the nodes: move these out of it`,
+    ];
+  });
 }

@@ -15,6 +15,9 @@ import type { Settings } from './settings.js';
 
 const defaultIntervalMs = 1_000;
 
+/** Whether another process may still be writing the file. */
+type FileState = 'complete' | 'maybe half written';
+
 interface ConfigWatcherOptions {
   /** The configuration at the start. */
   readonly cluster: ClusterDefinition;
@@ -23,7 +26,7 @@ interface ConfigWatcherOptions {
   readonly log: Log;
   /** Called whenever shards, nodes or their addresses have changed. */
   readonly onNodes: (cluster: ClusterDefinition) => void;
-  /** True under `start`, which applies changed spaces itself. */
+  /** True under the command `start`, which applies changed spaces itself, so they need no warning. */
   readonly reloadsSpaces?: boolean;
   readonly intervalMs?: number;
 }
@@ -32,20 +35,22 @@ interface ConfigWatcherOptions {
  * Watches config.yaml, so that shards and nodes can be added and removed without a restart. Polls, because editors,
  * container volumes and ConfigMaps each replace the file in a different way.
  *
- * A changed file can be half written, so it is used once two polls have read the same text. An invalid file is logged once and
- * changes nothing.
+ * A changed file can be half written, so it is used once two polls have read the same text. An invalid
+ * file is logged once and changes nothing.
  */
 export class ConfigWatcher {
   readonly #options: ConfigWatcherOptions;
   readonly #stopping = new AbortController();
   #cluster: ClusterDefinition;
-  /** The text that was accepted or rejected last. */
+  /** The content of the file (or the message of the read error) that was last accepted or rejected. */
   #lastProcessed: string | null = null;
+  /** The content of the file (or the message of the read error) at the last read. */
   #lastRead: string | null = null;
-  /** Of the file that `#lastRead` is from. */
+  /** The result of `readFileVersion` just before the last read. */
   #fileVersion: string | null = null;
+  /** True if the last processed content was invalid. */
   #isRejected = false;
-  /** Checks run one after the other. */
+  /** The end of the queue of checks, which run one after the other. */
   #checks: Promise<void> = Promise.resolve();
 
   constructor(options: ConfigWatcherOptions) {
@@ -64,7 +69,7 @@ export class ConfigWatcher {
 
   /** Checks the file now and treats it as complete. Never rejects. */
   checkNow(): Promise<void> {
-    return this.#enqueue('complete');
+    return this.#enqueueCheck('complete');
   }
 
   /** After this resolves, `onNodes` is not called again. */
@@ -75,67 +80,88 @@ export class ConfigWatcher {
 
   async #poll(): Promise<void> {
     const { signal } = this.#stopping;
+    const intervalMs = this.#options.intervalMs ?? defaultIntervalMs;
     while (!signal.aborted) {
-      await this.#enqueue('maybe half written');
-      await delay(this.#options.intervalMs ?? defaultIntervalMs, undefined, { signal, ref: false }).catch(
-        () => {},
-      );
+      await this.#enqueueCheck('maybe half written');
+      // The delay rejects when the watcher is stopped.
+      await delay(intervalMs, undefined, { signal, ref: false }).catch(() => {});
     }
   }
 
-  #enqueue(state: 'complete' | 'maybe half written'): Promise<void> {
+  #enqueueCheck(state: FileState): Promise<void> {
     this.#checks = this.#checks.then(() => this.#check(state));
     return this.#checks;
   }
 
-  async #check(state: 'complete' | 'maybe half written'): Promise<void> {
+  /** Reads the file, and processes its content if that is new and no longer being written. */
+  async #check(state: FileState): Promise<void> {
     const { path } = this.#cluster;
-    const version = await fileVersion(path);
+    const isComplete = state === 'complete';
+
+    const version = await readFileVersion(path);
+    const isUpToDate = version === this.#fileVersion && this.#lastRead === this.#lastProcessed;
     // Reading the unchanged file would be most of the work of an idle gateway.
-    if (state !== 'complete' && version === this.#fileVersion && this.#lastRead === this.#lastProcessed)
-      return;
+    if (isUpToDate && !isComplete) return;
     this.#fileVersion = version;
-    const read = await readConfigText(path).catch(asError);
+
+    const contentOrError = await readConfigText(path).catch(asError);
     if (this.#stopping.signal.aborted) return;
-    const text = typeof read === 'string' ? read : read.message;
-    const isUnchanged = text === this.#lastRead;
+
+    // A read error is tracked like content, so it is logged once, and only if it persists.
+    const text = typeof contentOrError === 'string' ? contentOrError : contentOrError.message;
+    const isStable = isComplete || text === this.#lastRead;
     this.#lastRead = text;
-    if (text === this.#lastProcessed || (state !== 'complete' && !isUnchanged)) return;
+    if (!isStable || text === this.#lastProcessed) return;
+
     this.#lastProcessed = text;
+    this.#applyOrReject(contentOrError);
+  }
+
+  #applyOrReject(contentOrError: string | Error): void {
+    if (typeof contentOrError !== 'string') {
+      this.#reject(contentOrError);
+      return;
+    }
     try {
-      if (typeof read !== 'string') throw read;
-      this.#apply(read);
+      this.#apply(contentOrError);
       this.#isRejected = false;
     } catch (error) {
       this.#reject(asError(error));
     }
   }
 
-  /** @throws ConfigError when the file is invalid */
+  /**
+   * Makes the text the current configuration, unless it changes the number of buckets, and reports changed nodes.
+   * @throws ConfigError when the file is invalid
+   */
   #apply(text: string): void {
     const { settings, log, onNodes } = this.#options;
     const last = this.#cluster;
     const next = parseClusterConfig(last.path, text);
     validateConfiguration(settings, next);
-    if (!next.replicaSets.some(({ name }) => last.replicaSets.some((known) => known.name === name))) {
-      const problem = `the replica set is ${namesOf(next.replicaSets)} instead of ${namesOf(last.replicaSets)}: restart the gateway to use it`;
-      throw new ConfigError(`Invalid cluster configuration ${last.path}`, [problem]);
-    }
+    assertSameCluster(last, next);
     if (next.bucketCount !== last.bucketCount) {
       log.warn({}, `${describeShardingChange(last, next)}. The node list stays unchanged`);
       return;
     }
-    this.#warnOfRestart(last, next);
+
+    this.#warnOfUnappliedChanges(last, next);
     this.#cluster = next;
+
     const nodes = next.nodes.map(({ name }) => name);
-    if (addressesOf(next) !== addressesOf(last)) {
+    if (serializeNodeList(next) !== serializeNodeList(last)) {
       log.info({ nodes }, `Node list changed in ${last.path}; reconnecting`);
       onNodes(next);
-    } else if (this.#isRejected) log.info({ nodes }, `${last.path} is valid again; node list unchanged`);
+    } else if (this.#isRejected) {
+      log.info({ nodes }, `${last.path} is valid again; node list unchanged`);
+    }
   }
 
-  /** @throws ConfigError when the gateway has no login any more */
-  #warnOfRestart(last: ClusterDefinition, next: ClusterDefinition): void {
+  /**
+   * Logs the changes that the watcher cannot apply: those of the password, the spaces and the roles.
+   * @throws ConfigError when the gateway has no login any more
+   */
+  #warnOfUnappliedChanges(last: ClusterDefinition, next: ClusterDefinition): void {
     const { settings, login, log, reloadsSpaces = false } = this.#options;
     // A password from the environment or a file does not depend on config.yaml.
     const isPasswordSet = settings.tarantoolPassword !== null || settings.tarantoolPasswordFile !== null;
@@ -145,15 +171,17 @@ export class ConfigWatcher {
     });
     if (password !== login.password)
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);
+
     if (!reloadsSpaces && next.declaration.hash !== last.declaration.hash) {
       const fix = next.isPlain ? 'restart the gateway' : 'run employee-gateway release';
       log.warn({}, `The declared spaces have changed; ${fix} to use them`);
     }
+
     if (next.isPlain !== last.isPlain)
       log.warn({}, 'The roles have changed; restart the gateway when the nodes have them');
   }
 
-  /** Accepts every error: no content of the file may end the gateway. */
+  /** Logs why the file is not used. Even unexpected errors are only logged: no file may crash the gateway. */
   #reject(error: Error): void {
     this.#isRejected = true;
     const nodes = this.#cluster.nodes.map(({ name }) => name);
@@ -162,18 +190,29 @@ export class ConfigWatcher {
   }
 }
 
-/** Changes whenever the file is replaced or written; null without a file. */
-async function fileVersion(path: string): Promise<string | null> {
+/** Resolves to a string that changes whenever the file is replaced or written; null without a file. */
+async function readFileVersion(path: string): Promise<string | null> {
   const status = await stat(path, { bigint: true }).catch(() => null);
-  return status && [status.dev, status.ino, status.size, status.mtimeNs, status.ctimeNs].join();
+  if (status === null) return null;
+  return [status.dev, status.ino, status.size, status.mtimeNs, status.ctimeNs].join();
 }
 
-const addressesOf = ({ replicaSets }: ClusterDefinition): string =>
-  replicaSets
-    .flatMap((shard) =>
-      shard.nodes.map(({ name, host, port, isAnonymous }) => [shard.name, name, host, port, isAnonymous]),
-    )
-    .join();
+/** @throws ConfigError if the two configurations have no replica set in common */
+function assertSameCluster(last: ClusterDefinition, next: ClusterDefinition): void {
+  const lastNames = last.replicaSets.map(({ name }) => name);
+  if (next.replicaSets.some(({ name }) => lastNames.includes(name))) return;
+
+  const problem = `the replica set is ${namesOf(next.replicaSets)} instead of ${namesOf(last.replicaSets)}: restart the gateway to use it`;
+  throw new ConfigError(`Invalid cluster configuration ${last.path}`, [problem]);
+}
+
+/** Returns a string by which the node lists of two configurations can be compared. */
+function serializeNodeList({ replicaSets }: ClusterDefinition): string {
+  const nodes = replicaSets.flatMap((shard) =>
+    shard.nodes.map(({ name, host, port, isAnonymous }) => [shard.name, name, host, port, isAnonymous]),
+  );
+  return nodes.join();
+}
 
 function describeShardingChange(last: ClusterDefinition, next: ClusterDefinition): string {
   if (last.bucketCount === null) return 'Sharding was added; restart the gateway when the nodes have it';

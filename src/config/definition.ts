@@ -1,10 +1,20 @@
+/*
+ * Turns a parsed Tarantool config.yaml into what the gateway needs: nodes, users, timeouts and spaces. "The role" is
+ * `roles.records`, our Lua code on the nodes. "The declaration" is its setting `spaces`, which describes the spaces
+ * (tables) that the gateway serves.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { hashOfDeclaration } from '../records/declaration/hash.js';
 import { declaredOf, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
-import { checkRecordsSettings, hasRecordsRole, isolationOf, recordsSettingsOf } from './former-role.js';
+import {
+  checkRecordsSettings,
+  hasRecordsRole,
+  getConfiguredIsolation,
+  recordsSettingsOf,
+} from './former-role.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';
@@ -19,26 +29,26 @@ interface ReplicaSetDefinition {
 
 /** What the gateway reads in a config.yaml. */
 export interface ClusterContent {
-  /** Those that store data, in the order of the file: one without `sharding`. */
+  /** The replica sets that store data, in the order of the file. Without `sharding` there is exactly one. */
   readonly replicaSets: readonly ReplicaSetDefinition[];
-  /** Null without `sharding`. */
+  /** The number of buckets over which rows are sharded; null without `sharding`. */
   readonly bucketCount: number | null;
-  /** Of all these replica sets. */
+  /** The nodes of all `replicaSets`. */
   readonly nodes: readonly NodeDefinition[];
   /** The password of each user; null without one, or if Tarantool reads it from elsewhere. */
   readonly users: ReadonlyMap<string, string | null>;
   readonly timing: ClusterTiming;
   /** The declared spaces. */
   readonly spaces: readonly Space[];
-  /** The same as config.yaml has them, and their hash. */
+  /** The declaration as it is written in config.yaml, and its hash. */
   readonly declaration: { readonly given: unknown; readonly hash: string };
-  /** Of the own mutations that declare none. */
+  /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
-  /** True if the nodes lack the role: the gateway only reads, with plain requests. */
+  /** True if the nodes lack the role: the gateway only reads, with SELECT requests. */
   readonly isPlain: boolean;
-  /** Options that some Tarantool 3 refuses. */
+  /** Options that at least one release or edition of Tarantool 3 refuses. */
   readonly doubtfulOptions: readonly DoubtfulOption[];
-  /** About the declaration, and about unknown options. */
+  /** Warnings about the declaration, and about unknown options. */
   readonly warnings: readonly string[];
 }
 
@@ -50,151 +60,206 @@ interface ClusterTiming {
   readonly idempotencyTtlMs: number;
 }
 
-export type Definition<Cluster = ClusterContent> =
+export type DefinitionResult<Cluster = ClusterContent> =
   | { readonly kind: 'valid'; readonly cluster: Cluster }
   | { readonly kind: 'invalid'; readonly problems: readonly string[] };
 
 /** Finds the cluster in a parsed config.yaml, or all problems with it. */
-export function defineCluster(document: unknown): Definition {
-  if (!isMap(document)) return invalid('it must be a mapping with "groups" at its top level');
-  const problems = checkSources(document, define);
-  const definition = problems.length > 0 ? invalid(...problems) : define(document);
+export function defineCluster(document: unknown): DefinitionResult {
+  if (!isMap(document)) return failWith('it must be a mapping with "groups" at its top level');
+  const sourceProblems = checkSources(document, interpretDocument);
+  if (sourceProblems.length > 0) return failWith(...sourceProblems);
+  const definition = interpretDocument(document);
   if (definition.kind === 'invalid') return definition;
-  // Not in `define`, whose result a section of `conditional` must not change.
+
+  // `checkSources` refuses a `conditional` section that changes the result of `interpretDocument`. Such a section
+  // may have options that only some releases know, so these options are collected separately.
   const doubtfulOptions = findDoubtfulOptions(document);
-  const warnings = [
-    ...definition.cluster.warnings,
-    ...doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []),
-  ];
+  const optionWarnings = doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
+  const warnings = [...definition.cluster.warnings, ...optionWarnings];
   return { kind: 'valid', cluster: { ...definition.cluster, doubtfulOptions, warnings } };
 }
 
-const switchCaution =
-  ': a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read';
+type ReportProblem = (problem: string) => void;
 
-function define(document: ConfigMap): Definition<Omit<ClusterContent, 'doubtfulOptions'>> {
-  const found = findReplicaSets(document);
-  if (found.length === 0)
-    return invalid('no instances: list them under groups.<group>.replicasets.<name>.instances');
-  const { shards, bucketCount, ...sharding } = findSharding(document, found);
-  if (sharding.problems.length > 0) return invalid(...sharding.problems);
+function interpretDocument(document: ConfigMap): DefinitionResult<Omit<ClusterContent, 'doubtfulOptions'>> {
+  const allReplicaSets = findReplicaSets(document);
+  if (allReplicaSets.length === 0)
+    return failWith('no instances: list them under groups.<group>.replicasets.<name>.instances');
+  const { shards, bucketCount, problems: shardingProblems } = findSharding(document, allReplicaSets);
+  if (shardingProblems.length > 0) return failWith(...shardingProblems);
 
   const instances = shards.flatMap((shard) => shard.instances);
-  const problems = [...findDuplicateNames(found), ...instances.flatMap(checkTypes)];
-  const report = (problem: string) => void problems.push(problem);
+  const problems = [...findDuplicateNames(allReplicaSets), ...instances.flatMap(checkTypes)];
+  const report: ReportProblem = (problem) => {
+    problems.push(problem);
+  };
+
   const replicaSets = shards.map((shard) => ({
     name: shard.name,
     nodes: shard.instances.flatMap((instance) => defineNode(instance, report) ?? []),
   }));
   const nodes = replicaSets.flatMap((replicaSet) => replicaSet.nodes);
   problems.push(...findDuplicateAddresses(nodes));
-  const records = defineRecords(instances, report);
-  if (bucketCount !== null && !records.isPlain) problems.push(...instances.flatMap(checkShardingLogin));
+
+  const role = interpretRoleSettings(instances, report);
+  const isSharded = bucketCount !== null;
+  if (isSharded && !role.isPlain) problems.push(...instances.flatMap(checkShardingLogin));
+  // Instances inherit their options, so several of them can report the same problem.
   if (problems.length > 0) return { kind: 'invalid', problems: [...new Set(problems)] };
-  const users = usersOf(instances);
-  const timing = timingOf(instances.map(({ options }) => options));
-  const warnings = [...records.warnings, ...(bucketCount === null ? warnOfShardingKeys(records.spaces) : [])];
-  return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...records, warnings } };
+
+  const users = collectPasswords(instances);
+  const timing = computeTiming(instances);
+  const shardingWarnings = isSharded ? [] : warnOfShardingKeys(role.spaces);
+  const warnings = [...role.warnings, ...shardingWarnings];
+  return { kind: 'valid', cluster: { replicaSets, bucketCount, nodes, users, timing, ...role, warnings } };
 }
 
-const invalid = (...problems: readonly string[]): Definition<never> => ({ kind: 'invalid', problems });
+const failWith = (...problems: readonly string[]): DefinitionResult<never> => ({ kind: 'invalid', problems });
 
-const checkTypes = (instance: Instance): readonly string[] => [
-  ...(instance.isMap ? [] : [`the instance ${instance.name} must be a map: {} if it has no options`]),
-  ...checkOptionTypes(instance.options),
-];
+function checkTypes(instance: Instance): readonly string[] {
+  const optionProblems = checkOptionTypes(instance.options);
+  if (instance.hasValidBody) return optionProblems;
+  return [`the instance ${instance.name} must be a map: {} if it has no options`, ...optionProblems];
+}
 
-function defineRecords(
+const getDeclaration = ({ options }: Instance): unknown => recordsSettingsOf(options)['spaces'];
+
+/** Parses the declaration and the other settings of the role. The result is valid only if nothing was reported. */
+function interpretRoleSettings(
   instances: readonly Instance[],
-  report: (problem: string) => void,
+  report: ReportProblem,
 ): Pick<ClusterContent, 'spaces' | 'declaration' | 'warnings' | 'isPlain' | 'isolation'> {
-  const declared = instances.map(({ options }) => recordsSettingsOf(options)['spaces']);
-  const { spaces, warnings, problems } = parseDeclaration(declared[0]);
-  const elects = instances.every(({ options }) => valueAt(options, 'replication', 'failover') === 'election');
-  const hasRole = instances.some(({ options }) => hasRecordsRole(options));
-  const caution = spaces.some(({ isExisting }) => isExisting) ? switchCaution : '';
-  if (hasRole && !elects) report(`replication.failover must be "election" for every instance${caution}`);
-  const misspelt = instances.flatMap(({ options }) => checkRecordsSettings(options));
-  for (const problem of misspelt) report(problem);
-  // Spaces are missing because of their misspelt key.
-  if (misspelt.length === 0 || declared[0] !== undefined)
-    for (const problem of problems) report(`roles_cfg["roles.records"].${problem}`);
-  const other = instances.find((_, index) => !isDeepStrictEqual(declared[index], declared[0]));
-  if (other !== undefined) {
-    report(
-      `roles_cfg["roles.records"].spaces must be the same for every instance, but ${instances[0]?.name} and ${other.name} differ: declare them once, at the top level`,
-    );
-  }
-  // Nodes that found their spaces have the role without naming it: another role can depend on it.
-  const isPlain = !hasRole && (!elects || spaces.every(({ isExisting }) => isExisting));
-  // Nodes without the role do not read the declaration.
-  const ofTemplates = isPlain ? [] : warnOfTemplates(declared[0], 'spaces');
-  const declaration = { given: declared[0], hash: hashOfDeclaration(declared[0]) };
-  const served = spaces.map((space) => ({ ...space, declarationHash: declaration.hash }));
-  const closed = declaredOf(served).flatMap(({ name, ruleMistakes }) =>
-    ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
+  // The first instance stands for all; differences are reported below.
+  const [declaration] = instances.map(getDeclaration);
+  const parsed = parseDeclaration(declaration);
+
+  const usesElections = instances.every(
+    ({ options }) => valueAt(options, 'replication', 'failover') === 'election',
   );
-  const isolation = instances.map(({ options }) => isolationOf(options)).find((each) => each !== undefined);
+  const namesRole = instances.some(({ options }) => hasRecordsRole(options));
+  if (namesRole && !usesElections) report(explainMissingElections(parsed.spaces));
+
+  const settingProblems = instances.flatMap(({ options }) => checkRecordsSettings(options));
+  for (const problem of settingProblems) report(problem);
+  // If the declaration is missing because its key is misspelled, the report of that key is enough.
+  const isKeyMisspelled = declaration === undefined && settingProblems.length > 0;
+  if (!isKeyMisspelled) {
+    for (const problem of parsed.problems) report(`roles_cfg["roles.records"].${problem}`);
+  }
+  reportDifferentDeclarations(instances, report);
+
+  // Nodes can run the role without naming it, as a dependency of another role. That is assumed if they use
+  // elections, and a declared space is not marked `existing`, so that the role must create it.
+  const impliesRole = usesElections && parsed.spaces.some(({ isExisting }) => !isExisting);
+  const isPlain = !namesRole && !impliesRole;
+  // Nodes without the role do not read the declaration.
+  const templateWarnings = isPlain ? [] : warnOfTemplates(declaration, 'spaces');
+
+  const hash = hashOfDeclaration(declaration);
+  const spaces = parsed.spaces.map((space) => ({ ...space, declarationHash: hash }));
+  const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
   return {
-    spaces: served,
-    declaration,
-    warnings: [...closed, ...warnings, ...ofTemplates],
+    spaces,
+    declaration: { given: declaration, hash },
+    warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings],
     isPlain,
-    isolation,
+    isolation: isolations.find((level) => level !== undefined),
   };
 }
 
-/** The gateway and older nodes take these texts as they are. Tarantool has no way to escape the braces. */
+function explainMissingElections(spaces: readonly Space[]): string {
+  const problem = 'replication.failover must be "election" for every instance';
+  const hasExistingData = spaces.some(({ isExisting }) => isExisting);
+  if (!hasExistingData) return problem;
+  return `${problem}: a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read`;
+}
+
+function reportDifferentDeclarations(instances: readonly Instance[], report: ReportProblem): void {
+  const [first] = instances;
+  if (first === undefined) return;
+  const other = instances.find(
+    (instance) => !isDeepStrictEqual(getDeclaration(instance), getDeclaration(first)),
+  );
+  if (other === undefined) return;
+  report(
+    `roles_cfg["roles.records"].spaces must be the same for every instance, but ${first.name} and ${other.name} differ: declare them once, at the top level`,
+  );
+}
+
+/** A mistake in the access rules of a space does not stop the gateway, but closes that space to clients. */
+function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
+  return declaredOf(spaces).flatMap(({ name, ruleMistakes }) =>
+    ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
+  );
+}
+
+/**
+ * Returns a warning for each string with `{{ }}` inside the value. The gateway and older nodes take such strings
+ * literally, but newer nodes do not, and Tarantool has no way to escape the braces.
+ */
 function warnOfTemplates(value: unknown, path: string): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => warnOfTemplates(item, `${path}[${index}]`));
   if (isMap(value))
     return Object.entries(value).flatMap(([key, item]) => warnOfTemplates(item, `${path}.${key}`));
-  return hasTemplate(asText(value))
-    ? [
-        `${path}: Tarantool 3.6 and later take {{ }} for a variable, and replace it or stop with "Unknown variable"; write the text without double braces`,
-      ]
-    : [];
+  if (!hasTemplate(asText(value))) return [];
+  return [
+    `${path}: Tarantool 3.6 and later take {{ }} for a variable, and replace it or stop with "Unknown variable"; write the text without double braces`,
+  ];
 }
 
-function usersOf(instances: readonly Instance[]): ReadonlyMap<string, string | null> {
-  const users = new Map<string, string | null>();
+/** Returns the password of each user; null where the file does not tell it. */
+function collectPasswords(instances: readonly Instance[]): ReadonlyMap<string, string | null> {
+  const passwords = new Map<string, string | null>();
   for (const { options, variables } of instances) {
-    for (const [user, body] of Object.entries(asMap(valueAt(options, 'credentials', 'users')))) {
-      const password = fillTemplate(asText(asMap(body)['password']), variables);
+    const users = asMap(valueAt(options, 'credentials', 'users'));
+    for (const user of Object.keys(users)) {
+      const template = asText(valueAt(users, user, 'password'));
+      const password = fillTemplate(template, variables);
       // Tarantool can read a password from a file or its environment: {{ context.x }}.
-      users.set(user, password === '' || hasTemplate(password) ? null : password);
+      const isKnown = password !== '' && !hasTemplate(password);
+      passwords.set(user, isKnown ? password : null);
     }
   }
-  return users;
+  return passwords;
 }
 
 /** Tarantool's defaults for `replication.timeout` and `replication.election_timeout`, in seconds. */
 const defaultTimeout = 1;
 const defaultElectionTimeout = 5;
-/** The default in storage/outcomes.lua, in seconds. */
+/** The default of `idempotency_ttl` in storage/outcomes.lua, in seconds. */
 const defaultIdempotencyTtl = 600;
 
 /**
- * A follower gives up a silent leader after four missed heartbeats (`raft_sm_wait_leader_dead` in Tarantool's raft.c). A
- * split vote then costs an election timeout and up to a tenth of it.
+ * Returns the longest time to replace a frozen leader. A follower gives up on a silent leader after four missed
+ * heartbeats (`raft_sm_wait_leader_dead` in Tarantool's raft.c). A split vote then costs an election timeout, to
+ * which Tarantool adds up to 10 % at random.
  */
-export const failoverMsOf = (replicationTimeoutSeconds: number, electionTimeoutSeconds: number): number =>
-  1000 * (4 * replicationTimeoutSeconds + 1.1 * electionTimeoutSeconds);
-
-function timingOf(instances: readonly ConfigMap[]): ClusterTiming {
-  const failovers = instances.map((options) => {
-    const timeout = secondsAt(options, ['replication', 'timeout']) ?? defaultTimeout;
-    const election = secondsAt(options, ['replication', 'election_timeout']) ?? defaultElectionTimeout;
-    return failoverMsOf(timeout, election);
-  });
-  const ttls = instances.map((options) => {
-    const seconds = recordsSettingsOf(options)['idempotency_ttl'];
-    return 1000 * (typeof seconds === 'number' ? seconds : defaultIdempotencyTtl);
-  });
-  return { failoverMs: Math.max(...failovers), idempotencyTtlMs: Math.min(...ttls) };
+export function estimateFailoverMs(
+  replicationTimeoutSeconds: number,
+  electionTimeoutSeconds: number,
+): number {
+  const detectionSeconds = 4 * replicationTimeoutSeconds;
+  const splitVoteSeconds = 1.1 * electionTimeoutSeconds;
+  return 1000 * (detectionSeconds + splitVoteSeconds);
 }
 
-function secondsAt(options: ConfigMap, path: readonly string[]): number | null {
+/** Returns the worst case among the instances: the slowest failover, and the shortest retention. */
+function computeTiming(instances: readonly Instance[]): ClusterTiming {
+  const failoversMs = instances.map(({ options }) => {
+    const timeout = findNumber(options, ['replication', 'timeout']) ?? defaultTimeout;
+    const electionTimeout =
+      findNumber(options, ['replication', 'election_timeout']) ?? defaultElectionTimeout;
+    return estimateFailoverMs(timeout, electionTimeout);
+  });
+  const ttlsMs = instances.map(({ options }) => {
+    const seconds = findNumber(recordsSettingsOf(options), ['idempotency_ttl']) ?? defaultIdempotencyTtl;
+    return 1000 * seconds;
+  });
+  return { failoverMs: Math.max(...failoversMs), idempotencyTtlMs: Math.min(...ttlsMs) };
+}
+
+function findNumber(options: ConfigMap, path: readonly string[]): number | null {
   const value = valueAt(options, ...path);
   return typeof value === 'number' ? value : null;
 }

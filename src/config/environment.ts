@@ -1,121 +1,156 @@
 import { countEdits } from '../base/edit-distance.js';
 import { deprecatedPermissions, deprecatedSettings } from '../base/deprecated-names.js';
 
-/* Environment variables as people write them: in files of Docker and systemd, which keep quotes, or with a slip in a name. */
+/*
+ * Finds the gateway's settings among environment variables. It tolerates what the environment files of Docker and
+ * systemd leave in a value, such as quotes, translates deprecated names, and detects misspelled names.
+ */
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The size of a file with variables: far more than all settings together. */
+/** The maximum size of a file with variables: far more than all settings together. */
 export const maxEnvironmentBytes = 2 ** 20;
 
 interface GivenSettings {
-  /** By today's names, without empty ones. */
+  /** The settings that are not empty, under their current names. */
   readonly values: Environment;
-  /** Old names that differ from the new ones beside them. */
+  /** Errors about settings that have different values under their deprecated and their current name. */
   readonly problems: readonly string[];
-  /** Variables that are likely to be misspelt settings, and what they are. */
-  readonly misspelt: readonly string[];
-  /** Names that still work, and what to use instead. */
+  /** Warnings about variables that are likely to be misspelled settings. */
+  readonly misspelled: readonly string[];
+  /** Warnings about deprecated names, with what to use instead. */
   readonly deprecated: readonly string[];
 }
 
-/** Finds the settings among all variables of an environment. `known`: the names of all settings. */
-export function findSettings(environment: Environment, known: readonly string[]): GivenSettings {
-  const given = new Map<string, string>();
-  for (const [name, text = ''] of Object.entries(environment)) {
-    const value = name === 'TARANTOOL_PASSWORD' ? text.replace(/\r$/, '') : bareValueOf(text);
-    // A byte order mark at the beginning of a file becomes part of the first name.
-    if (value.trim() !== '') given.set(name.replace(/^\uFEFF/, ''), value);
-  }
-  const problems: string[] = [];
-  const deprecated: string[] = [];
-  for (const [old, name] of Object.entries(deprecatedSettings)) {
-    const value = given.get(old);
-    if (value === undefined) continue;
-    if (name === null) {
-      deprecated.push(`${old} has no effect any more: unset it`);
-      continue;
-    }
-    const current = value === 'yes' ? 'true' : value;
-    deprecated.push(`${old} is deprecated: set ${name}=${current} instead`);
-    const other = given.get(name);
-    if (other !== undefined && other !== current)
-      problems.push(`${name} and ${old}, its former name, differ: unset ${old}`);
-    given.set(name, current);
-  }
-  for (const [old, name] of Object.entries(deprecatedPermissions)) {
-    if (given.get('JWT_ROLE_PERMISSIONS')?.includes(old) === true)
-      deprecated.push(`JWT_ROLE_PERMISSIONS has the deprecated permission ${old}: use ${name} instead`);
-  }
-  const settings = [...given].filter(([name]) => known.includes(name));
+/** Finds the settings among all variables of an environment. */
+export function findSettings(environment: Environment, settingNames: readonly string[]): GivenSettings {
+  const variables = collectNonEmptyVariables(environment);
+  const { problems, warnings } = copyDeprecatedToCurrentNames(variables);
+
+  const settings = [...variables].filter(([name]) => settingNames.includes(name));
+  const unsetSettings = settingNames.filter((name) => !variables.has(name));
+  const unknownNames = Object.keys(environment).filter(
+    (name) => !settingNames.includes(name) && !Object.hasOwn(deprecatedSettings, name),
+  );
   return {
     values: Object.fromEntries(settings),
     problems,
-    misspelt: misspeltNames(Object.keys(environment), known, given),
-    deprecated,
+    misspelled: unknownNames.flatMap((name) => warnIfMisspelled(name, unsetSettings)),
+    deprecated: [...warnings, ...warnOfDeprecatedPermissions(variables)],
   };
 }
 
+function collectNonEmptyVariables(environment: Environment): Map<string, string> {
+  const variables = new Map<string, string>();
+  for (const [name, text = ''] of Object.entries(environment)) {
+    // Quotes and spaces can be part of a password, so it loses only the CR of a Windows line end.
+    const value = name === 'TARANTOOL_PASSWORD' ? text.replace(/\r$/, '') : cleanVariableValue(text);
+    // A byte order mark at the beginning of a file becomes part of the first name.
+    const cleanName = name.replace(/^\uFEFF/, '');
+    if (value.trim() !== '') variables.set(cleanName, value);
+  }
+  return variables;
+}
+
+/** Changes `variables`: sets the value of each deprecated setting under its current name, too. */
+function copyDeprecatedToCurrentNames(variables: Map<string, string>): {
+  problems: string[];
+  warnings: string[];
+} {
+  const problems: string[] = [];
+  const warnings: string[] = [];
+  for (const [oldName, newName] of Object.entries(deprecatedSettings)) {
+    const oldValue = variables.get(oldName);
+    if (oldValue === undefined) continue;
+    if (newName === null) {
+      warnings.push(`${oldName} has no effect any more: unset it`);
+      continue;
+    }
+
+    // A deprecated switch takes `yes` where the current one takes `true`.
+    const value = oldValue === 'yes' ? 'true' : oldValue;
+    warnings.push(`${oldName} is deprecated: set ${newName}=${value} instead`);
+    if (variables.has(newName) && variables.get(newName) !== value)
+      problems.push(`${newName} and ${oldName}, its former name, differ: unset ${oldName}`);
+    variables.set(newName, value);
+  }
+  return { problems, warnings };
+}
+
+function warnOfDeprecatedPermissions(variables: ReadonlyMap<string, string>): readonly string[] {
+  const rolePermissions = variables.get('JWT_ROLE_PERMISSIONS') ?? '';
+  return Object.entries(deprecatedPermissions)
+    .filter(([oldName]) => rolePermissions.includes(oldName))
+    .map(
+      ([oldName, newName]) =>
+        `JWT_ROLE_PERMISSIONS has the deprecated permission ${oldName}: use ${newName} instead`,
+    );
+}
+
+const trailingComment = /\s#(\s.*)?$/s;
+const trailingSemicolon = /\s*;$/;
+/** Matches a value in straight or typographic quotes, and captures what is between them. */
+const quotedValue = /^["'“”‘’]([^"'“”‘’]*)["'“”‘’]$/;
+
 /** Removes what is around a value in files: white space, a comment, a semicolon at the end, and quotes. */
-export function bareValueOf(text: string): string {
-  const bare = text
-    .replace(/\s#(\s.*)?$/s, '')
-    .trim()
-    .replace(/\s*;$/, '');
-  return /^["'“”‘’]([^"'“”‘’]*)["'“”‘’]$/.exec(bare)?.[1]?.trim() ?? bare;
+export function cleanVariableValue(text: string): string {
+  const trimmed = text.replace(trailingComment, '').trim().replace(trailingSemicolon, '');
+  const insideQuotes = quotedValue.exec(trimmed)?.[1];
+  return insideQuotes === undefined ? trimmed : insideQuotes.trim();
 }
 
-function misspeltNames(
-  names: readonly string[],
-  known: readonly string[],
-  given: ReadonlyMap<string, string>,
-): readonly string[] {
-  return names.flatMap((name) => {
-    if (known.includes(name) || Object.hasOwn(deprecatedSettings, name)) return [];
-    const unset = known.filter((setting) => !given.has(setting));
-    const meant =
-      unset.find((setting) => meaningOf(setting) === meaningOf(name)) ??
-      unset.find((setting) => isMisspelt(name, setting));
-    return meant === undefined ? [] : [`${name} is not a setting: did you mean ${meant}?`];
-  });
+/** Returns a warning if the name of a variable resembles a setting that is not set. */
+function warnIfMisspelled(name: string, unsetSettings: readonly string[]): readonly string[] {
+  const synonym = unsetSettings.find((setting) => normalizeName(setting) === normalizeName(name));
+  const intended = synonym ?? unsetSettings.find((setting) => isTypo(name, setting));
+  return intended === undefined ? [] : [`${name} is not a setting: did you mean ${intended}?`];
 }
 
-/** Words that people omit, add or exchange when they guess a name. Kubernetes sets `<SERVICE>_PORT` for each service. */
-const guesses: readonly (readonly [words: RegExp, meaning: string])[] = [
-  [/^(?:JWT|GRAPHQL|GATEWAY|EMPLOYEE_GATEWAY)_(?!PORT$)/, ''],
-  [/_(?:MS|MSEC|MILLIS|MILLISECONDS|S|SECS?|SECONDS|PER_SUBJECT|PER_USER)$/, ''],
-  [/_(?:SIZE|LENGTH|(?:SIZE_)?(?:BYTES|KB|MB))$/, '_BYTES'],
-  [/_(?:REQUEST_)?BODY_/, '_REQUEST_'],
-  [/_(?:QUERY|OPERATION|ALLOWED)(?=_|$)/, ''],
-  [/_(?:URI|ENDPOINT)$/, '_URL'],
-  [/_PATH$/, '_FILE'],
-  [/_CONFIG_FILE$/, '_CONFIG'],
-  [/_DIRECTORY$/, '_DIR'],
-  [/_USER_?NAME$/, '_USER'],
+/** Words that people omit, add or exchange when they guess the name of a setting. */
+const wordVariants = [
+  // Prefixes, except before PORT: Kubernetes sets `<SERVICE>_PORT` for each service.
+  { pattern: /^(?:JWT|GRAPHQL|GATEWAY|EMPLOYEE_GATEWAY)_(?!PORT$)/, replacement: '' },
+  // Units.
+  { pattern: /_(?:MS|MSEC|MILLIS|MILLISECONDS|S|SECS?|SECONDS|PER_SUBJECT|PER_USER)$/, replacement: '' },
+  { pattern: /_(?:SIZE|LENGTH|(?:SIZE_)?(?:BYTES|KB|MB))$/, replacement: '_BYTES' },
+  // Synonyms and filler words.
+  { pattern: /_(?:REQUEST_)?BODY_/, replacement: '_REQUEST_' },
+  { pattern: /_(?:QUERY|OPERATION|ALLOWED)(?=_|$)/, replacement: '' },
+  { pattern: /_(?:URI|ENDPOINT)$/, replacement: '_URL' },
+  { pattern: /_PATH$/, replacement: '_FILE' },
+  { pattern: /_CONFIG_FILE$/, replacement: '_CONFIG' },
+  { pattern: /_DIRECTORY$/, replacement: '_DIR' },
+  { pattern: /_USER_?NAME$/, replacement: '_USER' },
 ];
 
-/** The words of a name that tell settings apart, in any order. */
-const meaningOf = (name: string): string =>
-  guesses
-    .reduce((text, [words, meaning]) => text.replace(words, meaning), name.toUpperCase())
-    .split('_')
-    .toSorted()
-    .join('_');
-
-/** An environment has many variables of other programs, so that a short name must have all letters of the setting. */
-function isMisspelt(name: string, setting: string): boolean {
-  // No setting has a digit: TARANTOOL3 is another program's.
-  if (/\d/.test(name) || Math.abs(name.length - setting.length) > 2) return false;
-  const spelling = name.toUpperCase().replace(/[^A-Z]+/g, '_');
-  if (spelling === setting) return true;
-  if (setting.length < 6)
-    return (
-      spelling.length === setting.length &&
-      countEdits(spelling, setting) === 1 &&
-      hasSameLetters(spelling, setting)
-    );
-  return countEdits(spelling, setting) <= (setting.length < 12 ? 1 : 2);
+/** Reduces a name to its essential words, sorted. `JWKS_URI` and `JWT_JWKS_URL` give the same result. */
+function normalizeName(name: string): string {
+  let normalized = name.toUpperCase();
+  for (const { pattern, replacement } of wordVariants) normalized = normalized.replace(pattern, replacement);
+  return normalized.split('_').toSorted().join('_');
 }
 
-const hasSameLetters = (one: string, other: string): boolean =>
-  Array.from(one).toSorted().join('') === Array.from(other).toSorted().join('');
+const maxEdits = 2;
+const minLengthForOneEdit = 6;
+const minLengthForMaxEdits = 12;
+
+/**
+ * True if the name is a few edits away from the setting. An environment has many variables of other programs, so
+ * the shorter the setting, the fewer edits count as a typo.
+ */
+function isTypo(name: string, setting: string): boolean {
+  // No setting has a digit: TARANTOOL3 is another program's.
+  if (/\d/.test(name)) return false;
+  if (Math.abs(name.length - setting.length) > maxEdits) return false;
+
+  const spelling = name.toUpperCase().replace(/[^A-Z]+/g, '_');
+  if (spelling === setting) return true;
+
+  const edits = countEdits(spelling, setting);
+  if (setting.length >= minLengthForMaxEdits) return edits <= maxEdits;
+  if (setting.length >= minLengthForOneEdit) return edits <= 1;
+  // Only two swapped letters: PROT is a typo for PORT, but SORT is not.
+  return edits === 1 && sortLetters(spelling) === sortLetters(setting);
+}
+
+const sortLetters = (text: string): string => Array.from(text).toSorted().join('');

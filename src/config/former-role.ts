@@ -3,15 +3,18 @@ import { checkRetention } from './retention-settings.js';
 import { type ConfigMap, asMap, valueAt } from './scopes.js';
 
 /*
- * A config.yaml of version 0.1 or 0.2 has the role `roles.employees`, which declared nothing: its space was a part of the application. The
- * nodes read it in the same way (cluster/…/roles/employees.lua).
+ * Reads the settings of `roles.records`, the Lua role that serves the gateway on the Tarantool nodes. `options` is
+ * always the configuration of one instance in config.yaml.
+ *
+ * A config.yaml for version 0.1 or 0.2 names the former role `roles.employees` instead, which has one built-in space.
+ * It is read as `roles.records` with a declaration of that space, as the nodes do (roles/employees.lua).
  */
 
 const formerRole = 'roles.employees';
-const role = 'roles.records';
+const recordsRole = 'roles.records';
 
-/** As version 0.3 declares it. */
-const spaces = {
+/** The built-in space of the former role, as version 0.3 declares it. */
+const formerRoleSpaces = {
   employees: {
     description: 'A member of the staff.',
     fields: [
@@ -38,50 +41,68 @@ function hasFormerRole(options: ConfigMap): boolean {
   return Array.isArray(roles) && roles.includes(formerRole);
 }
 
-export const hasRecordsRole = (options: ConfigMap): boolean =>
-  hasFormerRole(options) || [options['roles']].flat().includes(role);
-
-/** The settings of the role `roles.records`, or those of its predecessor by today's names. */
-export function recordsSettingsOf(options: ConfigMap): ConfigMap {
-  if (!hasFormerRole(options)) return asMap(valueAt(options, 'roles_cfg', role));
-  const { keep_outcomes_for: kept, idempotency_ttl = kept } = asMap(
-    valueAt(options, 'roles_cfg', formerRole),
-  );
-  return { spaces, idempotency_ttl };
+/** True if the instance has `roles.records`, or the former role. */
+export function hasRecordsRole(options: ConfigMap): boolean {
+  if (hasFormerRole(options)) return true;
+  const { roles } = options;
+  return Array.isArray(roles) ? roles.includes(recordsRole) : roles === recordsRole;
 }
 
-/** As in cluster/…/roles/records.lua and employees.lua. */
-const settings = ['changes', 'idempotency_max_records', 'idempotency_ttl', 'isolation', 'spaces'];
-const formerSettings = [
+/** Returns the settings of `roles.records`. Settings of the former role are translated to them. */
+export function recordsSettingsOf(options: ConfigMap): ConfigMap {
+  if (!hasFormerRole(options)) return asMap(valueAt(options, 'roles_cfg', recordsRole));
+
+  const formerSettings = asMap(valueAt(options, 'roles_cfg', formerRole));
+  const { idempotency_ttl: ttl, keep_outcomes_for: deprecatedTtl } = formerSettings;
+  return { spaces: formerRoleSpaces, idempotency_ttl: ttl === undefined ? deprecatedTtl : ttl };
+}
+
+/** The settings that roles/records.lua accepts. */
+const settingNames = ['changes', 'idempotency_max_records', 'idempotency_ttl', 'isolation', 'spaces'];
+/** The settings that roles/employees.lua accepts. */
+const formerSettingNames = [
   'idempotency_max_records',
   'idempotency_ttl',
   'keep_outcomes_at_most',
   'keep_outcomes_for',
 ];
 
-export const isolationOf = (options: ConfigMap): Isolation | undefined =>
-  isolations.find((each) => each === recordsSettingsOf(options)['isolation']);
+/** Returns the transaction isolation level in the role's settings; undefined if it is absent or invalid. */
+export function getConfiguredIsolation(options: ConfigMap): Isolation | undefined {
+  const { isolation } = recordsSettingsOf(options);
+  return isolations.find((level) => level === isolation);
+}
 
-const checkIsolation = (options: ConfigMap): readonly string[] =>
-  recordsSettingsOf(options)['isolation'] === isolationOf(options)
-    ? []
-    : [`isolation: must be ${isolations.join(' or ')}`];
+function checkIsolation(options: ConfigMap): readonly string[] {
+  const isAbsent = recordsSettingsOf(options)['isolation'] === undefined;
+  if (isAbsent || getConfiguredIsolation(options) !== undefined) return [];
+  return [`isolation: must be ${isolations.join(' or ')}`];
+}
 
-/** Finds misspelt or invalid settings of the role, and settings under a misspelt name of it. */
+/** Returns problems: misspelled or invalid settings of the role, and settings under a misspelled role name. */
 export function checkRecordsSettings(options: ConfigMap): readonly string[] {
-  const roles = asMap(valueAt(options, 'roles_cfg'));
+  const settingsByRole = asMap(valueAt(options, 'roles_cfg'));
   const isFormer = hasFormerRole(options);
-  const [name, known, fix] = isFormer
-    ? [formerRole, formerSettings, 'rename the role to roles.records, which has more settings']
-    : [role, settings, `use ${settings.join(', ')}`];
-  if (!isFormer && roles[role] === undefined) {
-    return Object.keys(roles)
-      .filter((key) => asMap(roles[key])['spaces'] !== undefined)
-      .map((key) => `roles_cfg[${JSON.stringify(key)}]: must be ${role}, the role that has spaces`);
-  }
-  return Object.keys(asMap(roles[name]))
-    .filter((key) => !known.includes(key))
-    .map((key) => `${key}: is unknown; ${fix}`)
-    .concat(checkRetention(recordsSettingsOf(options)), checkIsolation(options))
-    .map((problem) => `roles_cfg["${name}"].${problem}`);
+  if (!isFormer && settingsByRole[recordsRole] === undefined) return findMisspelledRoles(settingsByRole);
+
+  const role = isFormer ? formerRole : recordsRole;
+  const knownNames = isFormer ? formerSettingNames : settingNames;
+  const fix = isFormer
+    ? 'rename the role to roles.records, which has more settings'
+    : `use ${settingNames.join(', ')}`;
+  const unknownNames = Object.keys(asMap(settingsByRole[role])).filter((name) => !knownNames.includes(name));
+
+  const problems = [
+    ...unknownNames.map((name) => `${name}: is unknown; ${fix}`),
+    ...checkRetention(recordsSettingsOf(options)),
+    ...checkIsolation(options),
+  ];
+  return problems.map((problem) => `roles_cfg["${role}"].${problem}`);
+}
+
+/** Returns a problem for each role with a setting `spaces`, which suggests that `roles.records` was meant. */
+function findMisspelledRoles(settingsByRole: ConfigMap): readonly string[] {
+  return Object.keys(settingsByRole)
+    .filter((role) => valueAt(settingsByRole, role, 'spaces') !== undefined)
+    .map((role) => `roles_cfg[${JSON.stringify(role)}]: must be ${recordsRole}, the role that has spaces`);
 }

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readTextFile } from '../base/text-file.js';
 import { type ClusterDefinition, type Login, chooseLogin, readConfigText } from './cluster-config.js';
-import { bareValueOf } from './environment.js';
-import { findReplicaSets } from './instances.js';
+import { cleanVariableValue } from './environment.js';
+import { type Instance, findReplicaSets } from './instances.js';
 import { asMap, asText, type ConfigMap, fillTemplate, hasTemplate, valueAt } from './scopes.js';
 import { readNextPasswordFile, readPasswordFile } from './setting-files.js';
 import type { Settings } from './settings.js';
@@ -11,65 +11,119 @@ import { parseTarantoolYaml } from './tarantool-yaml.js';
 /** A file on a network mount can hang, and a connection must not wait for it. */
 const readTimeoutMs = 1_000;
 
-/** The login of the gateway, from the settings, their password files and config.yaml. Rejects with ConfigError. */
+interface PasswordSources {
+  readonly cluster: ClusterDefinition;
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+/**
+ * Reads the user and the password with which the gateway logs in to Tarantool. A password from the settings or
+ * their password file has priority over the one in config.yaml. Rejects with ConfigError.
+ */
 export async function readLogin(
   settings: Settings,
-  { cluster, environment }: { cluster: ClusterDefinition; environment: NodeJS.ProcessEnv },
+  sources: PasswordSources,
 ): Promise<{ readonly login: Login; readonly warnings: readonly string[] }> {
-  const { tarantoolUser: user, tarantoolPasswordFile: file, tarantoolNextPasswordFile: nextFile } = settings;
-  const readCurrent = async () => (file === null ? settings.tarantoolPassword : readPasswordFile(file));
-  const readNext = async () => (nextFile === null ? null : readNextPasswordFile(nextFile));
-  const choose = (text: string) => choosePassword(text, cluster.users.get(user));
-  const given = await readCurrent();
-  // Only to report an invalid file before it is needed.
-  await readNext();
-  const isFromContext = given === null && cluster.users.get(user) === null;
-  const ofContext = isFromContext ? await readConfiguredPassword(user, { cluster, environment }) : null;
-  const login = chooseLogin(cluster, { user, password: given === null ? ofContext : given && choose(given) });
-  const warnings = warningsAboutPassword(given, login);
-  if (file === null && nextFile === null) return { login, warnings };
+  const { cluster } = sources;
+  const user = settings.tarantoolUser;
+  const passwordInConfig = cluster.users.get(user);
+  const givenPassword = await readGivenPassword(settings);
+  // Read only to report an invalid file before it is needed.
+  await readNextPassword(settings);
 
+  // While `password` is null, `chooseLogin` takes the password that is written in config.yaml.
+  let password: string | null = null;
+  if (givenPassword !== null) {
+    password = cleanPassword(givenPassword, passwordInConfig);
+  } else if (passwordInConfig === null) {
+    // config.yaml has the user, but no literal password: it can refer to a file or a variable.
+    password = await readConfiguredPassword(user, sources);
+  }
+  const login = chooseLogin(cluster, { user, password });
+  const isUsedAsGiven = login.password === givenPassword;
+  const warnings = isUsedAsGiven ? warnOfSpacesOrQuotes(login.password) : [];
+
+  const hasPasswordFiles =
+    settings.tarantoolPasswordFile !== null || settings.tarantoolNextPasswordFile !== null;
+  if (!hasPasswordFiles) return { login, warnings };
+
+  // When a node refuses the login, the files are read again, so a password can be rotated without a restart.
   const readPasswords = shareRead(async () => {
     // A file can be invalid while it is being replaced; the next refusal reads it again.
     const [current, next] = await Promise.all([
-      readCurrent().catch(() => null),
-      readNext().catch(() => null),
+      readGivenPassword(settings).catch(() => null),
+      readNextPassword(settings).catch(() => null),
     ]);
-    return [current ?? login.password, ...(next === null ? [] : [next])].map(choose);
+    const candidates = [current ?? login.password];
+    if (next !== null) candidates.push(next);
+    return candidates.map((candidate) => cleanPassword(candidate, passwordInConfig));
   });
   return { login: { ...login, readPasswords }, warnings };
 }
 
-/** A longer file is not a password file. */
-const maxFileBytes = 1_024;
+/** Resolves to null if the settings have neither a password nor a password file. */
+async function readGivenPassword(settings: Settings): Promise<string | null> {
+  const path = settings.tarantoolPasswordFile;
+  return path === null ? settings.tarantoolPassword : readPasswordFile(path);
+}
+
+/** Resolves to the new password of a rotation; null if no rotation has begun. */
+async function readNextPassword(settings: Settings): Promise<string | null> {
+  const path = settings.tarantoolNextPasswordFile;
+  return path === null ? null : readNextPasswordFile(path);
+}
 
 /**
- * The password of a user as the nodes read it: from config.yaml, with the variables and files of `config.context`. Resolves to null
- * if the user has none, or if this process lacks a source. Rejects with ConfigError if config.yaml cannot be read.
+ * Reads the password of a user from config.yaml as the nodes do: `{{ context.x }}` is replaced by the file or the
+ * environment variable that `config.context.x` names. Resolves to null if the user has no password, or if this
+ * process lacks that file or variable. Rejects with ConfigError if config.yaml cannot be read.
  */
 export async function readConfiguredPassword(
   user: string,
-  { cluster, environment }: { cluster: ClusterDefinition; environment: NodeJS.ProcessEnv },
+  { cluster, environment }: PasswordSources,
 ): Promise<string | null> {
-  const written = cluster.users.get(user);
-  if (written !== null) return written ?? null;
-  const document = asMap(parseTarantoolYaml(await readConfigText(cluster.path)).value);
-  const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
-  const instance = instances.find(({ name }) => name === cluster.nodes[0]?.name);
+  const literalPassword = cluster.users.get(user);
+  if (literalPassword === undefined) return null;
+  if (literalPassword !== null) return literalPassword;
+
+  // The user exists, but its password is missing or a template, which `cluster` does not keep.
+  const instance = await readFirstInstance(cluster);
   if (instance === undefined) return null;
   const template = asText(valueAt(instance.options, 'credentials', 'users', user, 'password'));
+  const contextSources = asMap(valueAt(instance.options, 'config', 'context'));
+
   const variables = { ...instance.variables };
-  for (const [name, source] of Object.entries(asMap(valueAt(instance.options, 'config', 'context')))) {
-    const value = template.includes(`context.${name}`) ? await readSource(asMap(source), environment) : null;
-    if (value !== null) variables[`context.${name}`] = value;
+  for (const [name, source] of Object.entries(contextSources)) {
+    const variable = `context.${name}`;
+    if (!template.includes(variable)) continue;
+    const value = await readContextValue(asMap(source), environment);
+    if (value !== null) variables[variable] = value;
   }
-  // Tested without the values, which can have braces of their own.
-  const blanks = Object.fromEntries(Object.keys(variables).map((name) => [name, '']));
-  if (hasTemplate(fillTemplate(template, blanks))) return null;
-  return fillTemplate(template, variables) || null;
+
+  if (hasUnknownVariables(template, Object.keys(variables))) return null;
+  const password = fillTemplate(template, variables);
+  return password === '' ? null : password;
 }
 
-async function readSource(source: ConfigMap, environment: NodeJS.ProcessEnv): Promise<string | null> {
+/** Reads the options of the cluster's first node from config.yaml; undefined if the file no longer has that node. */
+async function readFirstInstance(cluster: ClusterDefinition): Promise<Instance | undefined> {
+  const text = await readConfigText(cluster.path);
+  const document = asMap(parseTarantoolYaml(text).value);
+  const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
+  return instances.find(({ name }) => name === cluster.nodes[0]?.name);
+}
+
+function hasUnknownVariables(template: string, knownNames: readonly string[]): boolean {
+  // Empty strings stand in for the real values, which can have braces of their own.
+  const emptyValues = Object.fromEntries(knownNames.map((name) => [name, '']));
+  return hasTemplate(fillTemplate(template, emptyValues));
+}
+
+/** A file above this size cannot be meant as a password file. */
+const maxFileBytes = 1_024;
+
+/** Reads the file or the environment variable that an entry of `config.context` names; null if it is unavailable. */
+async function readContextValue(source: ConfigMap, environment: NodeJS.ProcessEnv): Promise<string | null> {
   const text =
     source['from'] === 'file'
       ? await readTextFile(asText(source['file']), maxFileBytes).catch(() => undefined)
@@ -78,24 +132,35 @@ async function readSource(source: ConfigMap, environment: NodeJS.ProcessEnv): Pr
   return source['rstrip'] === true ? text.trimEnd() : text;
 }
 
-/** All connections share the read in flight, so that a file that hangs does not use up the threads of Node.js. */
+/**
+ * Wraps `read` so that all callers share the read in flight: otherwise a file that hangs would use up the threads
+ * of Node.js. After the timeout, callers get an empty list until that read ends.
+ */
 function shareRead(read: () => Promise<readonly string[]>): () => Promise<readonly string[]> {
   let inFlight: Promise<readonly string[]> | null = null;
-  return () =>
-    (inFlight ??= Promise.race([
-      read().finally(() => (inFlight = null)),
-      delay(readTimeoutMs, [], { ref: false }),
-    ]));
+  return () => {
+    if (inFlight !== null) return inFlight;
+
+    const passwords = read().finally(() => {
+      inFlight = null;
+    });
+    const emptyAfterTimeout = delay(readTimeoutMs, [], { ref: false });
+    inFlight = Promise.race([passwords, emptyAfterTimeout]);
+    return inFlight;
+  };
 }
 
-/** Spaces and quotes around a password can belong to it. They do not if config.yaml has the password without them. */
-const choosePassword = (given: string, known: string | null | undefined): string =>
-  bareValueOf(given) === known ? known : given;
+/** Removes spaces and quotes around a password only if config.yaml has it without them: they can be a part of it. */
+function cleanPassword(given: string, passwordInConfig: string | null | undefined): string {
+  const cleaned = cleanVariableValue(given);
+  return cleaned === passwordInConfig ? cleaned : given;
+}
 
-/** `given`: null for the password in config.yaml. */
-const warningsAboutPassword = (given: string | null, { password }: Login): readonly string[] =>
-  given === password && /^\s|\s$|^(["']).*\1$/.test(password)
-    ? [
-        'The password of the gateway is used with the spaces or quotes around it: remove them if the nodes reject the login',
-      ]
-    : [];
+function warnOfSpacesOrQuotes(password: string): readonly string[] {
+  const hasOuterSpaces = /^\s|\s$/.test(password);
+  const isQuoted = /^(["']).*\1$/.test(password);
+  if (!hasOuterSpaces && !isQuoted) return [];
+  return [
+    'The password of the gateway is used with the spaces or quotes around it: remove them if the nodes reject the login',
+  ];
+}

@@ -1,39 +1,56 @@
-import { type ConfigMap, isMap, valueAt } from './scopes.js';
+import { type ConfigMap, asMap, isMap, valueAt } from './scopes.js';
 
-const seconds = 'a number of seconds, such as 0.25';
-const text = 'a string: put quotes around it';
-
-/** The options that the gateway reads. Tarantool refuses other types, too. */
-const options: readonly (readonly [path: readonly string[], wanted: string])[] = [
-  [['credentials'], 'a map'],
-  [['credentials', 'users'], 'a map'],
-  [['iproto'], 'a map'],
-  [['iproto', 'advertise'], 'a map'],
-  [['iproto', 'listen'], 'a list such as [{uri: "127.0.0.1:3301"}]'],
-  [['replication'], 'a map'],
-  [['replication', 'timeout'], seconds],
-  [['replication', 'election_timeout'], seconds],
-  [['roles'], 'a list'],
-  [['roles_cfg'], 'a map'],
-  [['roles_cfg', 'roles.records'], 'a map'],
-  [['roles_cfg', 'roles.records', 'idempotency_ttl'], seconds],
-];
-
-/** Finds options of a wrong type, such as `timeout: 250ms`. Shows no value, because it can be a password. */
-export function checkOptionTypes(given: ConfigMap): readonly string[] {
-  const users = valueAt(given, 'credentials', 'users');
-  const passwords = Object.keys(isMap(users) ? users : {}).map(
-    (user) => [['credentials', 'users', user, 'password'], text] as const,
-  );
-  return [...options, ...passwords].flatMap(([path, wanted]) => {
-    const value = valueAt(given, ...path);
-    if (value === undefined || value === null || hasType(value, wanted)) return [];
-    return [`${path.join('.')} must be ${wanted}`];
-  });
+interface OptionType {
+  /** Completes the message "<option> must be …". */
+  readonly description: string;
+  readonly accepts: (value: unknown) => boolean;
 }
 
-function hasType(value: unknown, wanted: string): boolean {
-  if (wanted === text) return typeof value === 'string';
-  if (wanted === seconds) return typeof value === 'number' && Number.isFinite(value);
-  return wanted.startsWith('a list') ? Array.isArray(value) : isMap(value);
+const mapType: OptionType = { description: 'a map', accepts: isMap };
+const listType: OptionType = { description: 'a list', accepts: Array.isArray };
+const uriListType: OptionType = {
+  description: 'a list such as [{uri: "127.0.0.1:3301"}]',
+  accepts: Array.isArray,
+};
+const secondsType: OptionType = {
+  description: 'a number of seconds, such as 0.25',
+  accepts: Number.isFinite,
+};
+const stringType: OptionType = {
+  description: 'a string: put quotes around it',
+  accepts: (value) => typeof value === 'string',
+};
+
+/** The options of config.yaml that the gateway reads. Tarantool requires the same types. */
+const typedOptions = [
+  { path: ['credentials'], type: mapType },
+  { path: ['credentials', 'users'], type: mapType },
+  { path: ['iproto'], type: mapType },
+  { path: ['iproto', 'advertise'], type: mapType },
+  { path: ['iproto', 'listen'], type: uriListType },
+  { path: ['replication'], type: mapType },
+  { path: ['replication', 'timeout'], type: secondsType },
+  { path: ['replication', 'election_timeout'], type: secondsType },
+  { path: ['roles'], type: listType },
+  { path: ['roles_cfg'], type: mapType },
+  { path: ['roles_cfg', 'roles.records'], type: mapType },
+  { path: ['roles_cfg', 'roles.records', 'idempotency_ttl'], type: secondsType },
+];
+
+/**
+ * Returns a problem for each option of a Tarantool instance that has a wrong type, such as `timeout: 250ms`. The
+ * problems show no value, because it can be a password.
+ */
+export function checkOptionTypes(options: ConfigMap): readonly string[] {
+  const users = asMap(valueAt(options, 'credentials', 'users'));
+  const passwordOptions = Object.keys(users).map((user) => ({
+    path: ['credentials', 'users', user, 'password'],
+    type: stringType,
+  }));
+
+  return [...typedOptions, ...passwordOptions].flatMap(({ path, type }) => {
+    const value = valueAt(options, ...path);
+    if (value == null || type.accepts(value)) return [];
+    return [`${path.join('.')} must be ${type.description}`];
+  });
 }

@@ -1,52 +1,70 @@
+/*
+ * Finds the user's project: a folder whose config.yaml names our Tarantool role. Without a project, the gateway
+ * serves the example that comes with the package.
+ */
 import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { packageRoot } from '../base/package-root.js';
 import { readConfigText } from './cluster-config.js';
 
-/** Both are absent if the folder has no config.yaml. */
-interface ProjectConfig {
+/** Both properties are absent if no config.yaml was found. */
+export interface ProjectSearchResult {
+  /** The config.yaml to use. */
   readonly path?: string;
-  /** Why the config.yaml of the folder is not that of a project. */
+  /** What is wrong with the config.yaml in the folder where the search began. */
   readonly problem?: string;
 }
 
 /** Finds the project in the working directory, or in the nearest folder above it. Never rejects. */
-export async function findNearestProject(cwd: string): Promise<ProjectConfig> {
-  const own = await findProjectConfig(cwd);
-  if (own.path !== undefined) return own;
-  for (const folder of foldersAbove(cwd)) {
+export async function findNearestProject(cwd: string): Promise<ProjectSearchResult> {
+  const resultInCwd = await findProjectConfig(cwd);
+  if (resultInCwd.path !== undefined) return resultInCwd;
+
+  for (const folder of listParentsToSearch(cwd)) {
     const { path, problem } = await findProjectConfig(folder);
-    if (path !== undefined && problem === undefined) return { ...own, path };
+    // The problem of a skipped file in the working directory is kept, so that it can be reported.
+    if (path !== undefined && problem === undefined) return { ...resultInCwd, path };
   }
-  return own;
+  return resultInCwd;
 }
 
-/** A clone serves its example. Any user could put a project, with code that is run, into a folder such as /tmp. */
-function foldersAbove(folder: string): readonly string[] {
+/** Returns the folders above `folder` that can be its project, nearest first. */
+function listParentsToSearch(folder: string): readonly string[] {
   const parent = dirname(folder);
-  const isShared = ((statSync(parent, { throwIfNoEntry: false })?.mode ?? 0) & 0o1002) === 0o1002;
-  return parent === folder || folder === resolve(packageRoot) || isShared
-    ? []
-    : [parent, ...foldersAbove(parent)];
+  // Any user could put a project, with code that the gateway runs, into a folder such as /tmp.
+  if (isSharedFolder(parent)) return [];
+  if (parent === folder) return [];
+  // A clone of this repository serves its example, even if it is inside a project.
+  if (folder === resolve(packageRoot)) return [];
+  return [parent, ...listParentsToSearch(parent)];
 }
 
-/** Finds the config.yaml of a project in one folder, or its config.yml, which `tt` accepts too. Never rejects. */
-export async function findProjectConfig(folder: string): Promise<ProjectConfig> {
+const stickyAndWorldWritable = 0o1002;
+
+function isSharedFolder(folder: string): boolean {
+  const mode = statSync(folder, { throwIfNoEntry: false })?.mode ?? 0;
+  return (mode & stickyAndWorldWritable) === stickyAndWorldWritable;
+}
+
+/** Finds the config.yaml of a project in one folder, or its config.yml, as Tarantool's `tt` does. Never rejects. */
+export async function findProjectConfig(folder: string): Promise<ProjectSearchResult> {
   const paths = ['config.yaml', 'config.yml'].map((name) => join(folder, name)).filter(existsSync);
-  const found = await Promise.all(paths.map(examine));
-  return found.find(({ path }) => path !== undefined) ?? found[0] ?? {};
+  const results = await Promise.all(paths.map(examineConfigFile));
+  const usableResult = results.find(({ path }) => path !== undefined);
+  return usableResult ?? results[0] ?? {};
 }
 
 /**
- * Many programs use this file name, so it must name our role. It is not parsed here: a project with a mistake must get the
- * error, not the example.
+ * Decides whether a config.yaml belongs to a project; many other programs use this file name. The file is not
+ * parsed here, so that a project with a syntax error gets that error later, and not the example.
  */
-async function examine(path: string): Promise<ProjectConfig> {
+async function examineConfigFile(path: string): Promise<ProjectSearchResult> {
   const text = await readConfigText(path).catch(() => null);
   if (text === null) return { problem: `${path} cannot be read` };
-  // A failed `adopt > config.yaml` leaves it.
+  // An empty file counts as a broken project: a failed `employee-gateway adopt > config.yaml` leaves one.
   if (text === '') return { path, problem: `${path} is empty` };
-  return /\broles\.(?:records|employees)\b/.test(text)
-    ? { path }
-    : { problem: `${path} does not name the role roles.records` };
+
+  // `roles.employees` is the former name of the role.
+  const namesRole = /\broles\.(?:records|employees)\b/.test(text);
+  return namesRole ? { path } : { problem: `${path} does not name the role roles.records` };
 }

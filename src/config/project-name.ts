@@ -3,20 +3,30 @@ import { isObject, parseJson } from '../base/json.js';
 import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
 import { readTextFile } from '../base/text-file.js';
 
-/** The name is sent in a header, and shown in one line. */
-const maxLength = 100;
+/** The name of a project must be short, because it is sent in an HTTP header and shown in one line. */
+const maxNameLength = 100;
 const maxManifestBytes = 2 ** 20;
 
-/** The name in the package.json beside a config.yaml, else that of their folder. Never rejects. */
+/** Matches control characters, and lone halves of surrogate pairs, which cannot be encoded. */
+const unprintableCharacters = /[\p{Cc}\p{Cs}]/gu;
+
+/** Resolves to the name in the package.json beside a config.yaml, else to the name of their folder. Never rejects. */
 export async function readProjectName(configPath: string): Promise<string> {
-  if (configPath === defaultClusterConfigIn(packageRoot)) return 'Employee gateway';
+  const isBundledExample = configPath === defaultClusterConfigIn(packageRoot);
+  if (isBundledExample) return 'Employee gateway';
+
   const folder = dirname(configPath);
-  const manifest = await readTextFile(join(folder, 'package.json'), maxManifestBytes).then(
-    parseJson,
-    () => null,
-  );
-  const given = isObject(manifest) && typeof manifest['name'] === 'string' ? manifest['name'].trim() : '';
-  const name = given || basename(folder) || 'Gateway';
-  // Control characters, and halves of surrogate pairs, which cannot be encoded.
-  return name.slice(0, maxLength).replaceAll(/[\p{Cc}\p{Cs}]/gu, ' ');
+  const packageName = await readPackageName(folder);
+  const name = packageName || basename(folder) || 'Gateway';
+  return name.slice(0, maxNameLength).replaceAll(unprintableCharacters, ' ');
+}
+
+/** Resolves to '' unless the folder has a valid package.json with a name. */
+async function readPackageName(folder: string): Promise<string> {
+  const text = await readTextFile(join(folder, 'package.json'), maxManifestBytes).catch(() => null);
+  if (text === null) return '';
+
+  const manifest = parseJson(text);
+  if (!isObject(manifest) || typeof manifest['name'] !== 'string') return '';
+  return manifest['name'].trim();
 }

@@ -1,25 +1,29 @@
 import { type ConfigMap, isMap } from './scopes.js';
 
-const logLimits = new Map([
+/** The unit of each limit of the change log, in which the nodes keep recent changes of rows. */
+const unitsByLimit = new Map([
   ['max_bytes', 'bytes'],
   ['max_rows', 'rows'],
   ['ttl', 'seconds'],
 ]);
 
-/** Finds limits of `roles.records` with which a node would not start: see cluster/…/retention.lua and outcomes.lua. */
-export function checkRetention({ changes, idempotency_max_records: records }: ConfigMap): readonly string[] {
-  return [
-    ...checkChanges(changes),
-    ...(records == null ? [] : checkLimit('idempotency_max_records', records, 'records')),
-  ];
+/**
+ * Validates the settings of the Tarantool role `roles.records` that limit how much the nodes retain: changes, and
+ * results of writes. Returns the problems with which a node would not start (see retention.lua and outcomes.lua).
+ */
+export function checkRetention(roleSettings: ConfigMap): readonly string[] {
+  const { changes, idempotency_max_records: maxRecords } = roleSettings;
+  const problems = [...checkChangeLogLimits(changes)];
+  if (maxRecords != null) problems.push(...checkLimit('idempotency_max_records', maxRecords, 'records'));
+  return problems;
 }
 
-function checkChanges(changes: unknown): readonly string[] {
+function checkChangeLogLimits(changes: unknown): readonly string[] {
   if (changes == null || typeof changes === 'boolean') return [];
-  const names = [...logLimits.keys()].join(', ');
+  const names = [...unitsByLimit.keys()].join(', ');
   if (!isMap(changes)) return [`changes: must be false, or a map with ${names}`];
   return Object.entries(changes).flatMap(([name, value]) => {
-    const unit = logLimits.get(name);
+    const unit = unitsByLimit.get(name);
     if (unit === undefined) return [`changes.${name}: is unknown; use ${names}`];
     return checkLimit(`changes.${name}`, value, unit);
   });

@@ -1,8 +1,13 @@
-// Scopes and templates of a Tarantool 3 configuration: see "Configuration scopes" in Tarantool's manual.
+/*
+ * Reads values of a parsed Tarantool 3 configuration. An option can be set in four nested scopes (global, group,
+ * replica set, instance), and a string can have template variables such as `{{ instance_name }}`. See
+ * "Configuration scopes" in Tarantool's manual.
+ */
 
+/** A YAML map whose values have not been validated. */
 export type ConfigMap = Readonly<Record<string, unknown>>;
 
-/** The value if it is a map, else an empty map. */
+/** Returns the value if it is a map, else an empty map. */
 export function asMap(value: unknown): ConfigMap {
   return isMap(value) ? value : {};
 }
@@ -11,12 +16,12 @@ export function isMap(value: unknown): value is ConfigMap {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** YAML parses an unquoted 3301 as a number. */
+/** Returns a string or a number as a string, and '' for other values. YAML parses an unquoted 3301 as a number. */
 export function asText(value: unknown): string {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : '';
 }
 
-/** The value at a path of nested maps; undefined if there is none. */
+/** Returns the value at a path of nested maps; undefined if there is none. */
 export function valueAt(map: ConfigMap, ...path: readonly string[]): unknown {
   return path.reduce<unknown>((value, key) => asMap(value)[key], map);
 }
@@ -27,9 +32,15 @@ export function mergeScopes(...scopes: readonly ConfigMap[]): ConfigMap {
   for (const scope of scopes) {
     for (const [key, value] of Object.entries(scope)) {
       if (value === undefined) continue;
-      // Null has no effect on an outer value, but it is one where there is none.
-      if (value === null) merged[key] ??= null;
-      else merged[key] = isMap(value) ? mergeScopes(asMap(merged[key]), value) : value;
+
+      if (value === null) {
+        // Null does not override the value of an outer scope.
+        merged[key] ??= null;
+      } else if (isMap(value)) {
+        merged[key] = mergeScopes(asMap(merged[key]), value);
+      } else {
+        merged[key] = value;
+      }
     }
   }
   return merged;
@@ -40,6 +51,7 @@ export function fillTemplate(text: string, variables: Readonly<Record<string, st
   return text.replace(/\{\{\s*([\w.]+)\s*\}\}/g, (whole, name: string) => variables[name] ?? whole);
 }
 
+/** True if the string has something in double braces. */
 export function hasTemplate(text: string): boolean {
   return /\{\{.*\}\}/s.test(text);
 }

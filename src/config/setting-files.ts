@@ -4,53 +4,65 @@ import { asError, ConfigError } from '../base/errors.js';
 import { TextFileError, readTextFile } from '../base/text-file.js';
 import type { Settings } from './settings.js';
 
-// The files that settings name, except CLUSTER_CONFIG (cluster-config.ts) and JWT_KEY_FILE (src/auth).
+// Reads the files that settings name: password files, and the manifest of trusted GraphQL documents.
+// CLUSTER_CONFIG is read in cluster-config.ts, and JWT_KEY_FILE in src/auth.
 
-/** A longer file is not a password file. */
+/** Creates the error for a problem with a file. The error names the file and its setting. */
+type CreateFileError = (problem: string) => ConfigError;
+
+/** A file above this size cannot be meant as a password file. */
 const maxPasswordBytes = 1_024;
 
-/** The only line of a file that is not blank. Rejects with ConfigError, which never contains the password. */
+/** Reads the password: the only line that is not blank. Rejects with ConfigError, which never contains the password. */
 export async function readPasswordFile(path: string): Promise<string> {
-  const invalid = (problem: string) => new ConfigError(`Invalid TARANTOOL_PASSWORD_FILE ${path}`, [problem]);
-  const password = parsePassword(await readText(path, maxPasswordBytes, invalid), invalid);
-  if (password === null) throw invalid('it is empty');
+  const createError = (problem: string) =>
+    new ConfigError(`Invalid TARANTOOL_PASSWORD_FILE ${path}`, [problem]);
+  const text = await readText(path, maxPasswordBytes, createError);
+  const password = parsePassword(text, createError);
+  if (password === null) throw createError('it is empty');
   return password;
 }
 
-/** As {@link readPasswordFile}, but null if the file is missing or empty: no rotation has begun. */
+/**
+ * Reads the new password of a password rotation. Resolves to null if the file is missing or empty, which means
+ * that no rotation has begun. Rejects with ConfigError.
+ */
 export async function readNextPasswordFile(path: string): Promise<string | null> {
-  const invalid = (problem: string) =>
+  const createError = (problem: string) =>
     new ConfigError(`Invalid TARANTOOL_NEXT_PASSWORD_FILE ${path}`, [problem]);
   const text = await readTextFile(path, maxPasswordBytes).catch((error: unknown) => {
     if (error instanceof TextFileError && error.code === 'ENOENT') return '';
-    throw invalid(explainReadError(error));
+    throw createError(explainReadError(error));
   });
-  return parsePassword(text, invalid);
+  return parsePassword(text, createError);
 }
 
-function parsePassword(text: string, invalid: Invalid): string | null {
-  const [password = null, ...others] = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
-  if (others.length > 0) throw invalid('it has more than one line');
-  return password;
+/** Returns null if all lines are blank. */
+function parsePassword(text: string, createError: CreateFileError): string | null {
+  const lines = text.split(/[\r\n]+/).filter((line) => line.trim() !== '');
+  if (lines.length > 1) throw createError('it has more than one line');
+  return lines[0] ?? null;
 }
 
-const text = z.string().min(1);
+const nonEmptyString = z.string().min(1);
 
-/** Written by Apollo's generate-persisted-query-manifest. */
+/** The format of Apollo's generate-persisted-query-manifest. */
 const apolloManifest = z
   .object({
     format: z.literal('apollo-persisted-query-manifest'),
     version: z.literal(1),
-    operations: z.array(z.object({ id: text, body: text })),
+    operations: z.array(z.object({ id: nonEmptyString, body: nonEmptyString })),
   })
   .transform(({ operations }) => new Map(operations.map(({ id, body }) => [id, body])));
 
-/** Written by the client preset of graphql-codegen and by Relay's compiler: documents by hash. */
-const plainManifest = z.record(z.string(), text).transform((documents) => new Map(Object.entries(documents)));
+/** The format of the client preset of graphql-codegen and of Relay's compiler: documents by hash. */
+const plainManifest = z
+  .record(z.string(), nonEmptyString)
+  .transform((documents) => new Map(Object.entries(documents)));
 
-const manifest = z.union([apolloManifest, plainManifest]);
+const manifestSchema = z.union([apolloManifest, plainManifest]);
 
-/** The trusted documents; null if every document is accepted. Rejects with ConfigError. */
+/** Reads the allowlist of documents. Resolves to null if every document is accepted. Rejects with ConfigError. */
 export async function readTrustedManifest(
   settings: Pick<Settings, 'trustedDocuments' | 'trustedDocumentsManifest'>,
 ): Promise<TrustedManifest | null> {
@@ -61,33 +73,34 @@ export async function readTrustedManifest(
   return { mode, texts: await readDocuments(path) };
 }
 
-/** Some ten thousand documents. */
+/** Room for tens of thousands of documents. */
 const maxManifestBytes = 64 * 2 ** 20;
 
+/** Resolves to the text of each document, by its id or hash. */
 async function readDocuments(path: string): Promise<ReadonlyMap<string, string>> {
-  const invalid = (problem: string) =>
+  const createError = (problem: string) =>
     new ConfigError(`Invalid TRUSTED_DOCUMENTS_MANIFEST ${path}`, [problem]);
-  const parsed = manifest.safeParse(parseJson(await readText(path, maxManifestBytes, invalid), invalid));
-  if (!parsed.success) throw invalid('it is neither an Apollo manifest nor an object of documents by hash');
-  if (parsed.data.size === 0) throw invalid('it has no documents');
+  const json = await readText(path, maxManifestBytes, createError);
+  const parsed = manifestSchema.safeParse(parseJson(json, createError));
+  if (!parsed.success)
+    throw createError('it is neither an Apollo manifest nor an object of documents by hash');
+  if (parsed.data.size === 0) throw createError('it has no documents');
   return parsed.data;
 }
 
-type Invalid = (problem: string) => ConfigError;
-
-function parseJson(json: string, invalid: Invalid): unknown {
+function parseJson(json: string, createError: CreateFileError): unknown {
   try {
     return JSON.parse(json);
   } catch {
-    throw invalid('it is not JSON');
+    throw createError('it is not JSON');
   }
 }
 
-async function readText(path: string, maxBytes: number, invalid: Invalid): Promise<string> {
+async function readText(path: string, maxBytes: number, createError: CreateFileError): Promise<string> {
   try {
     return await readTextFile(path, maxBytes);
   } catch (error) {
-    throw invalid(explainReadError(error));
+    throw createError(explainReadError(error));
   }
 }
 

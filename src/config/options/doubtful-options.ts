@@ -1,37 +1,57 @@
 import { countEdits } from '../../base/edit-distance.js';
-import { type ConfigMap, asMap, asText, isMap } from '../scopes.js';
+import { type ConfigMap, asMap, asText } from '../scopes.js';
 import { enterpriseOptions, laterOptions, optionNames } from './option-names.js';
 
-/** An option in config.yaml that some Tarantool 3 refuses, whatever its value. */
-export type DoubtfulOption = {
+/** An option in config.yaml that at least one release or edition of Tarantool 3 refuses, whatever its value. */
+export type DoubtfulOption = OptionLocation & Doubt;
+
+interface OptionLocation {
+  /** The path from the top of the file, such as `groups.storages.iproto.listen[0].uri`. */
   readonly path: string;
-  /** The `if` of its section of `conditional`; null outside of one. */
+  /** The `if` of the enclosing section of `conditional`, a test of Tarantool's version; null outside such sections. */
   readonly condition: string | null;
-} & Doubt;
-
-type Doubt =
-  | { readonly kind: 'unknown'; readonly likely: string | null }
-  /** `since` has the first release of each series with the option. */
-  | { readonly kind: 'later'; readonly since: readonly string[] }
-  | { readonly kind: 'enterprise' };
-
-/** In all scopes. A node validates the scopes of the other nodes, too. */
-export function findDoubtfulOptions(document: ConfigMap): readonly DoubtfulOption[] {
-  const { conditional } = document;
-  const sections = Array.isArray(conditional) ? conditional.map(asMap) : [];
-  return [
-    ...inScope(document, { path: '', condition: null, ownKeys: ['conditional', 'include', 'groups'] }),
-    ...sections.flatMap((section, index) =>
-      inScope(section, {
-        path: `conditional[${index}].`,
-        condition: asText(section['if']),
-        ownKeys: ['if', 'include', 'groups'],
-      }),
-    ),
-  ];
 }
 
-/** Null unless the option is unknown to all listed releases. */
+type Doubt =
+  /** No known release has the option. `likely` is the name that was probably meant, if there is one. */
+  | { readonly kind: 'unknown'; readonly likely: string | null }
+  /** The option was added after 3.0.0. `since` has the first release with it in each series, such as 3.3.x. */
+  | { readonly kind: 'later'; readonly since: readonly string[] }
+  /** Only Tarantool Enterprise has the option. */
+  | { readonly kind: 'enterprise' };
+
+/** Describes the map of config.yaml that is being searched. */
+interface MapContext extends Pick<OptionLocation, 'condition'> {
+  /** The path of the map with a final dot; empty at the top of the file. */
+  readonly pathPrefix: string;
+  /** The keys that are valid in the map although they are not options, such as `groups`. */
+  readonly structuralKeys: readonly string[];
+}
+
+/**
+ * Finds the doubtful options in all scopes of a config.yaml: the top level, groups, replica sets and instances.
+ * All of them matter, because a node also validates the scopes of the other nodes.
+ */
+export function findDoubtfulOptions(document: ConfigMap): readonly DoubtfulOption[] {
+  const unconditionalOptions = searchScope(document, {
+    pathPrefix: '',
+    condition: null,
+    structuralKeys: ['conditional', 'include', 'groups'],
+  });
+
+  const { conditional } = document;
+  const sections = Array.isArray(conditional) ? conditional.map(asMap) : [];
+  const conditionalOptions = sections.flatMap((section, index) =>
+    searchScope(section, {
+      pathPrefix: `conditional[${index}].`,
+      condition: asText(section['if']),
+      structuralKeys: ['if', 'include', 'groups'],
+    }),
+  );
+  return [...unconditionalOptions, ...conditionalOptions];
+}
+
+/** Returns the warning about an option that no known release has; null for the other kinds. */
 export function warnOfOption(option: DoubtfulOption): string | null {
   if (option.kind !== 'unknown') return null;
   const advice =
@@ -39,77 +59,107 @@ export function warnOfOption(option: DoubtfulOption): string | null {
   return `${option.path} is not a known option of Tarantool: ${advice}`;
 }
 
-interface Place {
-  /** What precedes the name of an option in messages. */
-  readonly path: string;
-  readonly condition: string | null;
-  /** The keys of a scope that are no options. */
-  readonly ownKeys: readonly string[];
-}
-
-/** By the key that has scopes, their own keys. */
-const innerScopes: ReadonlyMap<string, readonly string[]> = new Map([
+/** For each key that contains nested scopes, the structural keys of these scopes. */
+const nestedStructuralKeys: ReadonlyMap<string, readonly string[]> = new Map([
   ['groups', ['replicasets']],
   ['replicasets', ['instances', 'leader', 'bootstrap_leader']],
   ['instances', []],
 ]);
 
-function inScope(scope: ConfigMap, place: Place): readonly DoubtfulOption[] {
-  const inner = place.ownKeys.flatMap((key) => {
-    const ownKeys = innerScopes.get(key);
-    if (ownKeys === undefined) return [];
-    return Object.entries(asMap(scope[key])).flatMap(([name, body]) =>
-      inScope(asMap(body), { ...place, path: `${place.path}${key}.${name}.`, ownKeys }),
-    );
+/** Searches the options of a scope, and then the scopes nested in it. */
+function searchScope(scope: ConfigMap, context: MapContext): readonly DoubtfulOption[] {
+  const inNestedScopes = context.structuralKeys.flatMap((key) => {
+    const structuralKeys = nestedStructuralKeys.get(key);
+    if (structuralKeys === undefined) return [];
+
+    return Object.entries(asMap(scope[key])).flatMap(([name, nestedScope]) => {
+      const pathPrefix = `${context.pathPrefix}${key}.${name}.`;
+      return searchScope(asMap(nestedScope), { ...context, pathPrefix, structuralKeys });
+    });
   });
-  return [...inMap(scope, '', place), ...inner];
+  return [...searchMap(scope, '', context), ...inNestedScopes];
 }
 
-const wordsOf = (text: string): readonly string[] => text.split(/\s+/);
+const splitWords = (text: string): readonly string[] => text.split(/\s+/);
 
-/** `parent` is a key of `optionNames`. */
-function inMap(map: ConfigMap, parent: string, place: Place): readonly DoubtfulOption[] {
-  const { condition, ownKeys } = place;
-  const names = wordsOf(optionNames[parent] ?? '');
+/**
+ * Searches a map of options recursively. `schemaPath` is the key under which `optionNames` lists the valid names:
+ * '' for a scope itself, or a path within a scope such as `iproto.listen.*`, where `*` is any item or key.
+ */
+function searchMap(map: ConfigMap, schemaPath: string, context: MapContext): readonly DoubtfulOption[] {
+  const { pathPrefix, condition, structuralKeys } = context;
+  const knownNames = splitWords(optionNames[schemaPath] ?? '');
+
   return Object.entries(map).flatMap(([name, value]): readonly DoubtfulOption[] => {
-    if (ownKeys.includes(name)) return [];
-    const path = place.path + name;
-    if (names.includes(name)) {
-      const option = parent === '' ? name : `${parent}.${name}`;
-      const own = doubtsAbout(option, value).map((doubt) => ({ path, condition, ...doubt }));
-      return [...own, ...inValue(value, option, { path, condition, ownKeys: [] })];
+    if (structuralKeys.includes(name)) return [];
+
+    if (!knownNames.includes(name)) {
+      const likely = findSimilarName(name, [...knownNames, ...structuralKeys]);
+      // In `{password: a,b}`, the rest of the password is a key without a value.
+      const mayBeSecret = value === '' && knownNames.some((known) => known.includes('password'));
+      const displayName = mayBeSecret ? '<hidden>' : name;
+      return [{ kind: 'unknown', path: pathPrefix + displayName, condition, likely }];
     }
-    const likely = findLikely(name, [...names, ...ownKeys]);
-    // In `{password: a,b}`, the rest of the password is a key without a value.
-    const isSecret = value === '' && names.some((known) => known.includes('password'));
-    return [{ kind: 'unknown', path: isSecret ? `${place.path}<hidden>` : path, condition, likely }];
+
+    const location = { path: pathPrefix + name, condition };
+    const optionSchemaPath = schemaPath === '' ? name : `${schemaPath}.${name}`;
+    const restrictions = findRestrictions(optionSchemaPath, value).map((doubt) => ({
+      ...location,
+      ...doubt,
+    }));
+    return [...restrictions, ...searchValue(value, optionSchemaPath, location)];
   });
 }
 
-function inValue(value: unknown, option: string, place: Place): readonly DoubtfulOption[] {
-  const at = (suffix: string): Place => ({ ...place, path: `${place.path}${suffix}.` });
-  if (option in optionNames) return inMap(asMap(value), option, at(''));
-  if (!(`${option}.*` in optionNames)) return [];
-  const members = Array.isArray(value)
-    ? value.map((item: unknown, index) => [`[${index}]`, item] as const)
-    : Object.entries(asMap(value)).map(([key, item]) => [`.${key}`, item] as const);
-  return members.flatMap(([suffix, item]) => (isMap(item) ? inMap(item, `${option}.*`, at(suffix)) : []));
-}
+/** Searches the value of a known option, if that is a map of options or a collection of such maps. */
+function searchValue(
+  value: unknown,
+  schemaPath: string,
+  { path, condition }: OptionLocation,
+): readonly DoubtfulOption[] {
+  const createContext = (mapPath: string): MapContext => ({
+    pathPrefix: `${mapPath}.`,
+    condition,
+    structuralKeys: [],
+  });
+  if (schemaPath in optionNames) return searchMap(asMap(value), schemaPath, createContext(path));
 
-function doubtsAbout(option: string, value: unknown): readonly Doubt[] {
-  const later = Object.entries(laterOptions)
-    .filter(([, options]) => wordsOf(options).includes(option))
-    .map(([since]): Doubt => ({ kind: 'later', since: wordsOf(since) }));
-  return value !== null && enterpriseOptions.test(option) ? [...later, { kind: 'enterprise' }] : later;
-}
-
-/** With more edits, the name can as well be that of a future option. */
-function findLikely(given: string, names: readonly string[]): string | null {
-  const spelling = given.toLowerCase().replaceAll('-', '_');
-  const near = names.filter((name) => Math.abs(name.length - spelling.length) <= 2);
-  return (
-    near.find((name) => countEdits(spelling, name) <= 1) ??
-    near.find((name) => name.length >= 12 && countEdits(spelling, name) === 2) ??
-    null
+  const itemSchemaPath = `${schemaPath}.*`;
+  if (!(itemSchemaPath in optionNames)) return [];
+  return listItems(value, path).flatMap((item) =>
+    searchMap(asMap(item.value), itemSchemaPath, createContext(item.path)),
   );
+}
+
+/** Returns the items of a list, or the values of a map, each with its path. */
+function listItems(collection: unknown, path: string): readonly { path: string; value: unknown }[] {
+  if (Array.isArray(collection))
+    return collection.map((value: unknown, index) => ({ path: `${path}[${index}]`, value }));
+  return Object.entries(asMap(collection)).map(([key, value]) => ({ path: `${path}.${key}`, value }));
+}
+
+/** Returns what a known option needs: a later release, the Enterprise edition, both or neither. */
+function findRestrictions(schemaPath: string, value: unknown): readonly Doubt[] {
+  const doubts: Doubt[] = [];
+  for (const [releases, options] of Object.entries(laterOptions)) {
+    if (splitWords(options).includes(schemaPath)) doubts.push({ kind: 'later', since: splitWords(releases) });
+  }
+  if (value !== null && enterpriseOptions.test(schemaPath)) doubts.push({ kind: 'enterprise' });
+  return doubts;
+}
+
+/** A name that differs by more edits is as likely to be a future option as a typo. */
+const maxEdits = 2;
+/** In shorter names, only one edit counts as a typo. */
+const minLengthForMaxEdits = 12;
+
+/** Returns the known name of which the given name is probably a typo; null if there is none. */
+function findSimilarName(given: string, knownNames: readonly string[]): string | null {
+  const spelling = given.toLowerCase().replaceAll('-', '_');
+  const candidates = knownNames.filter((name) => Math.abs(name.length - spelling.length) <= maxEdits);
+  const closeName = candidates.find((name) => countEdits(spelling, name) <= 1);
+  if (closeName !== undefined) return closeName;
+
+  const longNames = candidates.filter((name) => name.length >= minLengthForMaxEdits);
+  return longNames.find((name) => countEdits(spelling, name) === maxEdits) ?? null;
 }

@@ -1,15 +1,31 @@
-/* The names of the options of Tarantool 3, separated by white space. `*` in a path is any key of a map, or any item of a list. */
+/*
+ * The names of the configuration options of Tarantool 3, against which config.yaml is checked for typos. Each list
+ * is a string of names separated by white space. `*` in a path is any key of a map, or any item of a list. A series
+ * is all releases with the same minor version, such as 3.3.x.
+ */
 
-/** The last release of each series that these lists cover. */
-export const listedReleases: readonly string[] =
-  '3.0.2 3.1.2 3.2.4 3.3.5 3.4.2 3.5.2 3.6.4 3.7.1 3.8.0'.split(' ');
+/** The last release of each series that the lists in this file cover. */
+export const listedReleases: readonly string[] = [
+  '3.0.2',
+  '3.1.2',
+  '3.2.4',
+  '3.3.5',
+  '3.4.2',
+  '3.5.2',
+  '3.6.4',
+  '3.7.1',
+  '3.8.0',
+];
 
 const uriParams =
   'ssl_ca_file ssl_cert_file ssl_ciphers ssl_key_file ssl_password ssl_password_file transport';
 const privilege = 'functions lua_call lua_eval permissions sequences spaces sql universe';
 const ssl = 'ca_file ssl_cert ssl_ciphers ssl_key ssl_password ssl_password_file';
 
-/** By the path of their map, the options that any of these releases has. Other maps can have any key. */
+/**
+ * For the path of each map ('' is the top level), the options that it has in any of the `listedReleases`. A map
+ * that is not listed can have any key.
+ */
 export const optionNames: Readonly<Record<string, string>> = {
   '': `app audit_log compat config connpool console credentials database failover feedback fiber flightrec
     iproto isolated labels log lua memtx metrics process quiver replication roles roles_cfg security session
@@ -106,7 +122,10 @@ export const optionNames: Readonly<Record<string, string>> = {
   'wal.ext.spaces.*': 'new old',
 };
 
-/** Options that came after 3.0.0, by the first release of each series that has them. All later series have them. */
+/**
+ * The options that were added after 3.0.0. The key is the release that added them; if they were backported, it
+ * lists the first release with them in each series. All later series have them.
+ */
 export const laterOptions: Readonly<Record<string, string>> = {
   '3.1.0': `compat.box_error_serialize_verbose compat.box_error_unpack_type_and_code config.etcd.watchers
     failover.stateboard labels sharding.rebalancer_mode sharding.weight wal.retention_period`,
@@ -128,8 +147,20 @@ export const laterOptions: Readonly<Record<string, string>> = {
     sharding.rebalancer_bucket_send_timeout`,
 };
 
-/** Only Tarantool Enterprise accepts a value for these. */
-export const enterpriseOptions = new RegExp(
-  String.raw`^(audit_log|config\.(etcd|storage)|failover\.(http|iproto|metrics)|flightrec\.\w+|iproto\.(ssl|.*params\.ssl_\w+)` +
-    String.raw`|quiver|security\.(?!auth_type)\w+|stateboard|wal\.(ext|retention_period))$`,
-);
+const enterprisePatterns = [
+  /audit_log/,
+  /config\.(etcd|storage)/,
+  /failover\.(http|iproto|metrics)/,
+  /flightrec\.\w+/,
+  /iproto\.ssl/,
+  // The TLS parameters of every URI.
+  /iproto\..*params\.ssl_\w+/,
+  /quiver/,
+  // All security options but `auth_type`.
+  /security\.(?!auth_type)\w+/,
+  /stateboard/,
+  /wal\.(ext|retention_period)/,
+].map((pattern) => pattern.source);
+
+/** Matches the whole path of an option for which only Tarantool Enterprise accepts a value. */
+export const enterpriseOptions = new RegExp(`^(${enterprisePatterns.join('|')})$`);

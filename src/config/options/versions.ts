@@ -1,34 +1,61 @@
-/** Negative if the first version is older, such as `3.9.1` and `3.10.0`. */
-export const compareVersions = (one: string, other: string): number =>
-  one.localeCompare(other, 'en', { numeric: true });
+/* Compares versions of Tarantool. A series is all releases with the same minor version, such as 3.3.x. */
 
-export const seriesOf = (version: string): string => version.split('.', 2).join('.');
+/** Returns a negative number if `left` is older, 0 if equal, else a positive one. `3.9.1` is older than `3.10.0`. */
+export const compareVersions = (left: string, right: string): number =>
+  left.localeCompare(right, 'en', { numeric: true });
+
+/** Returns `3.3` for `3.3.5`. */
+export const getReleaseSeries = (version: string): string => version.split('.', 2).join('.');
 
 /**
- * The release to upgrade to; undefined if the version needs none. `firsts` has the first good release of each series, oldest first.
- * Later series are good.
+ * Returns the nearest release that has some fix or feature; undefined if `version` has it already.
+ * `firstGoodReleases` lists, oldest first, the first release with it in each series. Series after the last listed
+ * one have it from their start; other unlisted series lack it.
  */
-export function upgradeFor(version: string, firsts: readonly string[]): string | undefined {
-  const needed = firsts.find((first) => compareVersions(seriesOf(first), seriesOf(version)) >= 0);
-  return needed !== undefined && compareVersions(version, needed) < 0 ? needed : undefined;
+export function findRequiredUpgrade(
+  version: string,
+  firstGoodReleases: readonly string[],
+): string | undefined {
+  const series = getReleaseSeries(version);
+  const nearest = firstGoodReleases.find(
+    (release) => compareVersions(getReleaseSeries(release), series) >= 0,
+  );
+  if (nearest === undefined) return undefined;
+  return compareVersions(version, nearest) < 0 ? nearest : undefined;
 }
 
-/** True if Tarantool of this version applies a section of `conditional` with this `if`. */
+/** Captures the operands and the operator of a comparison such as `3.3.5>=3.2.0`. */
+const comparisonPattern = /([\d.]+)([<>]=?|[=!]=)([\d.]+)/g;
+
+/**
+ * Evaluates the `if` of a `conditional` section in config.yaml, such as
+ * `tarantool_version >= 3.2.0 && tarantool_version < 4.0.0`, for a version of Tarantool.
+ */
 export function meetsCondition(version: string, condition: string): boolean {
-  const compared = condition
-    .replaceAll('tarantool_version', version)
-    .replace(/\s/g, '')
-    .replace(/([\d.]+)([<>]=?|[=!]=)([\d.]+)/g, (_, left: string, operator: string, right: string) => {
-      const order = compareVersions(left, right);
-      const relation = order < 0 ? '<' : order > 0 ? '>' : '=';
-      return String(operator === '!=' ? order !== 0 : operator.includes(relation));
-    });
-  return evaluate(compared);
+  const expression = condition.replaceAll('tarantool_version', version).replace(/\s/g, '');
+  const booleanExpression = expression.replace(
+    comparisonPattern,
+    (_, left: string, operator: string, right: string) => String(evaluateComparison(left, operator, right)),
+  );
+  return evaluateBooleans(booleanExpression);
 }
 
-/** Of `true`, `false`, `&&`, `||` and parentheses. */
-function evaluate(text: string): boolean {
-  const reduced = text.replace(/\(([^()]*)\)/g, (_, inner: string) => String(evaluate(inner)));
-  if (reduced !== text) return evaluate(reduced);
-  return text.split('||').some((all) => all.split('&&').every((each) => each === 'true'));
+function evaluateComparison(left: string, operator: string, right: string): boolean {
+  const order = compareVersions(left, right);
+  if (order < 0) return ['<', '<=', '!='].includes(operator);
+  if (order > 0) return ['>', '>=', '!='].includes(operator);
+  return ['==', '<=', '>='].includes(operator);
+}
+
+const innermostParentheses = /\(([^()]*)\)/g;
+
+/** Evaluates an expression that consists of `true`, `false`, `&&`, `||` and parentheses. */
+function evaluateBooleans(expression: string): boolean {
+  const simplified = expression.replace(innermostParentheses, (_, inner: string) =>
+    String(evaluateBooleans(inner)),
+  );
+  if (simplified !== expression) return evaluateBooleans(simplified);
+
+  const alternatives = expression.split('||');
+  return alternatives.some((alternative) => alternative.split('&&').every((operand) => operand === 'true'));
 }
