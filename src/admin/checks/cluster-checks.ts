@@ -1,276 +1,278 @@
-import { upgradeFor } from '../../config/options/versions.js';
-import { explainOpenFileLimit } from '../../base/open-files.js';
+import { namesOf } from '../../config/instances.js';
+import { findRequiredUpgrade } from '../../config/options/versions.js';
 import { quorumOf } from '../../replicaset/leadership.js';
 import { explainUnlistedMembers, membershipOf } from '../../replicaset/members.js';
-import type { NodeErrorCode } from '../../tarantool/errors.js';
 import type { Right } from '../../tarantool/node-diagnosis.js';
 import type { FiberFailure, ReplicationStream } from '../../tarantool/node-status.js';
 import { explainNotWritable } from '../../replicaset/view.js';
 import {
   type ClusterFacts,
-  type ConnectionFailure,
-  type NodeFacts,
   type ReachableNode,
-  diagnosedNodes,
-  groupBy,
-  leadershipOf,
-  namesOf,
+  listDiagnosedNodes,
+  groupNodesBy,
+  deriveLeadership,
   reachableNodes,
 } from './cluster-facts.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
-import { explainDisturbedJoin, findHiddenLeader } from './health-checks.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { findUnreachableLeader } from './health-checks.js';
+import { nodesCheck } from './nodes-check.js';
 
-/** Reads of replicas are as old as the lag, and leadership cannot be transferred to such a node. */
+/** The tolerated replication lag. A node that lags more serves stale reads, and cannot take over the leadership. */
 const maxLagSeconds = 5;
 
-/** The first release of each series whose leader is not writable too early (gh-12333). 3.4 has none; 3.7 and later all have the fix. */
+/**
+ * The first release of each Tarantool series in which a new leader does not become writable too early (gh-12333).
+ * No release of 3.4 has that fix; all releases from 3.7 on have it.
+ */
 const minVersions = ['3.3.5', '3.5.2', '3.6.3'];
 
-export const nodesCheck: Check<ClusterFacts> = {
-  rule: 'Every node is reachable and accepts the login of the gateway.',
-  run: (facts) =>
-    facts.nodes.map((node) =>
-      node.result.kind === 'reply'
-        ? ok(`${node.name} at ${node.uri} responds in ${node.result.roundTripMs.toFixed(1)} ms`)
-        : (explainDisturbedJoin(node.name, facts) ??
-          explainConnectionFailure(node, node.result, facts.login.user)),
-    ),
-};
+/** A failed fiber continues by itself, so only a failure within this time is an error. */
+const recentFailureSeconds = 60;
 
-/** The current state of the nodes. A check has no finding when no node returned what it needs. */
-export const clusterChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+const seeReplicationStopped = 'see ReplicationStopped in docs/runbook.md';
+
+/**
+ * The checks of the command `check` about the current state of one replica set. A check has no finding when no
+ * node has returned what it needs.
+ */
+export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   nodes: nodesCheck,
   leader: {
     rule: 'There is one leader, and it is writable.',
-    run: (facts) => {
-      const hidden = findHiddenLeader(facts);
-      if (hidden !== null)
-        return error(
-          `this host cannot reach ${hidden.name}, the leader of ${hidden.followers.join(', ')}`,
-          'see GatewayTakesDetour in docs/runbook.md',
-        );
-      const { state, term, leader, views } = leadershipOf(facts);
-      const reason = explainNotWritable({ state, nodes: views, quorum: quorumOf(views) });
-      return reason === null
-        ? ok(`${leader} is the leader of term ${term}`)
-        : error(reason, 'see NoLeader in docs/runbook.md');
-    },
+    run: checkLeader,
   },
   quorum: {
     rule: 'A majority replicates from the leader, also with one node less. All nodes use the same quorum.',
-    run: (facts) => [checkMajority(facts), ...differentQuorums(facts), ...unlistedMembers(facts)],
+    run: (facts) => [checkMajority(facts), ...findDifferentQuorums(facts), ...findUnlistedMembers(facts)],
   },
   replication: {
     rule: `Every node replicates from every other, with a lag of at most ${maxLagSeconds} s.`,
-    run: (facts) => {
-      const nodes = reachableNodes(facts);
-      const { leader } = leadershipOf(facts);
-      const found = nodes.flatMap((node) => checkReplication(node, nodes, leader));
-      if (found.length > 0 || nodes.length === 0) return found;
-      const lags = nodes.flatMap(({ status }) =>
-        status.replication.flatMap(({ upstream }) => upstream?.lagSeconds ?? []),
-      );
-      return ok(`all reachable nodes replicate, maximum lag ${(1000 * Math.max(0, ...lags)).toFixed(1)} ms`);
-    },
+    run: checkReplication,
   },
   version: {
     rule: `All nodes run the same version of Tarantool: at least ${minVersions.join(', ')} in its series, or 3.7.`,
-    run: (facts) => {
-      const versions = groupBy(reachableNodes(facts), ({ status }) => status.version.replace(/-.*$/, ''));
-      const each = [...versions.keys()].map(checkVersion);
-      if (versions.size <= 1) return each;
-      const list = [...versions].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`).join(', ');
-      const mixed = warning(`Tarantool ${list}`, 'finish the upgrade, one node at a time');
-      return [mixed, ...each.filter(({ level }) => level !== 'ok')];
-    },
+    run: checkNodeVersions,
   },
   fibers: {
     rule: 'No background fiber of a node has failed since its start.',
-    run: (facts) => {
-      const nodes = reachableNodes(facts).filter(({ status }) => status.fiberFailures !== undefined);
-      const found = nodes.flatMap(({ name, status }) =>
-        (status.fiberFailures ?? []).map((failure) => explainFiberFailure(name, failure)),
-      );
-      return found.length > 0 || nodes.length === 0 ? found : ok('none has failed');
-    },
+    run: checkFibers,
   },
   'public-rights': {
     rule: 'The role `public`, which every user has, gives no access to data or code.',
-    run: (facts) => {
-      const nodes = diagnosedNodes(facts);
-      const rights = new Set(
-        nodes.flatMap(({ diagnosis }) => diagnosis.publicRights.filter(isMeaningful).map(luaTableOf)),
-      );
-      if (rights.size === 0) return nodes.length === 0 ? [] : ok('none that is too wide');
-      // One statement for all: Tarantool 2.6 gives the role about 70 rights.
-      const list = [...rights].join(', ');
-      if (facts.cluster.spaces.some(({ isExisting }) => isExisting))
-        return warning(
-          `every user has these rights: ${list}`,
-          'keep those that the application of the existing spaces needs',
-        );
-      return warning(
-        `every user has ${rights.size} rights that this application does not need`,
-        'if no other application needs them, run on the console of the leader: ' +
-          `for _, right in ipairs({${list}}) do box.schema.role.revoke("public", unpack(right)) end`,
-      );
-    },
+    run: checkPublicRights,
   },
 };
 
-/** The fiber continues, so only a recent failure can still be a fault. */
-function explainFiberFailure(node: string, { fiber, count, message, ageSeconds }: FiberFailure): Finding {
-  const times = count === 1 ? 'once,' : `${count} times, last`;
-  const text = `${node}: the fiber ${fiber} has failed ${times} ${Math.round(ageSeconds)} s ago: ${message}`;
-  return (ageSeconds < 60 ? error : warning)(text, 'see NodeFiberFailed in docs/runbook.md');
+function checkLeader(facts: ClusterFacts): Finding {
+  const unreachableLeader = findUnreachableLeader(facts);
+  if (unreachableLeader !== null) {
+    const { name, followers } = unreachableLeader;
+    return error(
+      `this host cannot reach ${name}, the leader of ${followers.join(', ')}`,
+      'see GatewayTakesDetour in docs/runbook.md',
+    );
+  }
+
+  const { state, term, leader, views } = deriveLeadership(facts);
+  const reason = explainNotWritable({ state, nodes: views, quorum: quorumOf(views) });
+  if (reason !== null) return error(reason, 'see NoLeader in docs/runbook.md');
+  return ok(`${leader} is the leader of term ${term}`);
 }
 
-/** Warns about a version of Tarantool that is not fit for production. */
-export function checkVersion(version: string): Finding {
-  if (version.startsWith('2.'))
-    return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
-  const needed = upgradeFor(version, minVersions);
-  return needed !== undefined
-    ? warning(`Tarantool ${version} has defects in elections`, `upgrade to ${needed}, or to 3.7 or later`)
-    : ok(`Tarantool ${version}`);
-}
-
-/** Tarantool 3 has `read` on a function, which allows nothing, and which it refuses to revoke. */
-const isMeaningful = ({ privileges, object }: Right): boolean =>
-  object !== 'function' || privileges !== 'read';
-
-/** Strings in Lua are written as in JSON. The universe has no name. */
-const luaTableOf = ({ privileges, object, name }: Right): string =>
-  `{${[privileges, object, name]
-    .filter((part) => part !== '')
-    .map((part) => JSON.stringify(part))
-    .join(', ')}}`;
-
-/** A node that does not replicate from the leader confirms no write and cannot be elected, so it does not count. */
+/** Reports how many more nodes can fail before the quorum is lost. */
 function checkMajority(facts: ClusterFacts): Finding {
-  const all = facts.nodes.length;
+  const nodeCount = facts.nodes.length;
   const reachable = reachableNodes(facts);
-  const { leader, views } = leadershipOf(facts);
-  const stopped = reachable.filter((node) => leader !== null && !replicatesFrom(node, leader));
-  const needed = membershipOf({ leader, nodes: views }).quorum ?? quorumOf(facts.nodes);
-  const spare = reachable.length - stopped.length - needed;
-  const text =
-    `${reachable.length} of ${all} nodes are reachable, ${needed} are needed` +
-    (stopped.length === 0 ? '' : `; ${namesOf(stopped)} cannot help: no replication from the leader`);
-  const fix = stopped.length === 0 ? adviseOnMissingNodes(facts) : seeReplicationStopped;
-  if (spare < 0) return error(text, fix);
-  if (spare > 0) return ok(`${text}; ${spare} more can fail`);
-  return warning(
-    `${text}; no more can fail`,
-    all === quorumOf(facts.nodes) ? 'use three or five nodes' : fix,
-  );
+  const { leader, views } = deriveLeadership(facts);
+  // A node that does not replicate from the leader confirms no write and cannot be elected, so it does not count.
+  const cutOffNodes = reachable.filter((node) => isCutOffFromLeader(node, leader));
+  const configuredQuorum = quorumOf(facts.nodes);
+  const quorum = membershipOf({ leader, nodes: views }).quorum ?? configuredQuorum;
+  const spareCount = reachable.length - cutOffNodes.length - quorum;
+
+  let text = `${reachable.length} of ${nodeCount} nodes are reachable, ${quorum} are needed`;
+  if (cutOffNodes.length > 0) text += `; ${namesOf(cutOffNodes)} cannot help: no replication from the leader`;
+  const fix = cutOffNodes.length > 0 ? seeReplicationStopped : adviseOnMissingNodes(facts);
+
+  if (spareCount < 0) return error(text, fix);
+  if (spareCount > 0) return ok(`${text}; ${spareCount} more can fail`);
+  const needsEveryNode = nodeCount === configuredQuorum;
+  return warning(`${text}; no more can fail`, needsEveryNode ? 'use three or five nodes' : fix);
 }
 
 function adviseOnMissingNodes(facts: ClusterFacts): string {
-  if (leadershipOf(facts).views.some((node) => node.refusesPassword)) return 'correct the password';
-  const hidden = findHiddenLeader(facts);
-  return hidden === null ? 'start the missing nodes' : `${hidden.name} runs: repair the network to it`;
+  const { views } = deriveLeadership(facts);
+  if (views.some((node) => node.refusesPassword)) return 'correct the password';
+
+  const unreachableLeader = findUnreachableLeader(facts);
+  if (unreachableLeader !== null) return `${unreachableLeader.name} runs: repair the network to it`;
+  return 'start the missing nodes';
 }
 
-function replicatesFrom({ name, status }: ReachableNode, leader: string): boolean {
-  return name === leader || isFollowing(status.replication.find(({ peer }) => peer === leader)?.upstream);
+/** True if another node is the leader, and this node does not replicate from it. */
+function isCutOffFromLeader({ name, status }: ReachableNode, leader: string | null): boolean {
+  if (leader === null || name === leader) return false;
+  const link = status.replication.find(({ peer }) => peer === leader);
+  return !isFollowing(link?.upstream);
 }
 
 const isFollowing = (upstream: ReplicationStream | null | undefined): boolean =>
   upstream?.status === 'follow' || upstream?.status === 'sync';
 
-const seeReplicationStopped = 'see ReplicationStopped in docs/runbook.md';
-
-function unlistedMembers(facts: ClusterFacts): readonly Finding[] {
-  const { leader, views } = leadershipOf(facts);
+/** Warns of registered members of the replica set that config.yaml does not list. */
+function findUnlistedMembers(facts: ClusterFacts): readonly Finding[] {
+  const { leader, views } = deriveLeadership(facts);
   return explainUnlistedMembers({ leader, nodes: views }).map(({ text, fix }) => warning(text, fix));
 }
 
-/** A node has another quorum if it has other members, or a number in place of `N / 2 + 1`. */
-function differentQuorums(facts: ClusterFacts): readonly Finding[] {
-  const needed = quorumOf(facts.nodes);
-  return diagnosedNodes(facts)
-    .filter(({ diagnosis: { quorum } }) => quorum !== null && quorum !== needed)
-    .map(({ name, diagnosis: { quorum } }) =>
+/** A node has another quorum than the gateway if it knows other members, or has a number in place of `N / 2 + 1`. */
+function findDifferentQuorums(facts: ClusterFacts): readonly Finding[] {
+  const majority = quorumOf(facts.nodes);
+  return listDiagnosedNodes(facts)
+    .filter(({ diagnosis }) => diagnosis.quorum !== null && diagnosis.quorum !== majority)
+    .map(({ name, diagnosis }) =>
       error(
-        `${name} has a quorum of ${quorum}, but ${needed} of the ${facts.nodes.length} nodes in CLUSTER_CONFIG are a majority`,
+        `${name} has a quorum of ${diagnosis.quorum}, but ${majority} of the ${facts.nodes.length} nodes in CLUSTER_CONFIG are a majority`,
         'use the same config.yaml for nodes and gateway, with replication.synchro_quorum: N / 2 + 1, and run employee-gateway expel for removed members',
       ),
     );
 }
 
-/** A peer that is unreachable, or cut off from the leader, has a finding of its own: it is not the fault of this node. */
-function checkReplication(
-  { name, status, skew }: ReachableNode,
-  all: readonly ReachableNode[],
-  leader: string | null,
-): readonly Finding[] {
-  return all.flatMap((peer): readonly Finding[] => {
-    if (peer.name === name) return [];
-    const link = status.replication.find((candidate) => candidate.peer === peer.name);
-    if (link === undefined)
-      return [error(`${name} does not know ${peer.name}`, 'use the same config.yaml for all nodes')];
-    const { upstream } = link;
-    if (upstream === null || !isFollowing(upstream)) {
-      if (leader !== null && !replicatesFrom(peer, leader)) return [];
-      const isEitherSick = [status, peer.status].some(({ health }) => health?.sickness != null);
-      const linkFix =
-        peer.name === leader ? seeReplicationStopped : 'see ReplicationLinkDown in docs/runbook.md';
-      const fix = isEitherSick ? 'see NodeSick in docs/runbook.md' : linkFix;
-      const reason = upstream === null ? 'no connection' : (upstream.message ?? upstream.status);
-      return [error(`${name} does not replicate from ${peer.name}: ${reason}`, fix)];
-    }
-    // Tarantool's lag includes the difference between the two clocks.
-    const aheadMs = skew === null || peer.skew === null ? 0 : skew.aheadMs - peer.skew.aheadMs;
-    const lag = (upstream.lagSeconds ?? 0) - Math.max(0, aheadMs) / 1000;
-    return lag > maxLagSeconds
-      ? [
-          warning(
-            `${name} lags ${Math.round(lag)} s behind ${peer.name}`,
-            'see ReplicationLags in docs/runbook.md',
-          ),
-        ]
-      : [];
+/** Checks the links between the reachable nodes. An unreachable node is reported by the check `nodes`. */
+function checkReplication(facts: ClusterFacts): Finding | readonly Finding[] {
+  const nodes = reachableNodes(facts);
+  if (nodes.length === 0) return [];
+
+  const { leader } = deriveLeadership(facts);
+  const problems = nodes.flatMap((node) => {
+    const peers = nodes.filter(({ name }) => name !== node.name);
+    return peers.flatMap((peer) => findLinkProblem(node, peer, leader) ?? []);
   });
+  if (problems.length > 0) return problems;
+
+  const links = nodes.flatMap(({ status }) => status.replication);
+  const lagsSeconds = links.map(({ upstream }) => upstream?.lagSeconds ?? 0);
+  const longestLagMs = 1000 * Math.max(0, ...lagsSeconds);
+  return ok(`all reachable nodes replicate, maximum lag ${longestLagMs.toFixed(1)} ms`);
 }
 
-type Explanation = readonly [text: string, fix: string];
+/** Checks that `node` replicates from `peer` without a long lag. Returns null if there is nothing to report. */
+function findLinkProblem(node: ReachableNode, peer: ReachableNode, leader: string | null): Finding | null {
+  const link = node.status.replication.find((candidate) => candidate.peer === peer.name);
+  if (link === undefined)
+    return error(`${node.name} does not know ${peer.name}`, 'use the same config.yaml for all nodes');
 
-function explainConnectionFailure(
-  { name, uri }: Pick<NodeFacts, 'name' | 'uri'>,
-  { afterMs, reason }: ConnectionFailure,
-  user: string,
-): Finding {
-  const { cause } = reason;
-  const systemCode = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
-  const limit = explainOpenFileLimit(reason);
-  const [text, fix] = (limit === null ? bySystemCode[systemCode] : ['cannot be checked', limit]) ??
-    byCode(uri, user)[reason.code] ?? ['does not respond', 'read its log'];
-  return error(`${name} at ${uri} ${text} (after ${Math.round(afterMs)} ms: ${reason.message})`, fix);
+  const { upstream } = link;
+  if (upstream === null || !isFollowing(upstream)) {
+    // The fault is then with the peer, which gets a finding of its own.
+    if (isCutOffFromLeader(peer, leader)) return null;
+    const reason = upstream === null ? 'no connection' : (upstream.message ?? upstream.status);
+    return error(
+      `${node.name} does not replicate from ${peer.name}: ${reason}`,
+      adviseOnBrokenLink(node, peer, leader),
+    );
+  }
+
+  // Tarantool's lag includes the difference between the two clocks.
+  const lagSeconds = (upstream.lagSeconds ?? 0) - computeClockLeadSeconds(node, peer);
+  if (lagSeconds <= maxLagSeconds) return null;
+  return warning(
+    `${node.name} lags ${Math.round(lagSeconds)} s behind ${peer.name}`,
+    'see ReplicationLags in docs/runbook.md',
+  );
 }
 
-const correctAddress = 'correct its address in CLUSTER_CONFIG';
+function adviseOnBrokenLink(node: ReachableNode, peer: ReachableNode, leader: string | null): string {
+  // A sick node has a slow disk or too little CPU time, which also breaks its links.
+  const isEitherSick = [node, peer].some(({ status }) => status.health?.sickness != null);
+  if (isEitherSick) return 'see NodeSick in docs/runbook.md';
+  return peer.name === leader ? seeReplicationStopped : 'see ReplicationLinkDown in docs/runbook.md';
+}
 
-const bySystemCode: Readonly<Record<string, Explanation>> = {
-  ECONNREFUSED: ['is not running', `start it, or ${correctAddress}`],
-  ENOTFOUND: ['has an unknown host name', `${correctAddress}, or the DNS entry`],
-  EAI_AGAIN: ['has a host name that cannot be resolved', 'repair the DNS server: it does not respond'],
-  EHOSTUNREACH: ['is unreachable', `repair the network, or ${correctAddress}`],
-  ENETUNREACH: ['is unreachable', `repair the network, or ${correctAddress}`],
-};
+/** Returns how far the clock of `node` is ahead of the clock of `peer`; 0 if it is behind, or if that is unknown. */
+function computeClockLeadSeconds(node: ReachableNode, peer: ReachableNode): number {
+  if (node.skew === null || peer.skew === null) return 0;
+  return Math.max(0, node.skew.aheadMs - peer.skew.aheadMs) / 1000;
+}
 
-const byCode = (uri: string, user: string): Partial<Record<NodeErrorCode, Explanation>> => ({
-  ACCESS_DENIED: [
-    `rejects user ${user}: password refused`,
-    'set TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD to the password of this user on the nodes',
-  ],
-  NOT_READY: [
-    'is not set up',
-    `if it has just started, wait; else add roles.records to its config.yaml, and allow ${user} to call replicaset.status`,
-  ],
-  BAD_REPLY: ['is not a node of this application', `${correctAddress}, or upgrade it`],
-  TIMEOUT: [
-    'does not respond',
-    `check its host, whether its process is frozen, and firewalls on the way to ${uri}`,
-  ],
-});
+function checkNodeVersions(facts: ClusterFacts): readonly Finding[] {
+  const nodesByVersion = groupNodesBy(reachableNodes(facts), ({ status }) =>
+    removeBuildSuffix(status.version),
+  );
+  const findings = [...nodesByVersion.keys()].map(checkVersion);
+  if (nodesByVersion.size <= 1) return findings;
+
+  const versions = [...nodesByVersion].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`);
+  const mixedVersions = warning(`Tarantool ${versions.join(', ')}`, 'finish the upgrade, one node at a time');
+  return [mixedVersions, ...findings.filter(({ level }) => level !== 'ok')];
+}
+
+/** Turns `3.7.1-0-gabc123` into `3.7.1`. */
+const removeBuildSuffix = (version: string): string => version.replace(/-.*$/, '');
+
+/** Warns about a version of Tarantool that is not fit for production. */
+export function checkVersion(version: string): Finding {
+  if (version.startsWith('2.'))
+    return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
+
+  const upgrade = findRequiredUpgrade(version, minVersions);
+  if (upgrade === undefined) return ok(`Tarantool ${version}`);
+  return warning(
+    `Tarantool ${version} has defects in elections`,
+    `upgrade to ${upgrade}, or to 3.7 or later`,
+  );
+}
+
+function checkFibers(facts: ClusterFacts): Finding | readonly Finding[] {
+  const reportingNodes = reachableNodes(facts).filter(({ status }) => status.fiberFailures !== undefined);
+  if (reportingNodes.length === 0) return [];
+
+  const problems = reportingNodes.flatMap(({ name, status }) => {
+    const failures = status.fiberFailures ?? [];
+    return failures.map((failure) => explainFiberFailure(name, failure));
+  });
+  return problems.length > 0 ? problems : ok('none has failed');
+}
+
+function explainFiberFailure(node: string, { fiber, count, message, ageSeconds }: FiberFailure): Finding {
+  const times = count === 1 ? 'once,' : `${count} times, last`;
+  const text = `${node}: the fiber ${fiber} has failed ${times} ${Math.round(ageSeconds)} s ago: ${message}`;
+  const fix = 'see NodeFiberFailed in docs/runbook.md';
+  return ageSeconds < recentFailureSeconds ? error(text, fix) : warning(text, fix);
+}
+
+function checkPublicRights(facts: ClusterFacts): Finding | readonly Finding[] {
+  const nodes = listDiagnosedNodes(facts);
+  if (nodes.length === 0) return [];
+
+  // The nodes report only those rights of `public` that are too wide.
+  const reportedRights = nodes.flatMap(({ diagnosis }) => diagnosis.publicRights).filter(grantsAnything);
+  const rights = new Set(reportedRights.map(formatAsLuaTable));
+  if (rights.size === 0) return ok('none that is too wide');
+
+  const list = [...rights].join(', ');
+  const hasOtherApplication = facts.cluster.spaces.some(({ isExisting }) => isExisting);
+  if (hasOtherApplication) {
+    return warning(
+      `every user has these rights: ${list}`,
+      'keep those that the application of the existing spaces needs',
+    );
+  }
+  // The fix is one loop, because Tarantool 2.6 gives the role about 70 rights.
+  return warning(
+    `every user has ${rights.size} rights that this application does not need`,
+    'if no other application needs them, run on the console of the leader: ' +
+      `for _, right in ipairs({${list}}) do box.schema.role.revoke("public", unpack(right)) end`,
+  );
+}
+
+/** False for `read` on a function, which allows nothing, and which Tarantool 3 refuses to revoke. */
+const grantsAnything = ({ privileges, object }: Right): boolean =>
+  object !== 'function' || privileges !== 'read';
+
+/** Returns, for example, `{"execute", "function", "f"}`. The object `universe` has an empty name, which is omitted. */
+function formatAsLuaTable({ privileges, object, name }: Right): string {
+  const parts = [privileges, object, name].filter((part) => part !== '');
+  const luaStrings = parts.map((part) => JSON.stringify(part));
+  return `{${luaStrings.join(', ')}}`;
+}

@@ -1,3 +1,7 @@
+/*
+ * Gathers the facts that the command `check` judges. Each Tarantool node is asked for its status (election and
+ * replication) and for its diagnosis (the configuration and the privileges that it runs with).
+ */
 import { type Address, formatAddress } from '../../base/address.js';
 import type { Clock } from '../../base/clock.js';
 import type { Login } from '../../config/cluster-config.js';
@@ -19,6 +23,7 @@ export interface ClusterFacts extends Pick<Configuration, 'settings' | 'cluster'
 export interface NodeFacts {
   readonly name: string;
   readonly uri: string;
+  /** True for an anonymous replica, which neither votes nor confirms writes. */
   readonly isAnonymous?: boolean | undefined;
   readonly result: NodeReply | ConnectionFailure;
 }
@@ -28,12 +33,13 @@ export interface NodeReply {
   readonly roundTripMs: number;
   readonly status: NodeStatus;
   readonly diagnosis: NodeDiagnosis | NodeError;
-  /** How far its clock is ahead of this machine's, and the error of that; null without a diagnosis. */
+  /** How far the node's clock is ahead of this machine's: `aheadMs` ± `withinMs`. Null without a diagnosis. */
   readonly skew: { readonly aheadMs: number; readonly withinMs: number } | null;
 }
 
 export interface ConnectionFailure {
   readonly kind: 'failure';
+  /** The time from the start of the attempt until it failed. */
   readonly afterMs: number;
   readonly reason: NodeError;
 }
@@ -50,32 +56,50 @@ export interface DiagnosedNode extends ReachableNode {
 export async function gatherClusterFacts(configuration: Configuration, clock: Clock): Promise<ClusterFacts> {
   const { settings, cluster, login } = configuration;
   const queries = cluster.replicaSets.flatMap(({ nodes }) => {
-    const access = { login, clock, openNode: nodeOpenerOf(cluster) };
-    return nodes.map(async (node) => ({ ...(await queryNode(node, access)), isAnonymous: node.isAnonymous }));
+    const connectOptions = { login, clock, openNode: nodeOpenerOf(cluster) };
+    return nodes.map(async (node) => {
+      const nodeFacts = await queryNode(node, connectOptions);
+      return { ...nodeFacts, isAnonymous: node.isAnonymous };
+    });
   });
   return { settings, cluster, login, nodes: await Promise.all(queries) };
 }
 
-/** By the name of each replica set, the facts with its nodes only. */
-export const factsByShard = (facts: ClusterFacts): ReadonlyMap<string, ClusterFacts> =>
-  new Map(
-    facts.cluster.replicaSets.map(({ name, nodes: members }) => {
-      const nodes = facts.nodes.filter((node) => members.some((member) => member.name === node.name));
-      return [name, { ...facts, nodes }];
-    }),
-  );
+/** Returns, for the name of each replica set, a copy of the facts that has only the nodes of that replica set. */
+export function factsByShard(facts: ClusterFacts): ReadonlyMap<string, ClusterFacts> {
+  const shards = new Map<string, ClusterFacts>();
+  for (const replicaSet of facts.cluster.replicaSets) {
+    const memberNames = replicaSet.nodes.map(({ name }) => name);
+    const nodes = facts.nodes.filter(({ name }) => memberNames.includes(name));
+    shards.set(replicaSet.name, { ...facts, nodes });
+  }
+  return shards;
+}
 
+/** Returns the nodes that have returned their status. */
 export const reachableNodes = ({ nodes }: ClusterFacts): readonly ReachableNode[] =>
   nodes.flatMap(({ name, result }) => (result.kind === 'reply' ? [{ name, ...result }] : []));
 
-export const diagnosedNodes = (facts: ClusterFacts): readonly DiagnosedNode[] =>
+/** Returns the nodes that have returned both their status and their configuration. */
+export const listDiagnosedNodes = (facts: ClusterFacts): readonly DiagnosedNode[] =>
   reachableNodes(facts).flatMap(({ diagnosis, ...node }) =>
     diagnosis instanceof NodeError ? [] : [{ ...node, diagnosis }],
   );
 
-/** The leader that a gateway would use. */
-export function leadershipOf({ nodes }: ClusterFacts): Leadership & { readonly views: readonly NodeView[] } {
-  const views = nodes.map(({ name, uri, isAnonymous, result }): NodeView => ({
+/** Decides which leader a newly started gateway would use. `views` are the nodes as that gateway would see them. */
+export function deriveLeadership({
+  nodes,
+}: ClusterFacts): Leadership & { readonly views: readonly NodeView[] } {
+  const views = nodes.map(toNodeView);
+  const noEarlierElections = { term: 0, leaderOfTerm: null, claimBackoff: null };
+  // Without earlier observations, the time does not matter.
+  const now = 0;
+  const leadership = decideLeadership(views, noEarlierElections, now);
+  return { ...leadership, views };
+}
+
+function toNodeView({ name, uri, isAnonymous, result }: NodeFacts): NodeView {
+  return {
     name,
     uri,
     isAnonymous,
@@ -85,42 +109,50 @@ export function leadershipOf({ nodes }: ClusterFacts): Leadership & { readonly v
     refusesPassword: result.kind === 'failure' && result.reason.code === 'ACCESS_DENIED',
     lastSeenAt: null,
     clocksAhead: null,
-  }));
-  return { ...decideLeadership(views, { term: 0, leaderOfTerm: null, claimBackoff: null }, 0), views };
+  };
 }
 
-export const namesOf = (nodes: readonly { readonly name: string }[]): string =>
-  nodes.map(({ name }) => name).join(', ');
-
-export function groupBy<Node>(
+export function groupNodesBy<Node>(
   nodes: readonly Node[],
-  keyOf: (node: Node) => string,
+  getKey: (node: Node) => string,
 ): ReadonlyMap<string, readonly Node[]> {
   const groups = new Map<string, Node[]>();
-  for (const node of nodes) groups.set(keyOf(node), [...(groups.get(keyOf(node)) ?? []), node]);
+  for (const node of nodes) {
+    const key = getKey(node);
+    const group = groups.get(key) ?? [];
+    group.push(node);
+    groups.set(key, group);
+  }
   return groups;
 }
 
 /** A healthy node replies in milliseconds, over a slow network in some hundreds. */
 const timeoutMs = 3_000;
-/** The fastest of several calls measures the clock best. */
-const calls = 3;
+/** How often the diagnosis is requested. The call with the shortest round trip measures the node's clock best. */
+const clockSamples = 3;
+/** `Date` has whole milliseconds. */
+const dateResolutionMs = 1;
 
-interface Access {
+interface ConnectOptions {
   readonly login: Login;
   readonly clock: Clock;
+  /** Creates the connection; by default a `TarantoolNode`. */
   readonly openNode?: ReturnType<typeof nodeOpenerOf>;
 }
 
-async function queryNode(node: Address & { name: string }, access: Access): Promise<NodeFacts> {
-  const { clock } = access;
+/** Connects to a node, asks it, and disconnects. A failure is returned as the result. */
+async function queryNode(
+  node: Address & { name: string },
+  connectOptions: ConnectOptions,
+): Promise<NodeFacts> {
+  const { clock } = connectOptions;
   const { name, host, port } = node;
   const startedAt = clock.now();
-  const connection = await connect({ name, host, port }, access);
+  const connection = await connect({ name, host, port }, connectOptions);
   const uri = formatAddress(node);
   try {
     if (connection.failure !== null) throw connection.failure;
-    return { name, uri, result: await callNode(connection.node, clock) };
+    return { name, uri, result: await fetchStatusAndDiagnosis(connection.node, clock) };
   } catch (cause) {
     const result = {
       kind: 'failure',
@@ -133,10 +165,13 @@ async function queryNode(node: Address & { name: string }, access: Access): Prom
   }
 }
 
-/** Resolves after the first attempt, successful or not. */
+/**
+ * Opens a connection, and resolves after the first attempt. `failure` is null on success. The caller must
+ * stop `node`.
+ */
 export function connect(
   node: Address & { name: string },
-  { login, clock, openNode = (options) => new TarantoolNode(options) }: Access,
+  { login, clock, openNode = (options) => new TarantoolNode(options) }: ConnectOptions,
 ): Promise<{ readonly node: TarantoolNode; readonly failure: NodeError | null }> {
   return new Promise((resolve) => {
     const connection: TarantoolNode = openNode({
@@ -147,6 +182,7 @@ export function connect(
       connectTimeoutMs: timeoutMs,
       onPhase: (phase) => {
         if (phase.phase === 'ready') resolve({ node: connection, failure: null });
+        // The attempt has failed, and the connection waits to retry.
         if (phase.phase === 'waiting') resolve({ node: connection, failure: phase.reason });
       },
     });
@@ -154,31 +190,38 @@ export function connect(
   });
 }
 
-async function callNode(node: TarantoolNode, clock: Clock): Promise<NodeReply> {
-  const call = async (fn: string) => {
+/** Rejects if the node does not return its status. A failure of the diagnosis is a part of the reply. */
+async function fetchStatusAndDiagnosis(node: TarantoolNode, clock: Clock): Promise<NodeReply> {
+  const callAndMeasure = async (functionName: string) => {
     const sentAt = clock.now();
     const sentWallMs = clock.date().getTime();
-    const reply = await node.call(fn, [], sentAt + timeoutMs);
+    const reply = await node.call(functionName, [], sentAt + timeoutMs);
     return { reply, sentWallMs, roundTripMs: clock.now() - sentAt };
   };
-  const first = await call('replicaset.status');
-  const status = parseNodeStatus(first.reply);
+
+  const statusCall = await callAndMeasure('replicaset.status');
+  const status = parseNodeStatus(statusCall.reply);
+
   try {
-    const samples = [];
-    for (let index = 0; index < calls; index++) samples.push(await call('records.diagnosis'));
-    const [fastest = first] = samples.toSorted((a, b) => a.roundTripMs - b.roundTripMs);
+    let fastest = await callAndMeasure('records.diagnosis');
+    for (let count = 1; count < clockSamples; count++) {
+      const sample = await callAndMeasure('records.diagnosis');
+      if (sample.roundTripMs < fastest.roundTripMs) fastest = sample;
+    }
     const diagnosis = parseNodeDiagnosis(fastest.reply);
-    const aheadMs = diagnosis.wallTimeMs - (fastest.sentWallMs + fastest.roundTripMs / 2);
-    // One more, because `Date` has whole milliseconds.
-    const skew = { aheadMs, withinMs: fastest.roundTripMs / 2 + 1 };
+
+    // The node has read its clock at some time during the round trip; the middle is the best estimate.
+    const oneWayMs = fastest.roundTripMs / 2;
+    const aheadMs = diagnosis.wallTimeMs - (fastest.sentWallMs + oneWayMs);
+    const skew = { aheadMs, withinMs: oneWayMs + dateResolutionMs };
     return { kind: 'reply', roundTripMs: fastest.roundTripMs, status, diagnosis, skew };
   } catch (cause) {
     const diagnosis = asNodeError(cause, node.name);
-    return { kind: 'reply', roundTripMs: first.roundTripMs, status, diagnosis, skew: null };
+    return { kind: 'reply', roundTripMs: statusCall.roundTripMs, status, diagnosis, skew: null };
   }
 }
 
-/** A reply that cannot be parsed is a failure, too. */
+/** Wraps any other error as BAD_REPLY: it comes from a reply that cannot be parsed. */
 function asNodeError(cause: unknown, node: string): NodeError {
   if (cause instanceof NodeError) return cause;
   return new NodeError('BAD_REPLY', { outcome: 'unknown', node, message: messageOf(cause), cause });

@@ -1,19 +1,36 @@
+/*
+ * Compares the delays that the nodes have measured in the last hour (pauses of the process, and waits for the disk)
+ * with `replication.timeout`, the interval between the heartbeats of Tarantool.
+ */
+import { namesOf } from '../../config/instances.js';
 import { quorumOf } from '../../replicaset/leadership.js';
 import type { NodeHealth } from '../../tarantool/node-health.js';
 import { formatDuration } from '../../base/format-duration.js';
-import { type ClusterFacts, diagnosedNodes, namesOf } from './cluster-facts.js';
+import { type ClusterFacts, listDiagnosedNodes } from './cluster-facts.js';
 import { type Finding, ok, warning } from './findings.js';
 
 export const delaysRule =
   'No node pauses repeatedly for more than twice `replication.timeout`, and most disks respond within that time.';
 
-/** One or two long pauses in an hour are an incident, such as a drill or a suspended machine, and no reason to change a setting. */
+/**
+ * One or two long pauses in an hour are an incident, such as a drill or a suspended machine, and no reason to
+ * change a setting.
+ */
 const minLongPauses = 3;
 
-/** The next delay can be a little longer than the last ones. */
-const margin = 1.25;
+/**
+ * After this many heartbeats, a leader without a majority steps down, and a node that waits for its disk
+ * reports itself sick.
+ */
+const toleratedHeartbeats = 2;
 
-/** An advised timeout is a multiple of the default. */
+/** Followers give up on a silent leader after this many heartbeats. */
+const heartbeatsUntilElection = 4;
+
+/** The factor by which the next delay may exceed the measured delays. */
+const safetyMargin = 1.25;
+
+/** An advised timeout is a multiple of this step, which is the timeout of the default config.yaml. */
 const stepSeconds = 0.25;
 
 /** With a longer timeout, the failover from a frozen leader would outlast the default REQUEST_TIMEOUT_MS. */
@@ -21,76 +38,88 @@ const maxTimeoutSeconds = 2;
 
 interface ReportingNode extends NodeHealth {
   readonly name: string;
+  /** The `replication.timeout` of the node. */
   readonly timeoutSeconds: number;
 }
 
-/**
- * Advises a longer `replication.timeout` if a majority of the nodes is slow, and names the slow nodes otherwise. A leader steps down
- * after two heartbeats without a majority, and a node is sick after two heartbeats without its disk.
- */
+/** Advises a longer `replication.timeout` if a majority of the nodes is slow, and names the slow nodes otherwise. */
 export function checkDelays(facts: ClusterFacts): readonly Finding[] {
-  const nodes = diagnosedNodes(facts).flatMap(({ name, status, diagnosis }) =>
-    status.health === undefined
-      ? []
-      : { name, timeoutSeconds: diagnosis.replicationTimeoutSeconds, ...status.health },
-  );
+  const nodes = listDiagnosedNodes(facts).flatMap(({ name, status, diagnosis }): ReportingNode[] => {
+    if (status.health === undefined) return [];
+    return [{ name, timeoutSeconds: diagnosis.replicationTimeoutSeconds, ...status.health }];
+  });
   if (nodes.length === 0) return [];
+
   const quorum = quorumOf(facts.nodes);
-  const found = [...checkPauses(nodes, quorum), ...checkDisks(nodes, quorum)];
-  if (found.length > 0) return found;
-  const pause = formatDuration(Math.max(...nodes.map(({ delays }) => delays.pauseSeconds)));
-  const disk = formatDuration(Math.max(...nodes.map(({ delays }) => delays.diskSeconds)));
-  return [ok(`in the last hour, the longest pause was ${pause}, and the longest wait for a disk ${disk}`)];
+  const problems = [...checkPauses(nodes, quorum), ...checkDisks(nodes, quorum)];
+  if (problems.length > 0) return problems;
+
+  const pause = formatLongest(nodes.map(({ delays }) => delays.pauseSeconds));
+  const diskWait = formatLongest(nodes.map(({ delays }) => delays.diskSeconds));
+  return [
+    ok(`in the last hour, the longest pause was ${pause}, and the longest wait for a disk ${diskWait}`),
+  ];
+}
+
+const formatLongest = (seconds: readonly number[]): string => formatDuration(Math.max(...seconds));
+
+function pausesRepeatedly({ delays, timeoutSeconds }: ReportingNode): boolean {
+  // The length is tested, too, because the pauses can have been counted before the timeout was raised.
+  return delays.longPauses >= minLongPauses && delays.pauseSeconds > toleratedHeartbeats * timeoutSeconds;
 }
 
 function checkPauses(nodes: readonly ReportingNode[], quorum: number): readonly Finding[] {
-  // The count can be from before the timeout was raised.
-  const pausing = nodes.filter(
-    ({ delays, timeoutSeconds }) =>
-      delays.longPauses >= minLongPauses && delays.pauseSeconds > 2 * timeoutSeconds,
-  );
+  const slowNodes = nodes.filter(pausesRepeatedly);
   const repair = 'look for expensive requests, and for CPU limits, swapping and other load';
-  if (pausing.length < quorum) {
-    return pausing.map(({ name, delays }) =>
+  if (slowNodes.length < quorum) {
+    return slowNodes.map(({ name, delays }) =>
       warning(
         `${name} has paused ${delays.longPauses} times in the last hour, for up to ${formatDuration(delays.pauseSeconds)}`,
         `${repair} on its host; see NodeSick in docs/runbook.md`,
       ),
     );
   }
-  const pauses = pausing.map(({ delays }) => delays.pauseSeconds);
-  const longest = formatDuration(Math.max(...pauses));
-  const text = `${namesOf(pausing)} have paused repeatedly in the last hour, for up to ${longest}: that causes elections`;
-  return [warning(text, `${repair} on the hosts${adviseTimeout(pausing, pauses)}`)];
+
+  const pauses = slowNodes.map(({ delays }) => delays.pauseSeconds);
+  const text = `${namesOf(slowNodes)} have paused repeatedly in the last hour, for up to ${formatLongest(pauses)}: that causes elections`;
+  return [warning(text, `${repair} on the hosts${adviseTimeout(slowNodes, pauses)}`)];
 }
 
-/** Nodes do not count the waits for their disks, so only a present sickness tells a slow disk from a single stall. */
+function hasSlowDisk({ delays, timeoutSeconds, sickness }: ReportingNode): boolean {
+  // Nodes report only their longest wait. To rule out a single stall in the past, the disk must be slow right now.
+  return sickness?.reason === 'slow-disk' && delays.diskSeconds > toleratedHeartbeats * timeoutSeconds;
+}
+
+/** Warns if a majority has slow disks. Single slow disks are reported by the check `health`. */
 function checkDisks(nodes: readonly ReportingNode[], quorum: number): readonly Finding[] {
-  const waiting = nodes.filter(
-    ({ delays, timeoutSeconds, sickness }) =>
-      sickness?.reason === 'slow-disk' && delays.diskSeconds > 2 * timeoutSeconds,
-  );
-  if (waiting.length < quorum) return [];
-  const waits = waiting.map(({ delays }) => delays.diskSeconds);
-  const longest = formatDuration(Math.max(...waits));
-  const text = `${namesOf(waiting)} have waited for their disks in the last hour, for up to ${longest}`;
-  const hasHung = waits.every((wait) => timeoutFor(wait) > maxTimeoutSeconds);
-  const fix = hasHung ? 'repair these disks' : `give the nodes faster disks${adviseTimeout(waiting, waits)}`;
-  return [warning(text, fix)];
+  const slowNodes = nodes.filter(hasSlowDisk);
+  if (slowNodes.length < quorum) return [];
+
+  const waits = slowNodes.map(({ delays }) => delays.diskSeconds);
+  const text = `${namesOf(slowNodes)} have waited for their disks in the last hour, for up to ${formatLongest(waits)}`;
+  const haveAllHung = waits.every((wait) => computeNeededTimeout(wait) > maxTimeoutSeconds);
+  if (haveAllHung) return [warning(text, 'repair these disks')];
+  return [warning(text, `give the nodes faster disks${adviseTimeout(slowNodes, waits)}`)];
 }
 
-/** The shortest advisable timeout that tolerates a delay. */
-const timeoutFor = (delaySeconds: number): number =>
-  stepSeconds * Math.ceil((margin * delaySeconds) / 2 / stepSeconds);
+/** Returns the shortest advisable timeout that tolerates a delay, in seconds. */
+function computeNeededTimeout(delaySeconds: number): number {
+  const exactSeconds = (safetyMargin * delaySeconds) / toleratedHeartbeats;
+  return stepSeconds * Math.ceil(exactSeconds / stepSeconds);
+}
 
-/** Continues a fix with the timeout that tolerates the longest delay of each node. */
+/** Returns a clause to append to a fix, with the timeout that tolerates the longest delay of each node. */
 function adviseTimeout(nodes: readonly ReportingNode[], delaysSeconds: readonly number[]): string {
-  const present = Math.max(...nodes.map(({ timeoutSeconds }) => timeoutSeconds));
-  const needed = delaysSeconds.map(timeoutFor);
-  // A delay that no timeout can tolerate is an incident, which hides the usual delays of that node.
-  const tolerable = needed.filter((timeout) => timeout <= maxTimeoutSeconds);
-  const advised = tolerable.length > 0 ? Math.max(...tolerable) : 2 * present;
-  if (advised > maxTimeoutSeconds) return '; a longer replication.timeout would make failovers too slow';
-  const price = `a frozen leader is then noticed after ${4 * advised} s instead of ${4 * present} s`;
-  return `, or set replication.timeout: ${advised} in config.yaml; ${price}`;
+  const currentTimeout = Math.max(...nodes.map(({ timeoutSeconds }) => timeoutSeconds));
+  // A delay that no acceptable timeout tolerates is an incident, and says nothing about the usual delays of its
+  // node. If all nodes have had such an incident, twice the current timeout is a guess.
+  const candidates = delaysSeconds
+    .map(computeNeededTimeout)
+    .filter((timeout) => timeout <= maxTimeoutSeconds);
+  const advisedTimeout = candidates.length > 0 ? Math.max(...candidates) : 2 * currentTimeout;
+  if (advisedTimeout > maxTimeoutSeconds)
+    return '; a longer replication.timeout would make failovers too slow';
+
+  const drawback = `a frozen leader is then noticed after ${heartbeatsUntilElection * advisedTimeout} s instead of ${heartbeatsUntilElection * currentTimeout} s`;
+  return `, or set replication.timeout: ${advisedTimeout} in config.yaml; ${drawback}`;
 }

@@ -1,10 +1,11 @@
+/* Runs the checks of the command `check`, and renders their results as text or JSON. */
 import { type Paint, alignColumns } from '../../base/terminal.js';
 
 /** The result of a check. */
 export interface Finding {
   readonly level: 'ok' | 'warning' | 'error';
   readonly text: string;
-  /** What to do; null if nothing. */
+  /** What the operator should do; null if there is no advice. */
   readonly fix: string | null;
 }
 
@@ -14,56 +15,79 @@ export const error = (text: string, fix: string): Finding => ({ level: 'error', 
 
 /** A finding with the id of its check. */
 export interface CheckFinding extends Finding {
+  /** The id of the check, such as `quorum`. */
   readonly item: string;
-  /** Only with `sharding`, if the finding concerns one shard. */
+  /** The shard that the finding concerns; absent without sharding, and if it concerns the whole cluster. */
   readonly shard?: string;
 }
 
-export interface Check<Facts> {
+/** Judges facts that were gathered beforehand, such as the settings or the replies of the nodes. */
+export interface DeploymentCheck<Facts> {
   /** What must be true; the documentation has the same sentence. */
   readonly rule: string;
   readonly run: (facts: Facts) => Finding | readonly Finding[];
 }
 
-/** Runs the checks in their order. */
+/** Runs the checks in their order. The keys of `checks` are their ids. */
 export function runChecks<Facts>(
-  checks: Readonly<Record<string, Check<Facts>>>,
+  checks: Readonly<Record<string, DeploymentCheck<Facts>>>,
   facts: Facts,
 ): readonly CheckFinding[] {
-  return Object.entries(checks).flatMap(([item, { run }]) =>
-    [run(facts)].flat().map((finding) => ({ item, ...finding })),
-  );
+  return Object.entries(checks).flatMap(([item, { run }]) => {
+    // A check returns one finding or a list.
+    const findings = [run(facts)].flat();
+    return findings.map((finding) => ({ item, ...finding }));
+  });
 }
 
 export const colors = { ok: 'green', warning: 'yellow', error: 'red' } as const;
 
-/** A line for each finding, followed by its fix, and a summary. */
+/** Renders a line for each finding, followed by its fix, and a summary at the end. */
 export function renderFindings(findings: readonly CheckFinding[], paint: Paint): string {
-  const lines = alignColumns(
-    findings.flatMap(({ level, item, shard, text, fix }) => [
-      [level, item, shard === undefined ? text : `${shard}: ${text}`],
-      ...(fix === null ? [] : [['', '', `Fix: ${fix}`]]),
-    ]),
-  ).map((line) => line.replace(/^\w+/, (level) => (isLevel(level) ? paint(colors[level], level) : level)));
-  const { ok: isOk, errors, warnings } = summarize(findings);
-  const summary = `${isOk ? 'Passed' : 'Failed'}: ${count(errors, 'error')}, ${count(warnings, 'warning')}`;
-  return [...lines, '', paint(isOk ? (warnings > 0 ? 'yellow' : 'green') : 'red', summary)].join('\n');
+  // Colors are added after the alignment, so that their escape codes do not count as width.
+  const lines = alignColumns(findings.flatMap(toTableRows));
+  const coloredLines = lines.map((line) => paintLevel(line, paint));
+  return [...coloredLines, '', renderSummary(findings, paint)].join('\n');
+}
+
+function toTableRows({ level, item, shard, text, fix }: CheckFinding): string[][] {
+  const message = shard === undefined ? text : `${shard}: ${text}`;
+  const rows = [[level, item, message]];
+  if (fix !== null) rows.push(['', '', `Fix: ${fix}`]);
+  return rows;
+}
+
+/** Colors the first word of the line if that word is a level. */
+function paintLevel(line: string, paint: Paint): string {
+  return line.replace(/^\w+/, (word) => (isLevel(word) ? paint(colors[word], word) : word));
 }
 
 const isLevel = (text: string): text is Finding['level'] => Object.hasOwn(colors, text);
 
-const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? '' : 's'}`;
+function renderSummary(findings: readonly CheckFinding[], paint: Paint): string {
+  const { errors, warnings } = summarize(findings);
+  const counts = `${formatCount(errors, 'error')}, ${formatCount(warnings, 'warning')}`;
+  if (errors > 0) return paint('red', `Failed: ${counts}`);
+  return paint(warnings > 0 ? 'yellow' : 'green', `Passed: ${counts}`);
+}
 
-/** `errors` and `warnings` are numbers. */
+const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Counts the errors and the warnings. `ok` is true if there is no error. */
 export function summarize(findings: readonly CheckFinding[]) {
   const errors = findings.filter(({ level }) => level === 'error').length;
   const warnings = findings.filter(({ level }) => level === 'warning').length;
   return { ok: errors === 0, errors, warnings };
 }
 
-/** The output of `check --json`. `mend`, `well` and `problems` are the names of version 0.1.0, deprecated. */
+/** Renders the output of `check --json`. `mend`, `well` and `problems` are deprecated aliases from version 0.1.0. */
 export function toJson(findings: readonly CheckFinding[]): string {
-  const { ok: isOk, errors, warnings } = summarize(findings);
-  const all = findings.map((finding) => ({ ...finding, mend: finding.fix }));
-  return JSON.stringify({ ok: isOk, errors, warnings, findings: all, well: isOk, problems: errors }, null, 2);
+  const summary = summarize(findings);
+  const output = {
+    ...summary,
+    findings: findings.map((finding) => ({ ...finding, mend: finding.fix })),
+    well: summary.ok,
+    problems: summary.errors,
+  };
+  return JSON.stringify(output, null, 2);
 }

@@ -1,3 +1,4 @@
+import { namesOf } from '../../config/instances.js';
 import { findLastResignation, findSickNodes, type SickNode } from '../../leadership/health.js';
 import { quorumOf } from '../../replicaset/leadership.js';
 import { NodeError, type NodeErrorCode } from '../../tarantool/errors.js';
@@ -8,97 +9,104 @@ import {
 } from '../../tarantool/health-text.js';
 import type { ResignationObstacle, SicknessReason } from '../../tarantool/node-health.js';
 import { formatDuration } from '../../base/format-duration.js';
-import {
-  type ClusterFacts,
-  leadershipOf,
-  namesOf,
-  type ReachableNode,
-  reachableNodes,
-} from './cluster-facts.js';
+import { type ClusterFacts, deriveLeadership, type ReachableNode, reachableNodes } from './cluster-facts.js';
 import { checkDelays, delaysRule } from './delay-advice.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
-/** A shorter sickness must not fail a deployment. After this time, requests fail with the default REQUEST_TIMEOUT_MS. */
+/**
+ * The time after which a sickness can be an error: requests then fail with the default REQUEST_TIMEOUT_MS. A shorter
+ * sickness must not fail a deployment.
+ */
 const lastingSeconds = 10;
 
-/** As long as nodes remember their delays. */
+/** How long a resignation is reported. The nodes remember their delays for the same time. */
 const recentSeconds = 3_600;
 
-/** Nodes that run, but cannot serve: they are sick, slow, or hidden from this host. */
-export const healthChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+/**
+ * The checks of the command `check` about nodes that run, but cannot serve. A node reports itself "sick" if it has
+ * a slow disk or too little CPU time, and a sick leader resigns if it can. A "detour" is a connection from the
+ * gateway to the leader through a follower.
+ */
+export const healthChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   health: {
     rule: 'No node has a slow disk or too little CPU time, and no leader has resigned in the last hour.',
     run: (facts) => {
-      const reporting = reachableNodes(facts).filter(({ status }) => status.health !== undefined);
-      if (reporting.length === 0) return [];
-      const found = [...checkSickNodes(facts), ...checkResignation(facts)];
-      return found.length > 0 ? found : ok(`no sickness on ${namesOf(reporting)}`);
+      const reportingNodes = reachableNodes(facts).filter(({ status }) => status.health !== undefined);
+      if (reportingNodes.length === 0) return [];
+      const problems = [...checkSickNodes(facts), ...checkResignation(facts)];
+      return problems.length > 0 ? problems : ok(`no sickness on ${namesOf(reportingNodes)}`);
     },
   },
   delays: { rule: delaysRule, run: checkDelays },
   detour: {
     rule: 'This host reaches the leader directly, not only through a follower.',
     run: (facts) => {
-      const { leader } = leadershipOf(facts);
+      const { leader } = deriveLeadership(facts);
       if (leader !== null) return ok(`this host reaches ${leader} directly`);
-      const hidden = findHiddenLeader(facts);
-      if (hidden === null) return [];
+      const unreachableLeader = findUnreachableLeader(facts);
+      if (unreachableLeader === null) return [];
       return warning(
-        `a gateway on this host needs a detour to ${hidden.name}, through ${hidden.followers.join(' or ')}`,
-        `repair the network between this host and ${hidden.uri}; see GatewayTakesDetour in docs/runbook.md`,
+        `a gateway on this host needs a detour to ${unreachableLeader.name}, through ${unreachableLeader.followers.join(' or ')}`,
+        `repair the network between this host and ${unreachableLeader.uri}; see GatewayTakesDetour in docs/runbook.md`,
       );
     },
   },
 };
 
-const repairs: Readonly<Record<SicknessReason, string>> = {
+const sicknessFixes: Readonly<Record<SicknessReason, string>> = {
   'slow-disk': 'repair the disk of its log, or move other load off that disk',
   starved: 'give it more CPU time: look for CPU limits, swapping and other load on its host',
 };
 
-const waysOut: Readonly<Record<ResignationObstacle, string>> = {
+/** What to do about each reason for which a sick leader cannot resign. */
+const obstacleFixes: Readonly<Record<ResignationObstacle, string>> = {
   'no-healthy-majority': 'start or repair the other nodes, so that they can take over',
   'asynchronous-writes': 'make the spaces that other programs write synchronous, so that it can resign',
   cooldown: 'reduce the load on the leader, or give all nodes more CPU time',
 };
 
-/** A sickness is an error if it lasts and holds up writes: those need the leader, and a majority of the nodes. */
+/** A sickness is an error if it lasts and holds up writes, which need the leader and a majority of the nodes. */
 function checkSickNodes(facts: ClusterFacts): readonly Finding[] {
-  const { leader, views } = leadershipOf(facts);
-  const sick = findSickNodes(views);
-  const lasting = sick.filter(({ sickness }) => sickness.seconds >= lastingSeconds);
-  const hasHealthyMajority = reachableNodes(facts).length - lasting.length >= quorumOf(facts.nodes);
-  return sick.map((node) => {
+  const { leader, views } = deriveLeadership(facts);
+  const sickNodes = findSickNodes(views);
+  const healthyCount = reachableNodes(facts).length - sickNodes.filter(hasLastingSickness).length;
+  const hasHealthyMajority = healthyCount >= quorumOf(facts.nodes);
+
+  return sickNodes.map((node) => {
     const holdsUpWrites = node.name === leader || !hasHealthyMajority;
-    const report = holdsUpWrites && lasting.includes(node) ? error : warning;
     const { text, fix } = explainSickness(node);
-    return report(text, fix);
+    return holdsUpWrites && hasLastingSickness(node) ? error(text, fix) : warning(text, fix);
   });
 }
+
+const hasLastingSickness = ({ sickness }: SickNode): boolean => sickness.seconds >= lastingSeconds;
 
 function explainSickness({ name, sickness }: SickNode): { readonly text: string; readonly fix: string } {
   const { reason, seconds, obstacle } = sickness;
   const text = `${name} has had ${describeSicknessReason(reason)} for ${formatDuration(seconds)}`;
-  if (obstacle === null) return { text, fix: `${repairs[reason]}; see NodeSick in docs/runbook.md` };
+  if (obstacle === null) return { text, fix: `${sicknessFixes[reason]}; see NodeSick in docs/runbook.md` };
   return {
     text: `${text}, but stays the leader: ${describeObstacle(obstacle)}`,
-    fix: `${repairs[reason]}; ${waysOut[obstacle]}; see SickLeaderStays in docs/runbook.md`,
+    fix: `${sicknessFixes[reason]}; ${obstacleFixes[obstacle]}; see SickLeaderStays in docs/runbook.md`,
   };
 }
 
 function checkResignation(facts: ClusterFacts): readonly Finding[] {
-  const resignation = findLastResignation(leadershipOf(facts).views);
+  const resignation = findLastResignation(deriveLeadership(facts).views);
   if (resignation === null || resignation.ageSeconds > recentSeconds) return [];
   const { reason, ageSeconds, term } = resignation;
   return [
     warning(
       `${describeResignation(resignation)}, ${formatDuration(ageSeconds)} ago in term ${term}`,
-      `${repairs[reason]}; see LeaderResigned in docs/runbook.md`,
+      `${sicknessFixes[reason]}; see LeaderResigned in docs/runbook.md`,
     ),
   ];
 }
 
-/** Explains why a node does not respond, if another node reports that its join was disturbed. */
+/**
+ * Explains why a new node does not respond, if another node reports that writes have disturbed its join: the initial
+ * copy of the data. Returns null without such a report.
+ */
 export function explainDisturbedJoin(name: string, facts: ClusterFacts): Finding | null {
   const joins = reachableNodes(facts).flatMap(({ status }) => status.disturbedJoins ?? []);
   const join = joins.find(({ node }) => node === name);
@@ -111,32 +119,46 @@ export function explainDisturbedJoin(name: string, facts: ClusterFacts): Finding
 }
 
 /** A leader that this host cannot reach, although other nodes replicate from it. */
-export interface HiddenLeader {
+export interface UnreachableLeader {
   readonly name: string;
   readonly uri: string;
   readonly followers: readonly string[];
 }
 
 /** With these errors the node has responded, so the network is not the cause. */
-const responses: ReadonlySet<NodeErrorCode> = new Set(['ACCESS_DENIED', 'NOT_READY', 'BAD_REPLY']);
+const responseErrorCodes: ReadonlySet<NodeErrorCode> = new Set(['ACCESS_DENIED', 'NOT_READY', 'BAD_REPLY']);
 
-/** Null if this host reaches a leader, or if no node of the highest term replicates from one. */
-export function findHiddenLeader(facts: ClusterFacts): HiddenLeader | null {
-  const { leader, term } = leadershipOf(facts);
+/**
+ * Finds a leader that only the other nodes can reach. Returns null if this host reaches a leader, or if no node of
+ * the highest term replicates from a leader.
+ */
+export function findUnreachableLeader(facts: ClusterFacts): UnreachableLeader | null {
+  const { leader, term } = deriveLeadership(facts);
   if (leader !== null) return null;
+
+  const nodesInTerm = reachableNodes(facts).filter(({ status }) => status.term >= term);
   for (const { name, uri, result } of facts.nodes) {
-    if (result.kind === 'reply' || responses.has(result.reason.code)) continue;
-    const followers = reachableNodes(facts).filter(
-      (node) => node.status.term >= term && node.status.leader === name && hearsHeartbeats(node, name),
+    const hasResponded = result.kind === 'reply' || responseErrorCodes.has(result.reason.code);
+    if (hasResponded) continue;
+
+    const followers = nodesInTerm.filter(
+      (node) => node.status.leader === name && receivesHeartbeats(node, name),
     );
     if (followers.length > 0) return { name, uri, followers: followers.map((node) => node.name) };
   }
   return null;
 }
 
-/** The link from a frozen node keeps the status `follow` for four heartbeats, but is idle. */
-function hearsHeartbeats({ status, diagnosis }: ReachableNode, peer: string): boolean {
+const maxIdleHeartbeats = 2;
+
+/**
+ * True if the node has recently heard from the peer. The status `follow` alone does not prove that: the link from a
+ * frozen peer keeps it for four heartbeats.
+ */
+function receivesHeartbeats({ status, diagnosis }: ReachableNode, peer: string): boolean {
   const upstream = status.replication.find((link) => link.peer === peer)?.upstream;
   if (upstream?.status !== 'follow' || diagnosis instanceof NodeError) return false;
-  return (upstream.idleSeconds ?? 0) <= 2 * diagnosis.replicationTimeoutSeconds;
+
+  const heartbeatSeconds = diagnosis.replicationTimeoutSeconds;
+  return (upstream.idleSeconds ?? 0) <= maxIdleHeartbeats * heartbeatSeconds;
 }

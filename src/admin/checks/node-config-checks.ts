@@ -1,171 +1,195 @@
+import { namesOf } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
 import type { NodeDiagnosis, Right } from '../../tarantool/node-diagnosis.js';
 import {
   type ClusterFacts,
   type DiagnosedNode,
-  diagnosedNodes,
-  groupBy,
-  namesOf,
+  listDiagnosedNodes,
+  groupNodesBy,
   reachableNodes,
 } from './cluster-facts.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
-/** The gateway does not read from a replica with a larger lag, which it measures with the clocks. */
+// A difference between clocks (skew) looks like replication lag, because the lag is measured with the clocks.
+
+/** The gateway does not read from a replica that seems to lag by more than this time. */
 const skewWarningMs = 1_000;
-/** A node that starts with a larger lag (`replication.sync_lag`) does not take part in elections. */
+/** A starting node that seems to lag by more than this time (`replication.sync_lag`) takes no part in elections. */
 const skewErrorMs = 10_000;
 
-/** The configuration of the nodes, as they run with it. */
-export const nodeConfigChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+/**
+ * The checks of the command `check` about the configuration that the nodes actually run with. Each node reports
+ * that configuration as its "diagnosis".
+ */
+export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   'clock-skew': {
     rule: `The clocks of the nodes and of this machine differ by at most ${skewWarningMs / 1000} s.`,
-    run: (facts) => {
-      const measured = diagnosedNodes(facts).flatMap(({ name, skew }) =>
-        skew === null ? [] : [{ name, ...skew }],
-      );
-      const found = measured.flatMap(({ name, aheadMs, withinMs }): readonly Finding[] => {
-        const certainMs = Math.abs(aheadMs) - withinMs;
-        if (certainMs <= skewWarningMs) return [];
-        const direction = aheadMs > 0 ? 'ahead of' : 'behind';
-        const text = `the clock of ${name} is ${Math.round(Math.abs(aheadMs))} ms ${direction} this machine's`;
-        const fix = 'synchronize all machines by NTP (chrony, systemd-timesyncd)';
-        return [certainMs > skewErrorMs ? error(text, fix) : warning(text, fix)];
-      });
-      if (found.length > 0 || measured.length === 0) return found;
-      const max = Math.max(...measured.map(({ aheadMs, withinMs }) => Math.abs(aheadMs) + withinMs));
-      return ok(`at most ${Math.ceil(max)} ms`);
-    },
+    run: checkClocks,
   },
   rights: {
     rule: 'The user of the gateway can call the functions that the gateway needs, and nothing else.',
-    run: (facts) => {
-      const { user } = facts.login;
-      const nodes = diagnosedNodes(facts);
-      const found = [
-        ...missingDiagnostics(facts),
-        ...findingsByList(
-          nodes,
-          ({ diagnosis }) => missingPrivileges(diagnosis),
-          (functions, names) =>
-            error(
-              `${user} cannot call ${functions} on ${names}`,
-              `add them to the privileges of ${user} in config.yaml, and restart the nodes`,
-            ),
-        ),
-        ...findingsByList(
-          nodes,
-          ({ diagnosis }) => excessPrivileges(diagnosis),
-          (privileges, names) =>
-            error(
-              `${user} has privileges that it does not need on ${names}: ${privileges}`,
-              'remove them from config.yaml, and revoke them (box.schema.user.revoke)',
-            ),
-        ),
-      ];
-      if (found.length > 0) return found;
-      return ok(`${user} can call ${calledFunctions.length} functions and nothing else`);
-    },
+    run: checkPrivileges,
   },
   fencing: {
     rule: 'A leader without a majority stops before another node can lead: strict fencing.',
-    run: (facts) =>
-      [...groupBy(diagnosedNodes(facts), ({ diagnosis }) => diagnosis.fencing ?? 'unknown')].map(
-        ([mode, nodes]) => {
-          const text = `${mode} on ${namesOf(nodes)}`;
-          if (mode === 'strict') return ok(text);
-          const risk = `${text}: two nodes can be writable at the same time`;
-          const fix = 'set replication.election_fencing_mode to strict in config.yaml';
-          return mode === 'soft' ? warning(risk, fix) : error(risk, fix);
-        },
-      ),
+    run: checkFencing,
   },
   synchronous: {
     rule: 'The spaces of the application are synchronous: acknowledged writes are on a majority.',
-    run: (facts) => {
-      const nodes = diagnosedNodes(facts);
-      const found = findingsByList(
-        nodes,
-        ({ diagnosis: { spaces } }) =>
-          spaces.filter(({ isSynchronous }) => !isSynchronous).map(({ name }) => name),
-        (spaces, names) =>
-          error(
-            `writes to ${spaces} are not confirmed by a majority on ${names}`,
-            'run box.space.<name>:alter({is_sync = true}) on the console of the leader',
-          ),
-      );
-      const weaker = facts.cluster.spaces.filter(({ isSync }) => !isSync).map(warnAsynchronous);
-      if (found.length + weaker.length > 0 || nodes.length === 0) return [...found, ...weaker];
-      const spaces = new Set(nodes.flatMap(({ diagnosis }) => diagnosis.spaces.map(({ name }) => name)));
-      return spaces.size === 0 ? [] : ok([...spaces].join(', '));
-    },
+    run: checkSynchronousSpaces,
   },
   schema: {
     rule: 'The schema has the version of the application on the nodes.',
-    run: (facts) => checkSchema(diagnosedNodes(facts)),
+    run: checkSchema,
   },
 };
 
-const warnAsynchronous = ({ name }: { readonly name: string }): Finding =>
+function checkClocks(facts: ClusterFacts): Finding | readonly Finding[] {
+  // The clock of each node is ahead of this machine's by `aheadMs` ± `withinMs`.
+  const skews = listDiagnosedNodes(facts).flatMap(({ name, skew }) =>
+    skew === null ? [] : [{ name, ...skew }],
+  );
+  if (skews.length === 0) return [];
+
+  const problems = skews.flatMap(({ name, aheadMs, withinMs }): readonly Finding[] => {
+    const minSkewMs = Math.abs(aheadMs) - withinMs;
+    if (minSkewMs <= skewWarningMs) return [];
+    const direction = aheadMs > 0 ? 'ahead of' : 'behind';
+    const text = `the clock of ${name} is ${Math.round(Math.abs(aheadMs))} ms ${direction} this machine's`;
+    const fix = 'synchronize all machines by NTP (chrony, systemd-timesyncd)';
+    return [minSkewMs > skewErrorMs ? error(text, fix) : warning(text, fix)];
+  });
+  if (problems.length > 0) return problems;
+
+  const maxSkewMs = Math.max(...skews.map(({ aheadMs, withinMs }) => Math.abs(aheadMs) + withinMs));
+  return ok(`at most ${Math.ceil(maxSkewMs)} ms`);
+}
+
+function checkPrivileges(facts: ClusterFacts): Finding | readonly Finding[] {
+  const { user } = facts.login;
+  const nodes = listDiagnosedNodes(facts);
+  const missingErrors = groupByDefects(nodes, findUncallableFunctions).map(({ defects, nodeNames }) =>
+    error(
+      `${user} cannot call ${defects} on ${nodeNames}`,
+      `add them to the privileges of ${user} in config.yaml, and restart the nodes`,
+    ),
+  );
+  const excessErrors = groupByDefects(nodes, excessPrivileges).map(({ defects, nodeNames }) =>
+    error(
+      `${user} has privileges that it does not need on ${nodeNames}: ${defects}`,
+      'remove them from config.yaml, and revoke them (box.schema.user.revoke)',
+    ),
+  );
+
+  const problems = [...warnOfMissingDiagnoses(facts), ...missingErrors, ...excessErrors];
+  if (problems.length > 0) return problems;
+  return ok(`${user} can call ${calledFunctions.length} functions and nothing else`);
+}
+
+function checkFencing(facts: ClusterFacts): readonly Finding[] {
+  const nodesByMode = groupNodesBy(
+    listDiagnosedNodes(facts),
+    ({ diagnosis }) => diagnosis.fencing ?? 'unknown',
+  );
+  return [...nodesByMode].map(([mode, nodes]) => {
+    const text = `${mode} on ${namesOf(nodes)}`;
+    if (mode === 'strict') return ok(text);
+    const risk = `${text}: two nodes can be writable at the same time`;
+    const fix = 'set replication.election_fencing_mode to strict in config.yaml';
+    return mode === 'soft' ? warning(risk, fix) : error(risk, fix);
+  });
+}
+
+/** An asynchronous space on a node is an error. A space that config.yaml declares asynchronous gets a warning. */
+function checkSynchronousSpaces(facts: ClusterFacts): Finding | readonly Finding[] {
+  const nodes = listDiagnosedNodes(facts);
+  const errors = groupByDefects(nodes, listAsynchronousSpaces).map(({ defects, nodeNames }) =>
+    error(
+      `writes to ${defects} are not confirmed by a majority on ${nodeNames}`,
+      'run box.space.<name>:alter({is_sync = true}) on the console of the leader',
+    ),
+  );
+  const warnings = facts.cluster.spaces.filter(({ isSync }) => !isSync).map(warnOfAsynchronousSpace);
+  const problems = [...errors, ...warnings];
+  if (problems.length > 0) return problems;
+
+  const spaces = nodes.flatMap(({ diagnosis }) => diagnosis.spaces);
+  const spaceNames = new Set(spaces.map(({ name }) => name));
+  return spaceNames.size === 0 ? [] : ok([...spaceNames].join(', '));
+}
+
+const listAsynchronousSpaces = ({ spaces }: NodeDiagnosis): readonly string[] =>
+  spaces.filter(({ isSynchronous }) => !isSynchronous).map(({ name }) => name);
+
+const warnOfAsynchronousSpace = ({ name }: { readonly name: string }): Finding =>
   warning(
     `${name} is declared asynchronous: a failover can lose its acknowledged writes`,
     `run box.space['${name}']:alter({is_sync = true}) on the console of the leader, and remove is_sync: false`,
   );
 
-function missingDiagnostics(facts: ClusterFacts): readonly Finding[] {
-  return reachableNodes(facts).flatMap(({ name, status, diagnosis }) =>
-    // A new shard makes its grants when it has joined the others, and the check of the buckets says what it waits for.
-    diagnosis instanceof NodeError && !(status.awaitsGrants === true && status.buckets?.preparing != null)
-      ? [
-          warning(
-            `${name} does not return its configuration (${diagnosis.message})`,
-            `install this version of the application on the nodes, and allow ${facts.login.user} to call records.diagnosis in config.yaml`,
-          ),
-        ]
-      : [],
-  );
+function warnOfMissingDiagnoses(facts: ClusterFacts): readonly Finding[] {
+  return reachableNodes(facts).flatMap(({ name, status, diagnosis }) => {
+    if (!(diagnosis instanceof NodeError)) return [];
+    // A new shard grants privileges only after it has joined the other shards. The check `buckets` reports that wait.
+    const isJoiningShard = status.awaitsGrants === true && status.buckets?.preparing != null;
+    if (isJoiningShard) return [];
+
+    return warning(
+      `${name} does not return its configuration (${diagnosis.message})`,
+      `install this version of the application on the nodes, and allow ${facts.login.user} to call records.diagnosis in config.yaml`,
+    );
+  });
 }
 
-/** One finding for all nodes with the same list; none for an empty list. */
-function findingsByList(
+/**
+ * Groups the nodes that have the same defects, so that they share one finding. Nodes without defects are left out.
+ * `defects` and `nodeNames` are lists separated by commas.
+ */
+function groupByDefects(
   nodes: readonly DiagnosedNode[],
-  listOf: (node: DiagnosedNode) => readonly string[],
-  findingOf: (list: string, names: string) => Finding,
-): readonly Finding[] {
-  return [...groupBy(nodes, (node) => listOf(node).join(', '))]
-    .filter(([list]) => list !== '')
-    .map(([list, group]) => findingOf(list, namesOf(group)));
+  listDefects: (diagnosis: NodeDiagnosis) => readonly string[],
+): readonly { defects: string; nodeNames: string }[] {
+  const groups = groupNodesBy(nodes, ({ diagnosis }) => listDefects(diagnosis).join(', '));
+  return [...groups]
+    .filter(([defects]) => defects !== '')
+    .map(([defects, group]) => ({ defects, nodeNames: namesOf(group) }));
 }
 
-function checkSchema(nodes: readonly DiagnosedNode[]): readonly Finding[] {
+/** Reports where the stored spaces differ from config.yaml; without differences, checks the schema version. */
+function checkSchema(facts: ClusterFacts): readonly Finding[] {
+  const nodes = listDiagnosedNodes(facts);
   if (nodes.length === 0) return [];
+
   const problems = new Set(nodes.flatMap(({ diagnosis }) => diagnosis.schema.problems));
-  if (problems.size > 0) {
-    return [...problems]
-      .toSorted()
-      .map((problem) =>
-        error(
-          problem,
-          'correct the rows, and the leader continues by itself; or change the declaration in config.yaml (docs/spaces.md)',
-        ),
-      );
+  if (problems.size === 0) return [checkSchemaVersion(nodes)];
+
+  const fix =
+    'correct the rows, and the leader continues by itself; or change the declaration in config.yaml (docs/spaces.md)';
+  return [...problems].toSorted().map((problem) => error(problem, fix));
+}
+
+/** Compares the schema version of the stored data with the version that the code on the nodes expects. */
+function checkSchemaVersion(nodes: readonly DiagnosedNode[]): Finding {
+  // 0 before the first migration.
+  const storedVersion = Math.max(...nodes.map(({ diagnosis }) => diagnosis.schema.stored ?? 0));
+  const storedText = `schema version ${storedVersion || 'none'}`;
+
+  const nodesByCodeVersion = groupNodesBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
+  if (nodesByCodeVersion.size > 1) {
+    const versions = [...nodesByCodeVersion].map(([version, group]) => `${version} on ${namesOf(group)}`);
+    return warning(
+      `${storedText}, application ${versions.join(', ')}`,
+      'finish the upgrade, one node at a time',
+    );
   }
-  const stored = Math.max(...nodes.map(({ diagnosis }) => diagnosis.schema.stored ?? 0));
-  const byVersion = groupBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
-  const text = `schema version ${stored || 'none'}`;
-  if (byVersion.size > 1) {
-    const list = [...byVersion].map(([version, group]) => `${version} on ${namesOf(group)}`).join(', ');
-    return [warning(`${text}, application ${list}`, 'finish the upgrade, one node at a time')];
-  }
-  const [version] = byVersion.keys();
-  if (Number(version) === stored) return [ok(`version ${stored}`)];
-  return Number(version) > stored
-    ? [
-        error(
-          `${text}, application ${version}`,
-          'wait a second for the migration; if it fails, read the log of the leader',
-        ),
-      ]
-    : [warning(`${text}, application ${version}`, 'install the newer application on the nodes again')];
+
+  const [codeVersion] = nodesByCodeVersion.keys();
+  if (Number(codeVersion) === storedVersion) return ok(`version ${storedVersion}`);
+
+  const text = `${storedText}, application ${codeVersion}`;
+  if (Number(codeVersion) > storedVersion)
+    return error(text, 'wait a second for the migration; if it fails, read the log of the leader');
+  return warning(text, 'install the newer application on the nodes again');
 }
 
 /** Every function that a gateway calls on a node. */
@@ -179,7 +203,7 @@ export const calledFunctions: readonly string[] = [
   'replicaset.transfer_leadership',
 ];
 
-/** What gateways of version 0.2 call, on the space `employees` only. A config.yaml of that time grants them. */
+/** The functions that gateways of version 0.2 call. A config.yaml for that version grants them, which is tolerated. */
 const formerFunctions: readonly string[] = [
   'employees.get',
   'employees.page',
@@ -188,41 +212,43 @@ const formerFunctions: readonly string[] = [
   'employees.diagnosis',
 ];
 
-/** Privileges that every Tarantool user has. */
-const builtInPrivileges = (user: string): readonly Right[] => [
+/** Returns the privileges that every Tarantool user has. */
+const listBuiltInPrivileges = (user: string): readonly Right[] => [
   { object: 'universe', name: '', privileges: 'session,usage' },
   { object: 'user', name: user, privileges: 'alter' },
 ];
 
-function missingPrivileges({ rights, publicRights }: NodeDiagnosis): readonly string[] {
-  return calledFunctions.filter(
-    (called) =>
-      ![...rights, ...publicRights].some(
-        ({ object, name, privileges }) =>
-          privileges.split(',').includes('execute') &&
-          (object === 'universe' || (object === 'function' && (name === called || name === ''))),
-      ),
-  );
+/** Returns the functions that the gateway needs, but that its user may not call. */
+function findUncallableFunctions({ rights, publicRights }: NodeDiagnosis): readonly string[] {
+  const allRights = [...rights, ...publicRights];
+  return calledFunctions.filter((name) => !allRights.some((right) => allowsCall(right, name)));
 }
 
-/** Privileges that no gateway needs. */
+function allowsCall({ object, name, privileges }: Right, functionName: string): boolean {
+  if (!privileges.split(',').includes('execute')) return false;
+  if (object === 'universe') return true;
+  // An empty name stands for all functions.
+  return object === 'function' && (name === functionName || name === '');
+}
+
+/** Describes the privileges of the user that no gateway needs, such as "read and write on space orders". */
 export function excessPrivileges({
   user,
   rights,
 }: Pick<NodeDiagnosis, 'user' | 'rights'>): readonly string[] {
-  const needed = [
-    ...builtInPrivileges(user),
-    ...[...calledFunctions, ...formerFunctions].map((name) => ({
-      object: 'function',
-      name,
-      privileges: 'execute',
-    })),
-  ];
+  const callRights = [...calledFunctions, ...formerFunctions].map((name) => ({
+    object: 'function',
+    name,
+    privileges: 'execute',
+  }));
+  const expectedRights = [...listBuiltInPrivileges(user), ...callRights];
+
   return rights.flatMap(({ object, name, privileges }) => {
-    const allowed = needed
-      .find((right) => right.object === object && right.name === name)
-      ?.privileges.split(',');
-    const excess = privileges.split(',').filter((privilege) => allowed?.includes(privilege) !== true);
-    return excess.length === 0 ? [] : [[excess.join(' and '), 'on', object, name].join(' ').trimEnd()];
+    const expectedRight = expectedRights.find((right) => right.object === object && right.name === name);
+    const expectedPrivileges = expectedRight?.privileges.split(',') ?? [];
+    const excess = privileges.split(',').filter((privilege) => !expectedPrivileges.includes(privilege));
+    if (excess.length === 0) return [];
+    // The name can be empty.
+    return [`${excess.join(' and ')} on ${object} ${name}`.trimEnd()];
   });
 }

@@ -1,68 +1,91 @@
+/*
+ * Judges the doubtful options of config.yaml against the Tarantool versions of the nodes. An option is doubtful if
+ * it is unknown, was added in a later release than 3.0.0, or needs the Enterprise edition.
+ */
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { DoubtfulOption } from '../../config/options/doubtful-options.js';
 import { listedReleases } from '../../config/options/option-names.js';
-import { compareVersions, meetsCondition, seriesOf, upgradeFor } from '../../config/options/versions.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import {
+  compareVersions,
+  meetsCondition,
+  getReleaseSeries,
+  findRequiredUpgrade,
+} from '../../config/options/versions.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
 type Cluster = Pick<ClusterDefinition, 'doubtfulOptions' | 'isPlain'>;
 
-export const optionChecks: Readonly<
-  Record<string, Check<{ readonly cluster: Cluster; readonly versions: readonly string[] }>>
-> = {
+interface OptionFacts {
+  readonly cluster: Cluster;
+  readonly versions: readonly string[];
+}
+
+export const optionChecks: Readonly<Record<string, DeploymentCheck<OptionFacts>>> = {
   options: {
     rule: 'Tarantool knows the name of every option in `config.yaml`. Also with `--settings`.',
     run: ({ cluster, versions }) => {
-      const found = checkOptions(cluster, versions);
-      return found.length > 0 ? found : ok('all names are known');
+      const problems = checkOptions(cluster, versions);
+      return problems.length > 0 ? problems : ok('all names are known');
     },
   },
 };
 
 /**
- * Errors for the options of config.yaml that a node refuses, and warnings for those that it may refuse; empty if there are none.
- * `versions` are those of Tarantool as the nodes report them; empty if they are unknown.
+ * Returns errors for the options that a node refuses, and warnings for the options that it may refuse.
+ * `versions` are the Tarantool versions that the nodes report; empty if they are unknown.
  */
 export function checkOptions(cluster: Cluster, versions: readonly string[]): readonly Finding[] {
-  // Nodes without the role can have another file.
-  const releases = cluster.isPlain ? [] : [...new Set(versions.flatMap(listedReleaseOf))];
+  // Nodes that do not run our Lua role can have another config.yaml, so their versions say nothing about this one.
+  const relevantVersions = cluster.isPlain ? [] : versions;
+  const releases = new Set(relevantVersions.flatMap((version) => findKnownRelease(version) ?? []));
+
   return cluster.doubtfulOptions.flatMap((option) => {
+    // An option in a `conditional` section is read only by the releases that meet its condition.
     const { condition } = option;
-    return judge(
-      option,
-      releases.filter((release) => condition === null || meetsCondition(release, condition)),
+    const affectedReleases = [...releases].filter(
+      (release) => condition === null || meetsCondition(release, condition),
     );
+    return judgeOption(option, affectedReleases);
   });
 }
 
-/** Empty for Tarantool 2, for a later release, and for a build that is no release. */
-function listedReleaseOf(version: string): readonly string[] {
-  const [, release = ''] = /^(\d+\.\d+\.\d+)(?:-0-g[\da-f]+)?$/.exec(version) ?? [];
-  const last = listedReleases.find((listed) => seriesOf(listed) === seriesOf(release));
-  return last !== undefined && compareVersions(release, last) <= 0 ? [release] : [];
+/** Captures `3.7.1` in `3.7.1` and in `3.7.1-0-gabc123`, a build with 0 commits after the tag of the release. */
+const releasePattern = /^(\d+\.\d+\.\d+)(?:-0-g[\da-f]+)?$/;
+
+/**
+ * Returns the release number of a version whose options we know. Null for Tarantool 2, for a release that is newer
+ * than our lists of options, and for a development build.
+ */
+function findKnownRelease(version: string): string | null {
+  const release = releasePattern.exec(version)?.[1];
+  if (release === undefined) return null;
+
+  const lastKnown = listedReleases.find((listed) => getReleaseSeries(listed) === getReleaseSeries(release));
+  if (lastKnown === undefined) return null;
+  return compareVersions(release, lastKnown) <= 0 ? release : null;
 }
 
-/** `releases` are those of the nodes that read the option. */
-function judge(option: DoubtfulOption, releases: readonly string[]): readonly Finding[] {
+/** `releases` are the known releases of the nodes that read the option. */
+function judgeOption(option: DoubtfulOption, releases: readonly string[]): readonly Finding[] {
   const { path } = option;
   if (option.kind === 'enterprise')
     return [warning(`${path} needs Tarantool Enterprise`, 'remove it, unless the nodes run that edition')];
-  if (option.kind === 'later') {
-    return releases.flatMap((release) => {
-      const needed = upgradeFor(release, option.since);
-      if (needed === undefined) return [];
-      return error(`${path} is not an option of Tarantool ${release}`, `remove it, or upgrade to ${needed}`);
-    });
-  }
-  if (option.likely !== null)
-    return [
-      error(`${path} is not an option of Tarantool: did you mean ${option.likely}?`, 'correct the name'),
-    ];
+  if (option.kind === 'unknown') return [judgeUnknownOption(path, option.likely, releases)];
+
+  return releases.flatMap((release) => {
+    const upgrade = findRequiredUpgrade(release, option.since);
+    if (upgrade === undefined) return [];
+    return error(`${path} is not an option of Tarantool ${release}`, `remove it, or upgrade to ${upgrade}`);
+  });
+}
+
+function judgeUnknownOption(path: string, similarName: string | null, releases: readonly string[]): Finding {
+  if (similarName !== null)
+    return error(`${path} is not an option of Tarantool: did you mean ${similarName}?`, 'correct the name');
   if (releases.length > 0)
-    return [error(`${path} is not an option of Tarantool ${releases.join(', ')}`, 'remove it')];
-  return [
-    warning(
-      `${path} is not an option of Tarantool up to ${listedReleases.at(-1)}`,
-      'remove it, unless the version of the nodes has it',
-    ),
-  ];
+    return error(`${path} is not an option of Tarantool ${releases.join(', ')}`, 'remove it');
+  return warning(
+    `${path} is not an option of Tarantool up to ${listedReleases.at(-1)}`,
+    'remove it, unless the version of the nodes has it',
+  );
 }

@@ -1,10 +1,14 @@
+import { namesOf } from '../../config/instances.js';
 import { describeDeclarationProblem } from '../../tarantool/node-status.js';
-import { nodesCheck } from './cluster-checks.js';
-import { type ClusterFacts, namesOf, reachableNodes } from './cluster-facts.js';
-import { type Check, error, ok, warning } from './findings.js';
+import { type ClusterFacts, reachableNodes } from './cluster-facts.js';
+import { type DeploymentCheck, error, ok, warning } from './findings.js';
+import { nodesCheck } from './nodes-check.js';
 
-/** For nodes without the role, which tell only whether they are writable, and which spaces they have. */
-export const plainChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+/**
+ * The checks of the command `check` in select-only mode, in which the nodes do not run our Lua role `roles.records`.
+ * Such nodes tell only whether they are writable, and which spaces they have.
+ */
+export const plainChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   nodes: nodesCheck,
   leader: {
     rule: 'One node is writable.',
@@ -27,20 +31,24 @@ export const plainChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     rule: 'The user can read the declared spaces, and they have the declared keys and indexes.',
     run: (facts) => {
       const nodes = reachableNodes(facts);
+      if (nodes.length === 0) return [];
+
       const problems = nodes
         .flatMap(({ status }) => status.declarationProblems ?? [])
         .map(describeDeclarationProblem);
-      if (problems.length === 0 && nodes.length > 0)
-        return ok(`${facts.login.user} can read ${namesOf(facts.cluster.spaces)}`);
+      if (problems.length === 0) return ok(`${facts.login.user} can read ${namesOf(facts.cluster.spaces)}`);
       return [...new Set(problems)].map((text) => ({ level: 'error', text, fix: null }));
     },
   },
   writes: {
     rule: 'The nodes have the role.',
-    run: ({ nodes, login }) =>
-      warning(
+    // Always a warning: these checks run only if the role is missing.
+    run: ({ nodes, login }) => {
+      const addresses = nodes.map(({ uri }) => uri).join(' ');
+      return warning(
         'the nodes lack roles.records: the gateway only reads',
-        `for writes, follow the steps of employee-gateway adopt --user ${login.user} ${nodes.map(({ uri }) => uri).join(' ')}`,
-      ),
+        `for writes, follow the steps of employee-gateway adopt --user ${login.user} ${addresses}`,
+      );
+    },
   },
 };

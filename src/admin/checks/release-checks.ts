@@ -1,60 +1,81 @@
-import { type ClusterFacts, type ReachableNode, groupBy, namesOf, reachableNodes } from './cluster-facts.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { namesOf } from '../../config/instances.js';
+import { type ClusterFacts, type ReachableNode, groupNodesBy, reachableNodes } from './cluster-facts.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
-/** A release takes less time; the alert DeclarationsDiffer waits as long. */
-const releaseSeconds = 300;
+/** The time within which a release is expected to finish. The alert DeclarationsDiffer waits just as long. */
+const maxReleaseSeconds = 300;
 
-const release = 'put the same config.yaml on the hosts, and run employee-gateway release';
+const releaseAdvice = 'put the same config.yaml on the hosts, and run employee-gateway release';
 
-/** Over all shards together. */
-export const releaseChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+/**
+ * Checks that the nodes of all shards run the same code and the same declaration. The declaration is the description
+ * of the spaces in config.yaml, identified by its hash. A release rolls a new declaration out to nodes and gateways.
+ */
+export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   release: {
     rule: 'All nodes run one version of the package. Nodes, gateways and this `config.yaml` declare the same spaces.',
     run: (facts) => {
       const nodes = reachableNodes(facts);
-      const found = [
-        ...differentPackages(nodes),
-        ...differentDeclarations(nodes),
-        ...unreleasedFile(nodes, facts.cluster.declaration.hash),
+      const problems = [
+        ...findDifferentPackages(nodes),
+        ...findDifferentDeclarations(nodes),
+        ...warnOfUnreleasedFile(nodes, facts.cluster.declaration.hash),
       ];
+      if (problems.length > 0) return problems;
+
+      // All nodes agree, so the first one stands for them.
       const status = nodes[0]?.status;
-      if (found.length > 0 || status?.declaration === undefined) return found;
+      if (status?.declaration === undefined) return [];
       return ok(`package ${status.packageVersion}, declaration ${status.declaration.hash}`);
     },
   },
 };
 
-const listOf = (groups: ReadonlyMap<string, readonly ReachableNode[]>): string =>
+const describeGroups = (groups: ReadonlyMap<string, readonly ReachableNode[]>): string =>
   [...groups].map(([value, nodes]) => `${value} on ${namesOf(nodes)}`).join('; ');
 
-function differentPackages(nodes: readonly ReachableNode[]): readonly Finding[] {
-  const versions = groupBy(nodes, ({ status }) => status.packageVersion ?? 'an older one');
-  if (versions.size <= 1) return [];
-  return [warning(`the packages differ: ${listOf(versions)}`, 'finish the upgrade, one node at a time')];
-}
-
-function differentDeclarations(nodes: readonly ReachableNode[]): readonly Finding[] {
-  const declarations = nodes.flatMap(({ status }) => status.declaration ?? []);
-  const hashes = groupBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
-  const ofGateways = new Set(declarations.flatMap((declaration) => declaration.ofGateways));
-  const isRecent = declarations.some(({ ageSeconds }) => ageSeconds < releaseSeconds);
-  const report = (text: string, fix: string) =>
-    isRecent ? warning(`${text} (a release can be in progress)`, fix) : error(text, fix);
-  const upgrade = declarations.length < nodes.length ? 'upgrade the nodes that report none, ' : '';
-  const gateways = `gateways have another declaration than their nodes: ${[...ofGateways].join(', ')}`;
+function findDifferentPackages(nodes: readonly ReachableNode[]): readonly Finding[] {
+  const nodesByVersion = groupNodesBy(nodes, ({ status }) => status.packageVersion ?? 'an older one');
+  if (nodesByVersion.size <= 1) return [];
   return [
-    ...(hashes.size > 1 ? [report(`the declarations differ: ${listOf(hashes)}`, upgrade + release)] : []),
-    ...(ofGateways.size > 0 ? [report(gateways, release)] : []),
+    warning(
+      `the packages differ: ${describeGroups(nodesByVersion)}`,
+      'finish the upgrade, one node at a time',
+    ),
   ];
 }
 
-function unreleasedFile(nodes: readonly ReachableNode[], hash: string): readonly Finding[] {
+function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Finding[] {
+  const declarations = nodes.flatMap(({ status }) => status.declaration ?? []);
+  const mayBeReleasing = declarations.some(({ ageSeconds }) => ageSeconds < maxReleaseSeconds);
+  const createFinding = (text: string, fix: string) =>
+    mayBeReleasing ? warning(`${text} (a release can be in progress)`, fix) : error(text, fix);
+  const findings: Finding[] = [];
+
+  const nodesByHash = groupNodesBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
+  if (nodesByHash.size > 1) {
+    const hasOutdatedNodes = declarations.length < nodes.length;
+    const fix = hasOutdatedNodes ? `upgrade the nodes that report none, ${releaseAdvice}` : releaseAdvice;
+    findings.push(createFinding(`the declarations differ: ${describeGroups(nodesByHash)}`, fix));
+  }
+
+  // Each node reports the hashes of the gateways that have recently called it with another declaration.
+  const gatewayHashes = new Set(declarations.flatMap((declaration) => declaration.ofGateways));
+  if (gatewayHashes.size > 0) {
+    const text = `gateways have another declaration than their nodes: ${[...gatewayHashes].join(', ')}`;
+    findings.push(createFinding(text, releaseAdvice));
+  }
+  return findings;
+}
+
+/** Warns if no node runs the declaration of the local config.yaml, which has the given hash. */
+function warnOfUnreleasedFile(nodes: readonly ReachableNode[], hash: string): readonly Finding[] {
   const hashes = nodes.flatMap(({ status }) => status.declaration?.hash ?? []);
   if (hashes.length === 0 || hashes.includes(hash)) return [];
   return [
     warning(
       `no node has the declaration of CLUSTER_CONFIG, ${hash}`,
-      `see what it changes with employee-gateway plan; then ${release}`,
+      `see what it changes with employee-gateway plan; then ${releaseAdvice}`,
     ),
   ];
 }

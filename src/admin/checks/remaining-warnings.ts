@@ -1,14 +1,18 @@
 import type { Configuration } from '../../config/configuration.js';
 import { warnOfOption } from '../../config/options/doubtful-options.js';
 
-/** For commands that report mistakes in rules and unknown options by themselves. */
+/**
+ * Returns the startup warnings without those about mistakes in access rules and about unknown Tarantool options.
+ * Commands that report these two kinds separately would otherwise print them twice.
+ */
 export function withoutRulesAndOptions(
   warnings: readonly string[],
   cluster: Configuration['cluster'],
 ): readonly string[] {
-  const reported = [
-    ...cluster.spaces.flatMap(({ ruleMistakes }) => ruleMistakes),
-    ...cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []),
-  ];
-  return warnings.filter((text) => !reported.some((each) => text.includes(each)));
+  const ruleMistakes = cluster.spaces.flatMap((space) => space.ruleMistakes);
+  const optionWarnings = cluster.doubtfulOptions.flatMap((option) => warnOfOption(option) ?? []);
+  const reportedMessages = [...ruleMistakes, ...optionWarnings];
+
+  const isReported = (warning: string) => reportedMessages.some((message) => warning.includes(message));
+  return warnings.filter((warning) => !isReported(warning));
 }

@@ -1,3 +1,4 @@
+import { namesOf } from '../../config/instances.js';
 import { accessModeOf } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { partsOf, type Rule } from '../../records/model/rule.js';
@@ -9,54 +10,77 @@ import {
   rulePathOf,
   type Space,
 } from '../../records/model/space.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
-export const rulesCheck: Check<Configuration> = {
+/**
+ * Checks the row-level access rules of the spaces. A rule can compare a field with a claim of the client's token.
+ * A preset fills a field of a new row from a claim, unless the client gives a value.
+ */
+export const rulesCheck: DeploymentCheck<Configuration> = {
   rule: 'Rules by row have no mistakes, apply to every client, and guard hidden fields and presets.',
   run: ({ settings, cluster: { spaces } }) => {
     const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
     if (mistakes.length > 0) return mistakes.map((text) => error(text, 'correct it: its space is closed'));
-    const ruled = spaces.flatMap(({ name, hasRules }) => (hasRules ? name : [])).join(', ');
-    const found = [...spaces.flatMap(findUnguardedFields), ...findLenientClaims(spaces)];
-    if (
-      ruled !== '' &&
-      accessModeOf(settings) !== 'token-required' &&
-      settings.anonymousPermissions === null
-    ) {
-      const text = `the rules of ${ruled} do not apply to clients without a token`;
-      found.push(warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS'));
+
+    const warnings = [...spaces.flatMap(warnOfUnguardedFields), ...warnOfCollatedClaims(spaces)];
+    const protectedSpaceNames = namesOf(spaces.filter(({ hasRules }) => hasRules));
+    const allowsUnrestrictedClients =
+      accessModeOf(settings) !== 'token-required' && settings.anonymousPermissions === null;
+    if (protectedSpaceNames !== '' && allowsUnrestrictedClients) {
+      const text = `the rules of ${protectedSpaceNames} do not apply to clients without a token`;
+      warnings.push(warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS'));
     }
-    return found.length > 0 ? found : ok(ruled || 'none are declared');
+
+    if (warnings.length > 0) return warnings;
+    return ok(protectedSpaceNames || 'none are declared');
   },
 };
 
-/** The fields that a client can set, although their declaration suggests that it cannot. */
-function findUnguardedFields(space: Space): readonly Finding[] {
-  const claimed = ruleKinds
-    .flatMap((kind) => partsOf(space.rules.get(rulePathOf(space, kind) ?? '') ?? true))
-    .flatMap((part) => (part.kind === 'claim' ? part.field : []));
-  const settable = space.hasMutations ? space.fields.filter(({ writeRule }) => writeRule === null) : [];
-  return settable.flatMap(({ name, readRule, preset }) => {
-    const [field, fix] = [`${space.name}.${name}`, 'give the field a write rule; write: true keeps this'];
-    if (readRule !== null) return warning(`a client that cannot read ${field} can still set it`, fix);
-    return preset === null || claimed.includes(name)
-      ? []
-      : warning(`a client can give ${field} another value than its claim`, fix);
+/** Warns of fields that any writer can set, although their read rule or their preset suggests otherwise. */
+function warnOfUnguardedFields(space: Space): readonly Finding[] {
+  if (!space.hasMutations) return [];
+
+  const fieldsGuardedByClaims = listFieldsComparedWithClaims(space);
+  const settableFields = space.fields.filter(({ writeRule }) => writeRule === null);
+  const fix = 'give the field a write rule; write: true keeps this';
+  return settableFields.flatMap(({ name, readRule, preset }) => {
+    const field = `${space.name}.${name}`;
+    if (readRule !== null) return [warning(`a client that cannot read ${field} can still set it`, fix)];
+    if (preset !== null && !fieldsGuardedByClaims.includes(name))
+      return [warning(`a client can give ${field} another value than its claim`, fix)];
+    return [];
   });
 }
 
-/** Warns of each field with a collation that a rule compares with a claim. */
-function findLenientClaims(spaces: readonly Space[]): readonly Finding[] {
-  const findIn = (rule: Rule, space: Space): readonly string[] => {
-    if (typeof rule === 'boolean') return [];
-    if (rule.kind === 'relation') return findIn(rule.rule, findSpace(rule.space, spaces));
-    if (rule.kind === 'not') return findIn(rule.rule, space);
-    if ('rules' in rule) return rule.rules.flatMap((each) => findIn(each, space));
-    const isLenient = rule.kind === 'claim' && findField(rule.field, space).collation !== null;
-    return isLenient ? [`${space.name}.${rule.field}`] : [];
-  };
+/** Returns the names of the fields that a row-level rule of the space compares with a claim. */
+function listFieldsComparedWithClaims(space: Space): readonly string[] {
+  const paths = ruleKinds.flatMap((kind) => rulePathOf(space, kind) ?? []);
+  const rules = paths.flatMap((path) => space.rules.get(path) ?? []);
+  const conditions = rules.flatMap((rule) => partsOf(rule));
+  return conditions.flatMap((condition) => (condition.kind === 'claim' ? [condition.field] : []));
+}
+
+/** Returns `space.field` for each field with a collation that the rule, or a nested rule, compares with a claim. */
+function findCollatedClaimFields(rule: Rule, space: Space, spaces: readonly Space[]): readonly string[] {
+  if (typeof rule === 'boolean') return [];
+  if (rule.kind === 'relation') {
+    const relatedSpace = findSpace(rule.space, spaces);
+    return findCollatedClaimFields(rule.rule, relatedSpace, spaces);
+  }
+  if (rule.kind === 'not') return findCollatedClaimFields(rule.rule, space, spaces);
+  // The kinds `and` and `or`.
+  if ('rules' in rule)
+    return rule.rules.flatMap((operand) => findCollatedClaimFields(operand, space, spaces));
+  if (rule.kind !== 'claim') return [];
+
+  const { collation } = findField(rule.field, space);
+  return collation === null ? [] : [`${space.name}.${rule.field}`];
+}
+
+/** Warns of each field with a collation that a rule compares with a claim: different users can then match one row. */
+function warnOfCollatedClaims(spaces: readonly Space[]): readonly Finding[] {
   const fields = declaredOf(spaces).flatMap((space) =>
-    [...space.rules.values()].flatMap((rule) => findIn(rule, space)),
+    [...space.rules.values()].flatMap((rule) => findCollatedClaimFields(rule, space, spaces)),
   );
   return [...new Set(fields)].map((field) =>
     warning(

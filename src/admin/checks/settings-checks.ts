@@ -8,70 +8,91 @@ import {
   defaultCredentials,
   maxConnectionsOf,
   rateLimitOf,
-  usersWithDefaultPassword,
+  findUsersWithDefaultPassword,
   webFeaturesOf,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
 import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 import { withoutRulesAndOptions } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
 import { writeOnlyCheck } from './write-only-check.js';
 
 /** The configuration, and facts about the files that it names. */
 interface SettingsFacts extends Configuration {
-  /** Accepted signatures of tokens; empty without tokens. */
+  /** The accepted signature algorithms of tokens; empty if tokens are not used. */
   readonly algorithms: readonly Algorithm[];
-  readonly files: readonly {
-    readonly setting: string;
-    readonly path: string;
-    readonly isSecret: boolean;
-    /** File mode bits. */
-    readonly mode: number;
-  }[];
+  readonly files: readonly SettingFile[];
 }
 
-/** Rejects with ConfigError if JWT_KEY_FILE is invalid. */
+/** A file that a setting names. */
+interface SettingFile {
+  readonly setting: string;
+  readonly path: string;
+  readonly isSecret: boolean;
+  /** File mode bits. */
+  readonly mode: number;
+}
+
+/** Reads what `settingsChecks` need beside the configuration. Rejects with ConfigError if JWT_KEY_FILE is invalid. */
 export async function gatherSettingsFacts(configuration: Configuration): Promise<SettingsFacts> {
-  const { settings, cluster, trustedManifest } = configuration;
-  const { jwtKeyFile, jwtJwksUrl, jwtAlgorithms, tarantoolPasswordFile } = settings;
-  const ofUrl = jwtJwksUrl === null ? [] : jwtAlgorithms;
-  const ofFile = jwtKeyFile === null ? null : await readKeyFile(jwtKeyFile, jwtAlgorithms);
-  const algorithms = ofFile?.algorithms ?? ofUrl;
-  const warnings = [...configuration.warnings, ...(ofFile?.warnings ?? [])];
-  const hasOwnPasswords = [...cluster.users].some(
+  const { jwtKeyFile, jwtJwksUrl, jwtAlgorithms } = configuration.settings;
+  const warnings = [...configuration.warnings];
+  let algorithms: readonly Algorithm[] = [];
+  if (jwtKeyFile !== null) {
+    const keyFile = await readKeyFile(jwtKeyFile, jwtAlgorithms);
+    algorithms = keyFile.algorithms;
+    warnings.push(...keyFile.warnings);
+  } else if (jwtJwksUrl !== null) {
+    algorithms = jwtAlgorithms;
+  }
+
+  const files = await inspectFiles(configuration, algorithms);
+  return { ...configuration, warnings, algorithms, files };
+}
+
+/** Resolves to the files that the gateway uses, with their modes. */
+async function inspectFiles(
+  { settings, cluster, trustedManifest }: Configuration,
+  algorithms: readonly Algorithm[],
+): Promise<readonly SettingFile[]> {
+  const hasSecretPasswords = [...cluster.users].some(
     ([user, password]) => password !== null && password !== defaultCredentials.get(user),
   );
   const nextFile = settings.tarantoolNextPasswordFile;
   const hasNextPassword = nextFile !== null && (await readNextPasswordFile(nextFile)) !== null;
-  const named = [
-    { setting: 'TARANTOOL_PASSWORD_FILE', path: tarantoolPasswordFile, isSecret: true },
+  const manifestFile = trustedManifest === null ? null : settings.trustedDocumentsManifest;
+
+  // The path is null if the file is not in use.
+  const candidates = [
+    { setting: 'TARANTOOL_PASSWORD_FILE', path: settings.tarantoolPasswordFile, isSecret: true },
     { setting: 'TARANTOOL_NEXT_PASSWORD_FILE', path: hasNextPassword ? nextFile : null, isSecret: true },
-    { setting: 'JWT_KEY_FILE', path: jwtKeyFile, isSecret: algorithms.some(isSymmetric) },
-    {
-      setting: 'TRUSTED_DOCUMENTS_MANIFEST',
-      path: trustedManifest === null ? null : settings.trustedDocumentsManifest,
-      isSecret: false,
-    },
-    { setting: 'CLUSTER_CONFIG', path: cluster.path, isSecret: hasOwnPasswords },
+    { setting: 'JWT_KEY_FILE', path: settings.jwtKeyFile, isSecret: algorithms.some(isSymmetric) },
+    { setting: 'TRUSTED_DOCUMENTS_MANIFEST', path: manifestFile, isSecret: false },
+    { setting: 'CLUSTER_CONFIG', path: cluster.path, isSecret: hasSecretPasswords },
   ];
   const files = await Promise.all(
-    named.map(async ({ path, ...rest }) =>
-      path === null ? [] : [{ ...rest, path, mode: (await stat(path)).mode }],
-    ),
+    candidates.map(async ({ setting, path, isSecret }) => {
+      if (path === null) return null;
+      const { mode } = await stat(path);
+      return { setting, isSecret, path, mode };
+    }),
   );
-  return { ...configuration, warnings, algorithms, files: files.flat() };
+  return files.filter((file) => file !== null);
 }
 
 const isLocalOnly = (settings: Settings): boolean => accessModeOf(settings) === 'loopback-only';
 
 /**
- * Checks of settings with which a gateway starts; the start itself rejects worse ones (access-mode.ts, settings.ts). Errors are
- * what an unauthenticated client can exploit.
+ * The checks of the command `check` about settings that are risky, but not so bad that the gateway refuses to start
+ * (access-mode.ts, settings.ts). What an unauthenticated client can exploit is an error.
+ *
+ * A visitor is a client without a token, which has the ANONYMOUS_PERMISSIONS. A subject is the user of a token, or
+ * the address of a client without a token.
  */
-export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
+export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFacts>>> = {
   authentication: {
     rule: 'Clients need a token or are visitors, or only this machine can connect.',
     run: ({ settings }) => {
@@ -92,37 +113,43 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   visitors: {
     rule: 'Visitors can only read spaces, or only this machine can connect.',
     run: ({ settings, cluster: { spaces } }) => {
-      const given = settings.anonymousPermissions;
-      if (given === null) return ok('off');
-      const others = given.filter((permission) => !spaces.some(({ name }) => permission === readOf(name)));
-      if (others.length === 0 || isLocalOnly(settings)) return ok(given.join(', ') || 'no permissions');
-      const text = `every client has ${others.join(', ')} without a token`;
-      return others.includes('cluster:manage')
+      const granted = settings.anonymousPermissions;
+      if (granted === null) return ok('off');
+
+      const readPermissions: readonly string[] = spaces.map(({ name }) => readOf(name));
+      const riskyPermissions = granted.filter((permission) => !readPermissions.includes(permission));
+      if (riskyPermissions.length === 0 || isLocalOnly(settings))
+        return ok(granted.join(', ') || 'no permissions');
+
+      const text = `every client has ${riskyPermissions.join(', ')} without a token`;
+      return riskyPermissions.includes('cluster:manage')
         ? error(text, 'remove cluster:manage from ANONYMOUS_PERMISSIONS')
         : warning(text, 'shorten ANONYMOUS_PERMISSIONS, unless this is intended');
     },
   },
   proxies: {
     rule: 'If visitors connect from other machines, the proxy in front is trusted to report their addresses.',
-    run: ({ settings }) =>
-      settings.anonymousPermissions === null || isLocalOnly(settings) || settings.trustedProxies.length > 0
-        ? ok(settings.trustedProxies.join(', ') || 'none is trusted')
-        : warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES'),
+    run: ({ settings }) => {
+      if (settings.trustedProxies.length > 0) return ok(settings.trustedProxies.join(', '));
+      const hasRemoteVisitors = settings.anonymousPermissions !== null && !isLocalOnly(settings);
+      if (!hasRemoteVisitors) return ok('none is trusted');
+      return warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES');
+    },
   },
   rules: rulesCheck,
   'write-only': writeOnlyCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login }) => {
-      const users = usersWithDefaultPassword(cluster, login).join(', ');
+      const users = findUsersWithDefaultPassword(cluster, login).join(', ');
       if (users === '') return ok('no default passwords');
-      const exposed = cluster.nodes
-        .flatMap(({ host, listen }) => [host, ...listen.map((address) => address.host)])
-        .find((host) => !isLoopbackHost(host));
-      return exposed === undefined
+
+      const addresses = cluster.nodes.flatMap((node) => [node, ...node.listen]);
+      const exposedHost = addresses.map(({ host }) => host).find((host) => !isLoopbackHost(host));
+      return exposedHost === undefined
         ? ok(`${users} have default passwords, and only this machine can reach the nodes`)
         : error(
-            `default passwords of ${users}, and other machines can reach ${exposed}`,
+            `default passwords of ${users}, and other machines can reach ${exposedHost}`,
             'change them (docs/operations.md)',
           );
     },
@@ -144,23 +171,18 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   files: {
     rule: 'Other users of the machine can neither read files with secrets nor write any file that the settings name.',
     run: ({ files }) => {
-      const found = files.flatMap(({ setting, path, isSecret, mode }) => {
-        if ((mode & 0o002) !== 0)
-          return [error(`every user can write ${setting} ${path}`, `chmod o-w ${path}`)];
-        return isSecret && (mode & 0o004) !== 0
-          ? [error(`every user can read ${setting} ${path}`, `chmod o-r ${path}`)]
-          : [];
-      });
-      return found.length === 0 ? ok(files.map(({ setting }) => setting).join(', ')) : found;
+      const problems = files.flatMap(checkFileMode);
+      if (problems.length > 0) return problems;
+      return ok(files.map(({ setting }) => setting).join(', '));
     },
   },
   warnings: {
     rule: 'The gateway starts without a warning, such as one about a misspelt setting.',
     run: ({ warnings, cluster }) => {
-      const others = withoutRulesAndOptions(warnings, cluster);
-      return others.length === 0
-        ? ok('none')
-        : others.map((text): Finding => ({ level: 'warning', text, fix: null }));
+      // Access rules and Tarantool options have checks of their own.
+      const remainingWarnings = withoutRulesAndOptions(warnings, cluster);
+      if (remainingWarnings.length === 0) return ok('none');
+      return remainingWarnings.map((text): Finding => ({ level: 'warning', text, fix: null }));
     },
   },
   introspection: {
@@ -211,33 +233,17 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   },
   roles: {
     rule: 'No role can both read private fields and manage the cluster.',
-    run: ({ settings: { jwtRolePermissions }, cluster: { spaces } }) => {
-      if (jwtRolePermissions.size === 0) return ok('no roles');
-      const rolesWith = (permission: string) =>
-        [...jwtRolePermissions].filter(([, granted]) => granted.includes(permission)).map(([role]) => role);
-      const list = permissionsWith(spaces)
-        .map((permission) => `${permission}: ${rolesWith(permission).join(', ') || 'no role'}`)
-        .join('; ');
-      const managers = rolesWith('cluster:manage');
-      const privateFields = spaces.flatMap(({ fields }) => fieldPermissionsOf(fields));
-      const both = [...new Set(privateFields.flatMap(rolesWith))].filter((role) => managers.includes(role));
-      return both.length === 0
-        ? ok(list)
-        : warning(
-            `${both.join(', ')} can read private fields and manage the cluster (${list})`,
-            'use two roles in JWT_ROLE_PERMISSIONS',
-          );
-    },
+    run: checkRoleSeparation,
   },
   'trusted-documents': {
     rule: 'If there is a manifest of trusted documents, other documents are rejected.',
     run: ({ trustedManifest, settings: { trustedDocumentsManifest } }) => {
       if (trustedManifest === null) return ok('every document is accepted');
-      const known = `${trustedManifest.texts.size} documents in ${trustedDocumentsManifest}`;
+      const manifestSummary = `${trustedManifest.texts.size} documents in ${trustedDocumentsManifest}`;
       return trustedManifest.mode === 'enforce'
-        ? ok(known)
+        ? ok(manifestSummary)
         : warning(
-            `${known}; others are accepted and logged`,
+            `${manifestSummary}; others are accepted and logged`,
             'set TRUSTED_DOCUMENTS to enforce once the log has no others',
           );
     },
@@ -248,7 +254,7 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
       checkSubjectLimit(settings, {
         setting: 'RATE_LIMIT',
         value: rateLimitOf(settings),
-        // A gateway serves some thousands per second.
+        // A gateway serves some thousand operations per second.
         max: 1_000,
         risk: 'one subject can saturate the gateway',
       }),
@@ -267,20 +273,53 @@ export const settingsChecks: Readonly<Record<string, Check<SettingsFacts>>> = {
   limits: {
     rule: 'No limit is so high that a few requests can saturate the gateway or fill its memory.',
     run: ({ settings }) => {
-      const high = maxima(settings).filter(({ value, max }) => value > max);
-      return high.length === 0
-        ? ok('all in the usual range')
-        : high.map(({ setting, value, max }) =>
-            warning(`${setting} is ${value}, far above its default`, `lower it to ${max} or less`),
-          );
+      const excessiveLimits = listLimits(settings).filter(({ value, max }) => value > max);
+      if (excessiveLimits.length === 0) return ok('all in the usual range');
+      return excessiveLimits.map(({ setting, value, max }) =>
+        warning(`${setting} is ${value}, far above its default`, `lower it to ${max} or less`),
+      );
     },
   },
 };
 
+const worldWritableBit = 0o002;
+const worldReadableBit = 0o004;
+
+function checkFileMode({ setting, path, isSecret, mode }: SettingFile): readonly Finding[] {
+  if ((mode & worldWritableBit) !== 0)
+    return [error(`every user can write ${setting} ${path}`, `chmod o-w ${path}`)];
+  if (isSecret && (mode & worldReadableBit) !== 0)
+    return [error(`every user can read ${setting} ${path}`, `chmod o-r ${path}`)];
+  return [];
+}
+
+/** Warns of roles that can both manage the cluster and read a private field: a field with its own permission. */
+function checkRoleSeparation({ settings, cluster }: SettingsFacts): Finding {
+  const roles = [...settings.jwtRolePermissions];
+  if (roles.length === 0) return ok('no roles');
+
+  const findRolesWith = (permission: string) =>
+    roles.filter(([, granted]) => granted.includes(permission)).map(([role]) => role);
+  const overview = permissionsWith(cluster.spaces)
+    .map((permission) => `${permission}: ${findRolesWith(permission).join(', ') || 'no role'}`)
+    .join('; ');
+
+  const managers = findRolesWith('cluster:manage');
+  const fieldPermissions = cluster.spaces.flatMap(({ fields }) => fieldPermissionsOf(fields));
+  const privateReaders = new Set(fieldPermissions.flatMap(findRolesWith));
+  const rolesWithBoth = [...privateReaders].filter((role) => managers.includes(role));
+  if (rolesWithBoth.length === 0) return ok(overview);
+  return warning(
+    `${rolesWithBoth.join(', ')} can read private fields and manage the cluster (${overview})`,
+    'use two roles in JWT_ROLE_PERMISSIONS',
+  );
+}
+
 interface SubjectLimit {
   readonly setting: string;
-  /** 0: no limit. */
+  /** The limit in effect; 0 means no limit. */
   readonly value: number;
+  /** The highest limit that gets no warning. */
   readonly max: number;
   readonly risk: string;
 }
@@ -293,8 +332,8 @@ function checkSubjectLimit(settings: Settings, { setting, value, max, risk }: Su
     : error(`${setting} is 0: ${risk}`, `unset ${setting}`);
 }
 
-/** Several times the defaults. */
-const maxima = (settings: Settings) => [
+/** Returns each limit with the highest value that gets no warning, which is several times its default. */
+const listLimits = (settings: Settings) => [
   { setting: 'MAX_DEPTH', value: settings.maxDepth, max: 50 },
   { setting: 'MAX_COST', value: settings.maxCost, max: 200_000 },
   { setting: 'REQUEST_TIMEOUT_MS', value: settings.requestTimeoutMs, max: 60_000 },

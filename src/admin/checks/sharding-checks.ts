@@ -1,36 +1,43 @@
+import { namesOf } from '../../config/instances.js';
 import { findKeyConflict, sameConfigAdvice } from '../../records/store/sharded/sharding-conflict.js';
 import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
 import type { BucketSet } from '../../shards/bucket-set.js';
 import type { Right } from '../../tarantool/node-diagnosis.js';
 import {
   type ClusterFacts,
-  diagnosedNodes,
+  listDiagnosedNodes,
   factsByShard,
-  groupBy,
-  leadershipOf,
-  namesOf,
+  groupNodesBy,
+  deriveLeadership,
   reachableNodes,
 } from './cluster-facts.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
-/** Of all shards together. A cluster without vshard has no finding. */
-export const shardingChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+/**
+ * The checks of the command `check` that concern all shards together. Tarantool's module vshard keeps rows in a
+ * fixed number of buckets, and moves buckets until each shard has its share. A cluster without vshard has no finding.
+ */
+export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   sharding: {
     rule: 'Nodes and gateway have the same `sharding.bucket_count`, or none.',
     run: (facts) => {
-      const own = describeCount(facts.cluster.bucketCount);
-      return [...groupBy(reachableNodes(facts), ({ status }) => describeCount(status.buckets?.count ?? null))]
-        .filter(([count]) => count !== own)
+      const configuredCount = describeBucketCount(facts.cluster.bucketCount);
+      const nodesByCount = groupNodesBy(reachableNodes(facts), ({ status }) =>
+        describeBucketCount(status.buckets?.count ?? null),
+      );
+      return [...nodesByCount]
+        .filter(([count]) => count !== configuredCount)
         .map(([count, nodes]) =>
-          error(`${count} on ${namesOf(nodes)}, but ${own} in CLUSTER_CONFIG`, sameConfigAdvice),
+          error(`${count} on ${namesOf(nodes)}, but ${configuredCount} in CLUSTER_CONFIG`, sameConfigAdvice),
         );
     },
   },
   'sharding-keys': {
     rule: 'Nodes and gateway have the same `sharding_key` for each space.',
     run: (facts) => {
-      const conflicts = reachableNodes(facts).flatMap(({ status: { buckets } }) =>
-        facts.cluster.spaces.flatMap((space) => (buckets && findKeyConflict(space, buckets)) ?? []),
+      const bucketStatuses = reachableNodes(facts).flatMap(({ status }) => status.buckets ?? []);
+      const conflicts = bucketStatuses.flatMap((buckets) =>
+        facts.cluster.spaces.flatMap((space) => findKeyConflict(space, buckets) ?? []),
       );
       return [...new Set(conflicts)].map((conflict) => error(conflict, sameConfigAdvice));
     },
@@ -40,19 +47,21 @@ export const shardingChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
     run: (facts) => {
       const { bucketCount } = facts.cluster;
       if (bucketCount === null) return [];
-      const shards = [...factsByShard(facts)].map(([name, own]) => {
-        const { leader, views } = leadershipOf(own);
+      const shards = [...factsByShard(facts)].map(([name, shardFacts]) => {
+        const { leader, views } = deriveLeadership(shardFacts);
         return { name, view: { leader, nodes: views } };
       });
-      const conflicts = diagnosedNodes(facts).flatMap(({ diagnosis }) => diagnosis.shardingConflict ?? []);
+      const conflicts = listDiagnosedNodes(facts).flatMap(
+        ({ diagnosis }) => diagnosis.shardingConflict ?? [],
+      );
       return checkBuckets(reportBuckets(bucketCount, shards), conflicts);
     },
   },
   'vshard-rights': {
     rule: 'The user of the gateway cannot call the functions of vshard, which run as `admin`.',
     run: (facts) => {
-      const nodes = diagnosedNodes(facts).filter(({ diagnosis: { rights, publicRights } }) =>
-        [...rights, ...publicRights].some(isOfVshard),
+      const nodes = listDiagnosedNodes(facts).filter(({ diagnosis: { rights, publicRights } }) =>
+        [...rights, ...publicRights].some(allowsVshardCall),
       );
       if (nodes.length === 0) return [];
       const { user } = facts.login;
@@ -64,65 +73,96 @@ export const shardingChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
   },
 };
 
-const describeCount = (count: number | null): string => (count === null ? 'no sharding' : `${count} buckets`);
+const describeBucketCount = (count: number | null): string =>
+  count === null ? 'no sharding' : `${count} buckets`;
 
-const isOfVshard = ({ name, privileges }: Right): boolean =>
+const allowsVshardCall = ({ name, privileges }: Right): boolean =>
   name.startsWith('vshard.storage.') && privileges.split(',').includes('execute');
 
-const ifStuck = 'wait; without progress, see BucketMoveStuck in docs/runbook.md';
+const waitAdvice = 'wait; without progress, see BucketMoveStuck in docs/runbook.md';
 
-/** At least one finding. `topology` prints them, too. `conflicts` are reasons for preparing that only an operator can end. */
+/**
+ * Judges where the buckets are, for the commands `check` and `topology`. Returns at least one finding.
+ *
+ * A shard is "preparing" while it must finish something before buckets can move, and it reports the reason.
+ * `conflicts` are the reasons that do not go away without an operator.
+ */
 export function checkBuckets(report: BucketReport, conflicts: readonly string[] = []): readonly Finding[] {
   const { count, shards, missing, duplicated, toMove, isMoving } = report;
-  if (shards.every(({ lacksSharding }) => lacksSharding))
-    return [
-      warning(
-        `the nodes of ${namesOf(shards)} report no buckets, as before their restart with sharding`,
-        sameConfigAdvice,
-      ),
-    ];
-  const misplaced = (buckets: BucketSet, where: string, alert: string): readonly Finding[] => {
-    if (buckets.isEmpty) return [];
-    const text = `${buckets.size} of ${count} buckets on ${where}: ${abbreviate(buckets.toString())}`;
-    const fix = `see ${alert} in docs/runbook.md`;
-    return [
-      isMoving
-        ? warning(`${text} (they can be moving)`, `check again; if they are the same, ${fix}`)
-        : error(text, fix),
-    ];
-  };
-  const found = [
-    ...misplaced(missing, 'no reachable shard', 'BucketsMissing'),
-    ...misplaced(duplicated, 'several shards', 'BucketsDuplicated'),
-    ...shards.flatMap(({ name, buckets }) =>
-      buckets?.preparing == null ? [] : describePreparing(name, buckets.preparing, conflicts),
-    ),
+  if (shards.every(({ lacksSharding }) => lacksSharding)) {
+    const text = `the nodes of ${namesOf(shards)} report no buckets, as before their restart with sharding`;
+    return [warning(text, sameConfigAdvice)];
+  }
+
+  const problems = [
+    ...describeMisplacedBuckets(report, {
+      buckets: missing,
+      where: 'no reachable shard',
+      alert: 'BucketsMissing',
+    }),
+    ...describeMisplacedBuckets(report, {
+      buckets: duplicated,
+      where: 'several shards',
+      alert: 'BucketsDuplicated',
+    }),
   ];
+  for (const { name, buckets } of shards) {
+    if (buckets?.preparing != null) problems.push(describePreparing(name, buckets.preparing, conflicts));
+  }
+
   // vshard starts no move while buckets are missing.
-  if (toMove > 0 && (isMoving || missing.isEmpty)) found.push(describeMove(report));
-  else if (isMoving) found.push(warning('the last moves of buckets are not finished', ifStuck));
-  return found.length > 0 ? found : [ok(`${count} buckets, each on one shard`)];
+  const canRebalance = isMoving || missing.isEmpty;
+  if (toMove > 0 && canRebalance) problems.push(describeRebalancing(report));
+  else if (isMoving) problems.push(warning('the last moves of buckets are not finished', waitAdvice));
+
+  return problems.length > 0 ? problems : [ok(`${count} buckets, each on one shard`)];
 }
 
-const describePreparing = (shard: string, reason: string, conflicts: readonly string[]): Finding =>
-  conflicts.includes(reason)
-    ? error(
-        `${shard} moves no buckets: ${reason}`,
-        'set sharding.shard_index to a name that no index has, and restart the nodes; docs/sharding.md has other ways',
-      )
-    : warning(`${shard} is preparing: ${reason}`, 'if this lasts, see BucketMoveStuck in docs/runbook.md');
+function describeMisplacedBuckets(
+  report: BucketReport,
+  { buckets, where, alert }: { buckets: BucketSet; where: string; alert: string },
+): readonly Finding[] {
+  if (buckets.isEmpty) return [];
 
-function describeMove({ count, shards, toMove }: BucketReport): Finding {
-  const left = `${toMove} of ${count} buckets left to move`;
-  const absent = shards.flatMap(({ unreachable }) => unreachable).join(', ');
-  if (absent !== '') return warning(`${left}: paused while ${absent} cannot be reached`, 'start every node');
-  // Each target is rounded, and the home shard keeps one bucket.
-  const wanted = shards.reduce((sum, { buckets }) => sum + (buckets?.target ?? 0), 0);
-  if (wanted <= count + shards.length) return warning(left, ifStuck);
+  const text = `${buckets.size} of ${report.count} buckets on ${where}: ${abbreviateRanges(buckets)}`;
+  const fix = `see ${alert} in docs/runbook.md`;
+  if (!report.isMoving) return [error(text, fix)];
+  // Shards report at different moments, so a moving bucket can appear to be missing or duplicated.
+  return [warning(`${text} (they can be moving)`, `check again; if they are the same, ${fix}`)];
+}
+
+function describePreparing(shard: string, reason: string, conflicts: readonly string[]): Finding {
+  if (conflicts.includes(reason)) {
+    return error(
+      `${shard} moves no buckets: ${reason}`,
+      'set sharding.shard_index to a name that no index has, and restart the nodes; docs/sharding.md has other ways',
+    );
+  }
+  return warning(`${shard} is preparing: ${reason}`, 'if this lasts, see BucketMoveStuck in docs/runbook.md');
+}
+
+/** Tells how many buckets must still move, and what holds them up. */
+function describeRebalancing({ count, shards, toMove }: BucketReport): Finding {
+  const progress = `${toMove} of ${count} buckets left to move`;
+  const unreachableNames = shards.flatMap(({ unreachable }) => unreachable).join(', ');
+  if (unreachableNames !== '')
+    return warning(`${progress}: paused while ${unreachableNames} cannot be reached`, 'start every node');
+
+  // Each shard computes the number of buckets that it should have. Rounding, and the bucket that always stays
+  // with the unsharded spaces, can add one per shard. A greater sum means that the shards disagree.
+  const sumOfTargets = shards.reduce((sum, { buckets }) => sum + (buckets?.target ?? 0), 0);
+  if (sumOfTargets <= count + shards.length) return warning(progress, waitAdvice);
   return warning(
-    `${left}: the shards have different replica sets or weights in their configuration`,
+    `${progress}: the shards have different replica sets or weights in their configuration`,
     "run require('config'):reload() on every node, with the same config.yaml",
   );
 }
 
-const abbreviate = (ranges: string): string => ranges.replace(/^((?:[^,]+,){10}).+/, '$1...');
+const maxListedRanges = 10;
+
+/** Formats buckets as ranges such as `1-5,9`, and cuts a long list short. */
+function abbreviateRanges(buckets: BucketSet): string {
+  const ranges = buckets.toString().split(',');
+  const firstRanges = ranges.slice(0, maxListedRanges).join(',');
+  return ranges.length > maxListedRanges ? `${firstRanges},...` : firstRanges;
+}

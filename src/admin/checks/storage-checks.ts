@@ -1,57 +1,74 @@
+import { namesOf } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
-import { type ClusterFacts, diagnosedNodes, groupBy, namesOf, reachableNodes } from './cluster-facts.js';
-import { type Check, type Finding, error, ok, warning } from './findings.js';
+import { type ClusterFacts, listDiagnosedNodes, groupNodesBy, reachableNodes } from './cluster-facts.js';
+import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
 
-/** Shares of a limit. The alert NodeMemoryLow fires between the two. */
-const memoryWarning = 0.75;
-const memoryError = 0.9;
+/**
+ * The shares of a memory limit above which a warning or an error is reported. The alert NodeMemoryLow lies
+ * between them.
+ */
+const warningShare = 0.75;
+const errorShare = 0.9;
 /** Tarantool reserves memory in blocks of this size, and a large row can need a new one. */
 const slabBytes = 16 * 2 ** 20;
 
-const percent = (share: number): string => `${Math.ceil(100 * share)} %`;
-const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20).toLocaleString('en-US')} MiB`;
+const formatPercent = (share: number): string => `${Math.ceil(100 * share)} %`;
+const formatMebibytes = (bytes: number): string =>
+  `${Math.round(bytes / 2 ** 20).toLocaleString('en-US')} MiB`;
 
-/** Whether the nodes keep their writes, and have room for more. */
-export const storageChecks: Readonly<Record<string, Check<ClusterFacts>>> = {
+/** The checks of the command `check` about whether the nodes keep their writes, and have room for more. */
+export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   durability: {
     rule: 'Acknowledged writes survive a power failure of all hosts: `wal.mode: fsync`.',
-    run: (facts) =>
-      [...groupBy(diagnosedNodes(facts), ({ diagnosis }) => diagnosis.walMode ?? 'unknown')].map(
-        ([mode, nodes]) => checkWalMode(mode, namesOf(nodes)),
-      ),
+    run: (facts) => {
+      const nodesByMode = groupNodesBy(
+        listDiagnosedNodes(facts),
+        ({ diagnosis }) => diagnosis.walMode ?? 'unknown',
+      );
+      return [...nodesByMode].map(([mode, nodes]) => checkWalMode(mode, namesOf(nodes)));
+    },
   },
   disk: {
     rule: 'Every node has disk space for its next snapshot, and for the logs until then.',
     run: (facts) => {
-      const disks = reachableNodes(facts).flatMap(({ name, status: { disk } }) =>
-        disk ? { name, ...disk } : [],
+      const disks = reachableNodes(facts).flatMap(({ name, status }) =>
+        status.disk ? [{ name, ...status.disk }] : [],
       );
-      const low = disks.filter(({ free, needed }) => free < needed);
-      if (low.length === 0 && disks.length > 0)
-        return ok(`at least ${mebibytes(Math.min(...disks.map(({ free }) => free)))} free`);
-      return low.map(({ name, directory, free, needed }) =>
+      if (disks.length === 0) return [];
+
+      const fullDisks = disks.filter(({ free, needed }) => free < needed);
+      if (fullDisks.length === 0) {
+        const leastFreeBytes = Math.min(...disks.map(({ free }) => free));
+        return ok(`at least ${formatMebibytes(leastFreeBytes)} free`);
+      }
+      return fullDisks.map(({ name, directory, free, needed }) =>
         error(
-          `${name} has ${mebibytes(free)} free in ${directory}, and needs ${mebibytes(needed)}`,
+          `${name} has ${formatMebibytes(free)} free in ${directory}, and needs ${formatMebibytes(needed)}`,
           'free space or enlarge the disk, but remove no file of the node: see NodeDiskLow in docs/runbook.md',
         ),
       );
     },
   },
   memory: {
-    rule: `The nodes use at most ${percent(memoryWarning)} of their memory, and have reserved at most ${percent(memoryError)}.`,
+    rule: `The nodes use at most ${formatPercent(warningShare)} of their memory, and have reserved at most ${formatPercent(errorShare)}.`,
     run: (facts) => {
-      const nodes = reachableNodes(facts).flatMap(({ name, status: { memory } }) =>
-        memory ? { name, ...memory } : [],
+      const nodes = reachableNodes(facts).flatMap(({ name, status }) =>
+        status.memory ? [{ name, ...status.memory }] : [],
       );
-      const found = nodes.flatMap((node) => [...checkMemory(node), ...checkOutcomes(node)]);
-      if (found.length > 0 || nodes.length === 0) return found;
-      return ok(`at most ${percent(Math.max(...nodes.map(({ used, limit }) => used / limit)))} used`);
+      if (nodes.length === 0) return [];
+
+      const problems = nodes.flatMap((node) => [...checkMemory(node), ...checkWriteResultMemory(node)]);
+      if (problems.length > 0) return problems;
+
+      const highestShare = Math.max(...nodes.map(({ used, limit }) => used / limit));
+      return ok(`at most ${formatPercent(highestShare)} used`);
     },
   },
 };
 
-function checkWalMode(mode: string, names: string): Finding {
-  const text = `wal.mode is ${mode} on ${names}`;
+/** Judges the mode of the write-ahead log: `fsync`, `write`, `none`, or `unknown` for nodes too old to report it. */
+function checkWalMode(mode: string, nodeNames: string): Finding {
+  const text = `wal.mode is ${mode} on ${nodeNames}`;
   const fix = 'for production, set wal.mode to fsync in config.yaml, and restart the nodes one by one';
   if (mode === 'fsync') return ok(`${text}: their logs survive a power failure`);
   if (mode === 'unknown') return warning(text, 'install this version of the application on the nodes');
@@ -62,23 +79,33 @@ function checkWalMode(mode: string, names: string): Finding {
 
 type NamedMemory = NodeMemory & { readonly name: string };
 
-const raiseMemory = 'raise memtx.memory in config.yaml, and restart the nodes one by one';
+const raiseMemoryAdvice = 'raise memtx.memory in config.yaml, and restart the nodes one by one';
 
+/** Checks the used and the reserved bytes. Reserved memory includes freed parts, which can be too fragmented to use. */
 function checkMemory({ name, used, limit, reserved = 0 }: NamedMemory): readonly Finding[] {
-  const text = `${name} uses ${percent(used / limit)} of its memory`;
-  const report = used / limit > memoryError || limit - reserved < slabBytes ? error : warning;
-  if (used / limit > memoryWarning) return [report(text, raiseMemory)];
-  if (reserved / limit <= memoryError) return [];
+  const usedShare = used / limit;
+  const reservedShare = reserved / limit;
+  const lacksRoomForSlab = limit - reserved < slabBytes;
+  const isCritical = usedShare > errorShare || lacksRoomForSlab;
+  const createFinding = isCritical ? error : warning;
+
+  const text = `${name} uses ${formatPercent(usedShare)} of its memory`;
+  if (usedShare > warningShare) return [createFinding(text, raiseMemoryAdvice)];
+  if (reservedShare <= errorShare) return [];
   return [
-    report(
-      `${text}, but has reserved ${percent(reserved / limit)}: at 100 %, large writes can fail`,
+    createFinding(
+      `${text}, but has reserved ${formatPercent(reservedShare)}: at 100 %, large writes can fail`,
       'make a snapshot, and restart it: see NodeMemoryFragmented in docs/runbook.md',
     ),
   ];
 }
 
-function checkOutcomes({ name, outcomes = 0 }: NamedMemory): readonly Finding[] {
-  if (outcomes <= memoryWarning) return [];
-  const text = `${name} uses ${percent(outcomes)} of the memory for the results of recent writes`;
-  return [(outcomes > memoryError ? error : warning)(text, `lower RATE_LIMIT, or ${raiseMemory}`)];
+/** Nodes keep the results of recent writes, so that a retry is not applied twice. This memory has its own limit. */
+function checkWriteResultMemory({ name, outcomes }: NamedMemory): readonly Finding[] {
+  const usedShare = outcomes ?? 0;
+  if (usedShare <= warningShare) return [];
+
+  const text = `${name} uses ${formatPercent(usedShare)} of the memory for the results of recent writes`;
+  const fix = `lower RATE_LIMIT, or ${raiseMemoryAdvice}`;
+  return [usedShare > errorShare ? error(text, fix) : warning(text, fix)];
 }

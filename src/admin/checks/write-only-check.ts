@@ -13,10 +13,13 @@ import {
   type RuleKind,
   type Space,
 } from '../../records/model/space.js';
-import { type Check, type Finding, ok, warning } from './findings.js';
+import { type DeploymentCheck, type Finding, ok, warning } from './findings.js';
 
-/** An update or a removal returns the stored row, so the permission to write reveals it. */
-export const writeOnlyCheck: Check<Configuration> = {
+/**
+ * Warns of roles, and of visitors (clients without a token), that may write a space but not read it. An update or a
+ * removal returns the stored row, so the permission to write reveals it.
+ */
+export const writeOnlyCheck: DeploymentCheck<Configuration> = {
   rule: 'Roles and visitors that can update or remove the rows of a space can also read it.',
   run: ({ settings, cluster }) => {
     const callers = [...settings.jwtRolePermissions].map(([role, granted]) => ({
@@ -25,30 +28,45 @@ export const writeOnlyCheck: Check<Configuration> = {
     }));
     if (settings.anonymousPermissions !== null)
       callers.push({ name: 'every visitor', granted: settings.anonymousPermissions });
+
     const spaces = declaredOf(cluster.spaces);
-    const withFormerNames = createFormerPermissions(spaces);
-    const found = callers.flatMap(({ name, granted }) =>
-      spaces.flatMap((space) => warnOfRevealedRows(name, space, withFormerNames(new Set(granted)))),
-    );
-    return found.length > 0 ? found : ok('no write reveals the rows of a space that its caller cannot read');
+    // A permission for a renamed space counts under both its old and its new name.
+    const addRenamedPermissions = createFormerPermissions(spaces);
+    const warnings = callers.flatMap(({ name, granted }) => {
+      const permissions = addRenamedPermissions(new Set(granted));
+      return spaces.flatMap((space) => warnOfRevealedRows(name, space, permissions));
+    });
+    if (warnings.length > 0) return warnings;
+    return ok('no write reveals the rows of a space that its caller cannot read');
   },
 };
 
 function warnOfRevealedRows(caller: string, space: Space, permissions: Permissions): readonly Finding[] {
-  const canMatch = (kind: RuleKind): boolean => {
-    const rule = space.rules.get(rulePathOf(space, kind) ?? '') ?? true;
-    return decideRule(rule, permissions) !== false;
-  };
-  const isWriteOnly = permissions.has(writeOf(space.name)) && !permissions.has(readOf(space.name));
-  if (!space.hasMutations || !isWriteOnly || !canMatch('read') || !canMatch('write')) return [];
-  const kinds: readonly RuleKind[] = changeableFieldsOf(space).length > 0 ? ['update', 'remove'] : ['remove'];
-  const allowed = kinds.filter(canMatch);
-  if (allowed.length === 0) return [];
-  const rules = allowed.map((kind) => `${kind}: { permission: '${readOf(space.name)}' }`).join(' and ');
+  const readPermission = readOf(space.name);
+  const isWriteOnly = permissions.has(writeOf(space.name)) && !permissions.has(readPermission);
+  if (!space.hasMutations || !isWriteOnly) return [];
+  // To be updated or removed, a row must also pass the row-level rules `read` and `write`.
+  if (!canRuleMatch(space, 'read', permissions) || !canRuleMatch(space, 'write', permissions)) return [];
+
+  const isUpdatable = changeableFieldsOf(space).length > 0;
+  const mutations: readonly RuleKind[] = isUpdatable ? ['update', 'remove'] : ['remove'];
+  const allowedMutations = mutations.filter((kind) => canRuleMatch(space, kind, permissions));
+  if (allowedMutations.length === 0) return [];
+
+  const suggestedRules = allowedMutations.map((kind) => `${kind}: { permission: '${readPermission}' }`);
   return [
     warning(
-      `${caller} lacks ${readOf(space.name)}, but can ${allowed.join(' and ')} rows of ${space.name}, which returns their values`,
-      `grant ${readOf(space.name)}, or add ${rules} to the space`,
+      `${caller} lacks ${readPermission}, but can ${allowedMutations.join(' and ')} rows of ${space.name}, which returns their values`,
+      `grant ${readPermission}, or add ${suggestedRules.join(' and ')} to the space`,
     ),
   ];
+}
+
+/** False only if the space has a row-level rule of this kind that refuses every row to these permissions. */
+function canRuleMatch(space: Space, kind: RuleKind, permissions: Permissions): boolean {
+  const path = rulePathOf(space, kind);
+  const rule = path === null ? undefined : space.rules.get(path);
+  if (rule === undefined) return true;
+  // The decision is null if it depends on the row or on the claims of the token.
+  return decideRule(rule, permissions) !== false;
 }
