@@ -1,81 +1,99 @@
 import { formatAddress } from '../../base/address.js';
-import type { Proposal, SpaceEntry } from './proposal.js';
+import type { FieldEntry, Proposal, SpaceEntry } from './proposal.js';
 import { proposeRelation } from './relations.js';
 import type { Layout } from './shards.js';
 import type { SurveyedNode } from './survey.js';
 
-/** What `adopt` has found. */
-export interface Findings extends Layout, Proposal {
+/** What the command `adopt` has found in a running cluster, and the spaces that it proposes to serve. */
+export interface AdoptionFindings extends Layout, Proposal {
+  /** The Tarantool user as which the cluster was read. */
   readonly user: string;
-  /** Of all replica sets. */
+  /** The nodes of all replica sets. */
   readonly nodes: readonly SurveyedNode[];
 }
 
-/** A config.yaml for the gateway, without a password. */
-export function renderConfig(findings: Findings): string {
-  const { user, replicaSets, bucketCount, entries } = findings;
+/** Renders a config.yaml with which the gateway can read the cluster. The file has no password. */
+export function renderConfig(findings: AdoptionFindings): string {
+  const { user, entries } = findings;
+  const spaceLines = [...entries].flatMap(([name, entry]) => renderSpace(name, entry, findings));
   return [
     '# For the gateway only. Without `roles` it reads the cluster as it is: docs/existing-data.md.',
     '# Clients can read every field below: remove the spaces that they must not see, or give fields a `permission`.',
     'credentials:',
     '  users:',
-    `    ${inline(user)}: {} # with TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD`,
+    `    ${toInlineYaml(user)}: {} # with TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD`,
     '',
-    ...(bucketCount === null ? [] : [`sharding: ${inline({ bucket_count: bucketCount })}`, '']),
-    'groups:',
-    '  adopted:',
-    ...(bucketCount === null ? [] : ['    sharding: { roles: [storage] }']),
-    '    replicasets:',
-    ...replicaSets.flatMap(({ name, nodes }) => [
-      `      ${inline(name)}:`,
-      '        instances:',
-      ...nodes.map(
-        (node) =>
-          `          ${inline(node.name)}: ${inline({ iproto: { listen: [{ uri: formatAddress(node) }] } })}`,
-      ),
-    ]),
+    ...renderTopology(findings),
     '',
     'roles_cfg:',
     '  roles.records:',
     '    spaces:',
-    ...[...entries]
-      .flatMap(([owner, entry]) => renderSpace(entry, owner, findings))
-      .map((line) => `      ${line}`),
+    ...spaceLines.map((line) => `      ${line}`),
     '',
   ].join('\n');
 }
 
-function renderSpace(
-  { fields, ...options }: SpaceEntry,
-  owner: string,
-  proposal: Proposal,
-): readonly string[] {
-  const firstParts = [options.key, ...(options.indexes ?? []), ...(options.unique ?? [])].map(
-    ([first]) => first,
-  );
-  return [
-    `${inline(owner)}:`,
-    ...Object.entries(options).map(([key, value]) => `  ${key}: ${inline(value)}`),
-    '  fields:',
-    ...fields.map((field) => {
-      const [line, relation] = [`    - ${inline(field)}`, proposeRelation(field, owner, proposal)];
-      if (relation === null) return line;
-      const isIndexed = field.index ?? field.unique ?? firstParts.includes(field.name);
-      const needs = [relation.problem ?? [], isIndexed ? [] : 'needs an index'].flat().join('; ');
-      return `${line} # references: ${inline(relation.target)}${needs && ` (${needs})`}`;
-    }),
-  ];
+/** Renders the sections `sharding` and `groups`. */
+function renderTopology({ replicaSets, bucketCount }: Layout): readonly string[] {
+  const isSharded = bucketCount !== null;
+  const lines: string[] = [];
+  if (isSharded) lines.push(`sharding: ${toInlineYaml({ bucket_count: bucketCount })}`, '');
+  lines.push('groups:', '  adopted:');
+  if (isSharded) lines.push('    sharding: { roles: [storage] }');
+
+  lines.push('    replicasets:');
+  for (const { name, nodes } of replicaSets) {
+    lines.push(`      ${toInlineYaml(name)}:`, '        instances:');
+    for (const node of nodes) {
+      const options = { iproto: { listen: [{ uri: formatAddress(node) }] } };
+      lines.push(`          ${toInlineYaml(node.name)}: ${toInlineYaml(options)}`);
+    }
+  }
+  return lines;
 }
 
-/** YAML on one line. Tarantool also takes `no` for a boolean, and `nan` and `inf` for numbers. */
-function inline(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
-  if (typeof value === 'object' && value !== null)
-    return `{ ${Object.entries(value)
-      .map(([key, item]) => `${key}: ${inline(item)}`)
-      .join(', ')} }`;
-  const isWord =
-    typeof value === 'string' &&
-    /^(?!(true|false|yes|no|on|off|null|nan|inf|infinity)$)[a-z][\w-]*$/i.test(value);
-  return isWord ? value : JSON.stringify(value);
+/**
+ * Renders the entry of a space. A likely relation of a field is only suggested, in a comment at the end of
+ * its line.
+ */
+function renderSpace(name: string, entry: SpaceEntry, proposal: Proposal): readonly string[] {
+  const { fields, ...options } = entry;
+  const optionLines = Object.entries(options).map(([key, value]) => `  ${key}: ${toInlineYaml(value)}`);
+  const fieldLines = fields.map((field) => {
+    const line = `    - ${toInlineYaml(field)}`;
+    const relation = proposeRelation(field, name, proposal);
+    if (relation === null) return line;
+
+    const requirements: string[] = [];
+    if (relation.problem !== null) requirements.push(relation.problem);
+    if (!isIndexed(field, entry)) requirements.push('needs an index');
+    const note = requirements.length > 0 ? ` (${requirements.join('; ')})` : '';
+    return `${line} # references: ${toInlineYaml(relation.target)}${note}`;
+  });
+  return [`${toInlineYaml(name)}:`, ...optionLines, '  fields:', ...fieldLines];
+}
+
+/** True if the field has an index of its own, or is the first part of the primary key or of a composite index. */
+function isIndexed(field: FieldEntry, { key, indexes = [], unique = [] }: SpaceEntry): boolean {
+  if (field.index || field.unique) return true;
+  return [key, ...indexes, ...unique].some((parts) => parts[0] === field.name);
+}
+
+/** Formats a value as YAML on one line. */
+function toInlineYaml(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(toInlineYaml).join(', ')}]`;
+  if (typeof value === 'object' && value !== null) {
+    const pairs = Object.entries(value).map(([key, item]) => `${key}: ${toInlineYaml(item)}`);
+    return `{ ${pairs.join(', ')} }`;
+  }
+  if (typeof value === 'string' && canOmitQuotes(value)) return value;
+  return JSON.stringify(value);
+}
+
+/** Words that Tarantool or another YAML parser takes for a boolean, for null or for a number. */
+const reservedWords = ['true', 'false', 'yes', 'no', 'on', 'off', 'null', 'nan', 'inf', 'infinity'];
+
+function canOmitQuotes(text: string): boolean {
+  const isSingleWord = /^[a-z][\w-]*$/i.test(text);
+  return isSingleWord && !reservedWords.includes(text.toLowerCase());
 }

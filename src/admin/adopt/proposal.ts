@@ -1,4 +1,8 @@
-/* Derives a declaration from the spaces of a cluster. The parser of declarations decides what is valid. */
+/*
+ * Proposes a declaration (the section `spaces` of config.yaml) for the spaces that the command `adopt` has found in
+ * a running cluster. Names are chosen by trial: each candidate is given to the real parser of declarations.
+ * A `Placement` has the positions of the sharding key and of the bucket number in a row; null means not sharded.
+ */
 import { bucketSpace, type Placement } from '../../select-only/buckets.js';
 import type { StoredIndex } from '../../select-only/catalog.js';
 import { isUnicodeCi } from '../../select-only/order.js';
@@ -8,9 +12,10 @@ import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { bucketFieldName } from '../../records/declaration/declared-sharding.js';
 import { snakeCase } from '../../records/model/names.js';
 import { isTypeName } from '../../records/values/field-types.js';
-import { placementOf } from './sharding-key.js';
+import { inferPlacement } from './sharding-key.js';
 import type { SurveyedSpace } from './survey.js';
 
+/** An item of the `fields` of a space in config.yaml. */
 export interface FieldEntry {
   readonly name: string;
   readonly type: string;
@@ -34,145 +39,221 @@ export interface SpaceEntry {
   readonly fields: readonly FieldEntry[];
 }
 
-export type Entries = ReadonlyMap<string, SpaceEntry>;
+type EntriesByName = ReadonlyMap<string, SpaceEntry>;
 
 export interface Proposal {
+  /** All spaces that were found. */
   readonly spaces: readonly SurveyedSpace[];
-  readonly entries: Entries;
-  /** Why each of the other spaces is not served. */
+  /** The entries of the spaces that the gateway can serve. */
+  readonly entries: EntriesByName;
+  /** For the name of each space without an entry, why it cannot be served. */
   readonly obstacles: ReadonlyMap<string, string>;
 }
 
-/** As in a declaration. */
+/** The greatest number of fields that a declared space can have. */
 const maxFields = 100;
+const primaryIndexId = 0;
 
-export const problemOf = (spaces: Iterable<readonly [string, object]>): string | undefined =>
-  parseDeclaration(Object.fromEntries(spaces)).problems[0];
+/** Returns the first problem that the parser finds in these entries; undefined if they are valid. */
+export const findFirstEntryProblem = (
+  entries: Iterable<readonly [name: string, entry: object]>,
+): string | undefined => parseDeclaration(Object.fromEntries(entries)).problems[0];
 
+/** Gives each space an entry or an obstacle. `bucketCount` is null in a cluster without sharding. */
 export function propose(
   spaces: readonly SurveyedSpace[],
   { user, bucketCount }: { user: string; bucketCount: number | null },
 ): Proposal {
-  const [entries, obstacles] = [new Map<string, SpaceEntry>(), new Map<string, string>()];
+  const entries = new Map<string, SpaceEntry>();
+  const obstacles = new Map<string, string>();
   for (const space of spaces) {
-    const placement = obstacleOf(space, user) ?? placementOf(space, bucketCount);
-    const result =
-      typeof placement === 'string' ? placement : withFreeNames(space, entryOf(space, placement), entries);
-    if (typeof result === 'string') obstacles.set(space.name, result);
-    else entries.set(space.name, result);
+    const placementOrObstacle = findObstacle(space, user) ?? inferPlacement(space, bucketCount);
+    if (typeof placementOrObstacle === 'string') {
+      obstacles.set(space.name, placementOrObstacle);
+      continue;
+    }
+
+    const draft = buildSpaceEntry(space, placementOrObstacle);
+    const entryOrObstacle = resolveNameConflicts(space, draft, entries);
+    if (typeof entryOrObstacle === 'string') obstacles.set(space.name, entryOrObstacle);
+    else entries.set(space.name, entryOrObstacle);
   }
   return { spaces, entries, obstacles };
 }
 
-function obstacleOf(
-  { name, format, isReadable, indexes: [primary] }: SurveyedSpace,
-  user: string,
-): string | null {
-  const hasOutcomes = format[1]?.name === 'fingerprint' && format[3]?.name === 'applied_at';
-  if (name.startsWith('records.') || (name === 'requests' && hasOutcomes))
-    return 'it belongs to roles.records';
+/** Returns why the space cannot be served; null if nothing prevents it. */
+function findObstacle(space: SurveyedSpace, user: string): string | null {
+  const { name, format, isReadable } = space;
+  if (belongsToRecordsRole(space)) return 'it belongs to roles.records';
   if (name === bucketSpace || name.startsWith('_ddl_')) return 'it describes the sharding';
-  if (primary === undefined) return 'it has no index';
+
+  const [primaryIndex] = space.indexes;
+  if (primaryIndex === undefined) return 'it has no index';
   if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
-  const unhashable = unhashableIn(primary, format);
+
+  const unhashable = unhashableIn(primaryIndex, format);
   if (unhashable !== undefined) return hashProblem(name, unhashable);
-  return primary.kind === 'other'
-    ? 'its primary index has a path, a descending part or a local collation'
-    : null;
+  if (primaryIndex.kind === 'other')
+    return 'its primary index has a path, a descending part or a local collation';
+  return null;
 }
 
-/** `e-mail` -> `e_mail` */
-const wordsOf = (name: string): string => name.match(/[a-z\d]+/gi)?.join('_') ?? '';
-
-/** Renames the types of a space like `query`, `chat-log`, or `user` beside `users`. Returns the problem if that does not help. */
-function withFreeNames(space: SurveyedSpace, entry: SpaceEntry, others: Entries): SpaceEntry | string {
-  const words = snakeCase(wordsOf(space.name));
-  const problemWith = (each: SpaceEntry) => problemOf([...others, [space.name, each]]);
-  const named = (stem: string) => ({ singular: `${stem}_row`, plural: `${stem}_rows`, ...entry });
-  const numbered = named(`space${space.id}`);
-  return (
-    [entry, named(words)].find((each) => problemWith(each) === undefined) ??
-    problemWith(numbered)?.replace(`spaces.${space.name}:`, 'its name') ??
-    numbered
-  );
+/** True for the internal spaces of our Lua role. */
+function belongsToRecordsRole({ name, format }: SurveyedSpace): boolean {
+  if (name.startsWith('records.')) return true;
+  // The role keeps the results of writes in `requests`. An application can use that name, too, so the format decides.
+  return name === 'requests' && format[1]?.name === 'fingerprint' && format[3]?.name === 'applied_at';
 }
 
-function entryOf(space: SurveyedSpace, placement: Placement | null): SpaceEntry {
-  const names = fieldNamesOf(space).map((name, at) =>
-    at === placement?.bucketField ? bucketFieldName : name,
+/** Joins the runs of letters and digits with underscores: `e-mail` becomes `e_mail`. */
+const toIdentifier = (name: string): string => name.match(/[a-z\d]+/gi)?.join('_') ?? '';
+
+/**
+ * Returns the entry, with other GraphQL names if the name of the space is reserved (`query`), invalid (`chat-log`) or
+ * taken (`user` beside `users`). Returns the problem as a string if other names do not make the entry valid.
+ */
+function resolveNameConflicts(
+  space: SurveyedSpace,
+  entry: SpaceEntry,
+  otherEntries: EntriesByName,
+): SpaceEntry | string {
+  const findProblem = (candidate: SpaceEntry) =>
+    findFirstEntryProblem([...otherEntries, [space.name, candidate]]);
+  const copyWithNames = (stem: string) => ({ singular: `${stem}_row`, plural: `${stem}_rows`, ...entry });
+  if (findProblem(entry) === undefined) return entry;
+
+  const namedAfterSpace = copyWithNames(snakeCase(toIdentifier(space.name)));
+  if (findProblem(namedAfterSpace) === undefined) return namedAfterSpace;
+
+  const namedAfterId = copyWithNames(`space${space.id}`);
+  const problem = findProblem(namedAfterId);
+  if (problem === undefined) return namedAfterId;
+  return problem.replace(`spaces.${space.name}:`, 'its name');
+}
+
+function buildSpaceEntry(space: SurveyedSpace, placement: Placement | null): SpaceEntry {
+  const fieldNames = chooseFieldNames(space).map((name, position) =>
+    position === placement?.bucketField ? bucketFieldName : name,
   );
-  const namesOf = ({ parts }: StoredIndex) => parts.map(({ field }) => names[field] ?? '');
-  const composite = usableIndexesOf(space).filter(({ id, parts }) => id > 0 && parts.length > 1);
-  const indexes = composite.filter(({ isUnique }) => !isUnique).map(namesOf);
-  const unique = composite.filter(({ isUnique }) => isUnique).map(namesOf);
+  const getFieldName = (position: number) => fieldNames[position] ?? '';
+  const listPartNames = ({ parts }: StoredIndex) => parts.map(({ field }) => getFieldName(field));
+
+  const [primaryIndex] = space.indexes;
+  const compositeIndexes = listUsableIndexes(space).filter(
+    ({ id, parts }) => id !== primaryIndexId && parts.length > 1,
+  );
+  const indexes = compositeIndexes.filter(({ isUnique }) => !isUnique).map(listPartNames);
+  const unique = compositeIndexes.filter(({ isUnique }) => isUnique).map(listPartNames);
+  // If the rows have bucket numbers, but no buckets were found, a write could reach the wrong replica set.
+  const isReadOnly = placement === null && bucketFieldOf(space) !== null;
+
+  // The keys are printed in this order, and keys with their default value are left out.
   return {
     existing: true,
     ...(!space.isSync && { is_sync: false }),
-    // Without the buckets, a write could reach the wrong replica set.
-    ...(placement === null && bucketFieldOf(space) !== null && { read_only: true }),
-    key: space.indexes.slice(0, 1).flatMap(namesOf),
-    ...(placement && { sharding_key: placement.key.map((position) => names[position] ?? '') }),
+    ...(isReadOnly && { read_only: true }),
+    key: primaryIndex === undefined ? [] : listPartNames(primaryIndex),
+    ...(placement !== null && { sharding_key: placement.key.map(getFieldName) }),
     ...(indexes.length > 0 && { indexes }),
     ...(unique.length > 0 && { unique }),
-    fields: names.map((name, position) => ({ name, ...fieldOf(space, position, placement) })),
+    fields: fieldNames.map((name, position) => ({ name, ...inferFieldOptions(space, position, placement) })),
   };
 }
 
-export const usableIndexesOf = ({ indexes }: SurveyedSpace): readonly StoredIndex[] =>
+/** Returns the indexes that the gateway can use: ordinary trees and hashes whose fields can all be declared. */
+export const listUsableIndexes = ({ indexes }: SurveyedSpace): readonly StoredIndex[] =>
   indexes.filter(({ kind, parts }) => kind !== 'other' && parts.every(({ field }) => field < maxFields));
 
-const ownIndexesOf = (space: SurveyedSpace, position: number): readonly StoredIndex[] =>
-  usableIndexesOf(space).filter(({ parts }) => parts.length === 1 && parts[0]?.field === position);
+const listIndexParts = (space: SurveyedSpace) => listUsableIndexes(space).flatMap(({ parts }) => parts);
 
-/** From the format, else from an index, else from the position. */
-function fieldNamesOf(space: SurveyedSpace): readonly string[] {
-  const { format, sample } = space;
-  const indexed = usableIndexesOf(space).flatMap(({ parts }) => parts.map(({ field }) => field + 1));
-  const count = Math.max(format.length, ...indexed, ...sample.map(({ length }) => length));
+const listSingleFieldIndexes = (space: SurveyedSpace, position: number): readonly StoredIndex[] =>
+  listUsableIndexes(space).filter(({ parts }) => parts.length === 1 && parts[0]?.field === position);
+
+/** Returns a valid, unique name for each field. The last resort is its number, as in `field3`. */
+function chooseFieldNames(space: SurveyedSpace): readonly string[] {
+  const fieldCount = Math.min(countFields(space), maxFields);
   const names: string[] = [];
-  const isFree = (last: string): boolean => {
-    const fields = [...names, last].map((name) => ({ name, type: 'string' }));
-    return problemOf([['rows', { existing: true, fields }]]) === undefined;
-  };
-  for (let position = 0; position < Math.min(count, maxFields); position++) {
-    const [index] = ownIndexesOf(space, position);
-    const given = format[position]?.name ?? (index?.id === 0 ? 'id' : index?.name) ?? '';
-    const cleaned = wordsOf(given);
-    names.push([cleaned, `${cleaned}_value`].find(isFree) ?? `field${position + 1}`);
+  for (let position = 0; position < fieldCount; position++) {
+    const preferredName = toIdentifier(suggestFieldName(space, position));
+    const candidates = [preferredName, `${preferredName}_value`];
+    const validName = candidates.find((candidate) => areValidFieldNames([...names, candidate]));
+    names.push(validName ?? `field${position + 1}`);
   }
   return names;
 }
 
-/** Types that include others, the widest last. A field has the narrowest type that its format and its indexes name. */
-const wideTypes = ['integer', 'number', 'scalar', 'any'];
+/** Indexes and rows can have more fields than the format of the space describes. */
+function countFields(space: SurveyedSpace): number {
+  const indexedLengths = listIndexParts(space).map(({ field }) => field + 1);
+  const rowLengths = space.sampleTypes.map((row) => row.length);
+  return Math.max(space.format.length, ...indexedLengths, ...rowLengths);
+}
 
-function fieldOf(
+/** Takes the name from the format, else from an index on that field alone. Returns '' if there is neither. */
+function suggestFieldName(space: SurveyedSpace, position: number): string {
+  const formatField = space.format[position];
+  if (formatField !== undefined) return formatField.name;
+
+  const [index] = listSingleFieldIndexes(space, position);
+  if (index === undefined) return '';
+  return index.id === primaryIndexId ? 'id' : index.name;
+}
+
+/** True if the parser accepts a dummy space with these field names. */
+function areValidFieldNames(names: readonly string[]): boolean {
+  const fields = names.map((name) => ({ name, type: 'string' }));
+  return findFirstEntryProblem([['rows', { existing: true, fields }]]) === undefined;
+}
+
+function inferFieldOptions(
   space: SurveyedSpace,
   position: number,
   placement: Placement | null,
 ): Omit<FieldEntry, 'name'> {
-  const parts = usableIndexesOf(space).flatMap((index) =>
-    index.parts.filter(({ field }) => field === position),
-  );
-  const rules = [...space.format.slice(position, position + 1), ...parts];
-  const [type = sampledType(space, position)] = rules
-    .map((rule) => rule.type)
-    .toSorted((a, b) => wideTypes.indexOf(a) - wideTypes.indexOf(b));
-  const own = ownIndexesOf(space, position).filter(({ id }) => id > 0);
-  const isKey = space.indexes[0]?.parts.some(({ field }) => field === position) === true;
-  const isCollated = type === 'string' && !isKey && parts.length > 0 && parts.every(isUnicodeCi);
+  // Both the format and the indexes constrain the type of a field, and whether it can be null.
+  const formatField = space.format[position];
+  const indexParts = listIndexParts(space).filter(({ field }) => field === position);
+  const constraints = formatField === undefined ? indexParts : [formatField, ...indexParts];
+  const type = findNarrowestType(constraints) ?? inferTypeFromSample(space, position);
+
+  const isInShardingKey = placement?.key.includes(position) === true;
+  const isNullable = !isInShardingKey && constraints.every((constraint) => constraint.isNullable);
+
+  const isInPrimaryKey = space.indexes[0]?.parts.some(({ field }) => field === position) === true;
+  const allIndexesIgnoreCase = indexParts.length > 0 && indexParts.every(isUnicodeCi);
+  const isCollated = type === 'string' && !isInPrimaryKey && allIndexesIgnoreCase;
+
+  const secondaryIndexes = listSingleFieldIndexes(space, position).filter(({ id }) => id !== primaryIndexId);
+  const isUnique = secondaryIndexes.some((index) => index.isUnique);
+  const hasOnlyNonUniqueIndexes = secondaryIndexes.length > 0 && !isUnique;
+
   return {
     type: isTypeName(type) ? type : 'any',
-    ...(rules.every(({ isNullable }) => isNullable) &&
-      !placement?.key.includes(position) && { is_nullable: true }),
+    ...(isNullable && { is_nullable: true }),
     ...(isCollated && { collation: 'unicode_ci' }),
-    ...(own.some(({ isUnique }) => isUnique) ? { unique: true } : own.length > 0 && { index: true }),
+    ...(isUnique && { unique: true }),
+    ...(hasOnlyNonUniqueIndexes && { index: true }),
   };
 }
 
-function sampledType({ sample }: SurveyedSpace, position: number): string {
-  const types = new Set(sample.flatMap((row) => row[position] ?? []));
+/** The Tarantool types that include other types, the widest last. */
+const wideTypes = ['integer', 'number', 'scalar', 'any'];
+
+/** Returns undefined if there are no constraints. */
+function findNarrowestType(constraints: readonly { readonly type: string }[]): string | undefined {
+  const types = constraints.map(({ type }) => type);
+  // A type that is not wide has the index -1, so it comes first.
+  const [narrowest] = types.toSorted((a, b) => wideTypes.indexOf(a) - wideTypes.indexOf(b));
+  return narrowest;
+}
+
+/** Returns the type that the field has in all sampled rows where it is not null; `any` if there is no such type. */
+function inferTypeFromSample({ sampleTypes }: SurveyedSpace, position: number): string {
+  const types = new Set(sampleTypes.flatMap((row) => row[position] ?? []));
+  // `number` includes `integer`.
   if (types.has('number')) types.delete('integer');
-  const [only = 'any'] = types.size === 1 ? types : [];
-  return only;
+  if (types.size > 1) return 'any';
+
+  const [onlyType] = types;
+  return onlyType ?? 'any';
 }

@@ -1,58 +1,94 @@
-/* Proposes `references`: from the foreign keys of Tarantool, and for other fields from their names. */
+/*
+ * Proposes relations for the config.yaml that the command `adopt` prints: a field with `references: users` holds the
+ * primary key of a row in `users`. They come from the foreign keys of Tarantool, or from names such as `user_id`.
+ */
 import type { ForeignKey, StoredSpace } from '../../select-only/catalog.js';
 import { snakeCase } from '../../records/model/names.js';
 import { singularOf } from '../../records/model/plurals.js';
 import type { Value } from '../../tarantool/msgpack.js';
-import { type FieldEntry, problemOf, type Proposal } from './proposal.js';
+import { type FieldEntry, findFirstEntryProblem, type Proposal } from './proposal.js';
 
-type Spaces = Pick<Proposal, 'spaces' | 'entries'>;
+/** All spaces that were found, and the config.yaml entries of the spaces that the gateway can serve. */
+type ProposedSpaces = Pick<Proposal, 'spaces' | 'entries'>;
 
-interface Relation {
+interface ProposedRelation {
+  /** The name of the referenced space. */
   readonly target: string;
-  /** What must change in the field before the declaration accepts it. */
+  /** What must change in the field before the relation is valid; null if it is valid already. */
   readonly problem: string | null;
 }
 
-const positionOf = ({ format }: StoredSpace, field: Value): number =>
+/** Returns the position of a field, which a foreign key gives either by name or by position. */
+const resolveFieldPosition = ({ format }: StoredSpace, field: Value): number =>
   typeof field === 'string' ? format.findIndex(({ name }) => name === field) : Number(field);
 
-/** Null unless the key refers to the whole primary key of a served space, and that is a single field. */
-export function targetOf({ space, pairs }: ForeignKey, { spaces, entries }: Spaces): string | null {
-  const target = spaces.find(({ id }) => id === space);
-  if (target === undefined || entries.get(target.name)?.key.length !== 1) return null;
-  const primary = target.indexes[0]?.parts[0]?.field;
-  return pairs.every(([, field]) => positionOf(target, field) === primary) ? target.name : null;
+/**
+ * Returns the name of the space that a foreign key refers to. Returns null if the key cannot become a relation, which
+ * must refer to the single-field primary key of a served space.
+ */
+export function findForeignKeyTarget(
+  foreignKey: ForeignKey,
+  { spaces, entries }: ProposedSpaces,
+): string | null {
+  const target = spaces.find(({ id }) => id === foreignKey.space);
+  if (target === undefined) return null;
+  const targetEntry = entries.get(target.name);
+  if (targetEntry?.key.length !== 1) return null;
+
+  const primaryKeyPosition = target.indexes[0]?.parts[0]?.field;
+  const refersToPrimaryKey = foreignKey.pairs.every(
+    ([_localField, targetField]) => resolveFieldPosition(target, targetField) === primaryKeyPosition,
+  );
+  return refersToPrimaryKey ? target.name : null;
 }
 
-/** The positions of the fields of a key in its own space. */
-export const fieldsOf = (space: StoredSpace, { pairs }: ForeignKey): readonly number[] =>
-  pairs.map(([own]) => positionOf(space, own));
+/** Returns the positions of the referring fields in the space that has the foreign key. */
+export const listForeignKeyPositions = (space: StoredSpace, { pairs }: ForeignKey): readonly number[] =>
+  pairs.map(([localField]) => resolveFieldPosition(space, localField));
 
-export function proposeRelation(field: FieldEntry, owner: string, all: Spaces): Relation | null {
-  const [space, entry] = [all.spaces.find(({ name }) => name === owner), all.entries.get(owner)];
+/** Returns the relation that a field of the named space probably has; null if nothing suggests a relation. */
+export function proposeRelation(
+  field: FieldEntry,
+  spaceName: string,
+  proposal: ProposedSpaces,
+): ProposedRelation | null {
+  const space = proposal.spaces.find(({ name }) => name === spaceName);
+  const entry = proposal.entries.get(spaceName);
   if (space === undefined || entry === undefined) return null;
-  const relationTo = (target: string): Relation => {
-    const fields = entry.fields.map((each) => (each === field ? { ...field, references: target } : each));
-    const problem = problemOf([
-      [target, all.entries.get(target) ?? {}],
-      [owner, { ...entry, fields }],
+
+  /** Validates a copy of the entry in which the field references the target. */
+  const tryRelation = (target: string): ProposedRelation => {
+    const fields = entry.fields.map((other) => (other === field ? { ...field, references: target } : other));
+    const problem = findFirstEntryProblem([
+      [target, proposal.entries.get(target) ?? {}],
+      [spaceName, { ...entry, fields }],
     ]);
-    return {
-      target,
-      problem:
-        problem
-          ?.replace(/^spaces.+?fields\[\d+\]\.?/, '')
-          .replace(': ', ' ')
-          .trim() ?? null,
-    };
+    return { target, problem: problem === undefined ? null : removeFieldPath(problem) };
   };
-  const keys = space.foreignKeys.filter((key) => fieldsOf(space, key).includes(entry.fields.indexOf(field)));
-  const [declared] = keys.flatMap((key) => targetOf(key, all) ?? []);
-  if (declared !== undefined) return relationTo(declared);
-  // A key of this field alone says that it refers to something else.
-  if (keys.some(({ pairs }) => pairs.length === 1)) return null;
-  const guessed = [...all.entries.keys()]
-    .filter((name) => name !== owner && `${singularOf(snakeCase(name))}_id` === snakeCase(field.name))
-    .map(relationTo);
-  return guessed.find(({ problem }) => problem === null) ?? null;
+
+  const position = entry.fields.indexOf(field);
+  const foreignKeys = space.foreignKeys.filter((key) =>
+    listForeignKeyPositions(space, key).includes(position),
+  );
+  const [foreignKeyTarget] = foreignKeys.flatMap((key) => findForeignKeyTarget(key, proposal) ?? []);
+  if (foreignKeyTarget !== undefined) return tryRelation(foreignKeyTarget);
+
+  // A foreign key on this field alone says what it refers to, so a guess from its name would be wrong.
+  if (foreignKeys.some(({ pairs }) => pairs.length === 1)) return null;
+
+  const otherSpaceNames = [...proposal.entries.keys()].filter((name) => name !== spaceName);
+  const guesses = otherSpaceNames.filter((name) => isNamedAfterSpace(field, name)).map(tryRelation);
+  return guesses.find(({ problem }) => problem === null) ?? null;
+}
+
+/** True for the field `user_id` or `userId` and the space `users`. */
+function isNamedAfterSpace(field: FieldEntry, spaceName: string): boolean {
+  const singular = singularOf(snakeCase(spaceName));
+  return snakeCase(field.name) === `${singular}_id`;
+}
+
+/** Turns `spaces.orders.fields[2].type: must be …` into `type must be …`. */
+function removeFieldPath(problem: string): string {
+  const withoutPath = problem.replace(/^spaces.+?fields\[\d+\]\.?/, '');
+  return withoutPath.replace(': ', ' ').trim();
 }

@@ -1,62 +1,108 @@
-/* Finds the sharding key of a space. vshard does not store it: the application computes the bucket of each row. */
+/*
+ * Infers the sharding key of a space from a sample of its rows. With Tarantool's module vshard, the application
+ * hashes some fields of a row (the sharding key) to a bucket number, and stores that number in the row. vshard does
+ * not record which fields these are, so candidates are tried until one reproduces the stored numbers.
+ */
 import { bucketIn, isPlacedBy, type Placement } from '../../select-only/buckets.js';
 import { bucketFieldOf } from '../../select-only/sharded-table.js';
 import type { SurveyedSpace } from './survey.js';
 
-type Key = Placement['key'];
+/** The positions of the fields of a sharding key. */
+type KeyPositions = Placement['key'];
 
-/** A wrong key may fit the sample once in this many times: there can be thousands of candidates. */
+/** The least odds against a wrong key fitting the sample by chance. There can be thousands of candidates. */
 const minOdds = 1e6;
-const byHand = 'if it is sharded by strcrc32, declare it with its sharding_key';
+/** Only this many leading fields are tried alone and in pairs. */
+const maxCandidateFields = 100;
+const declareKeyAdvice = 'if it is sharded by strcrc32, declare it with its sharding_key';
 
-/** Returns the placement of the rows, or why it is unknown. Null if the space is not sharded. */
-export function placementOf(space: SurveyedSpace, bucketCount: number | null): Placement | string | null {
+/**
+ * Returns how the rows are assigned to buckets, or a message that says why that is unknown. Returns null if the
+ * space is not sharded. `bucketCount` is null in a cluster without vshard.
+ */
+export function inferPlacement(space: SurveyedSpace, bucketCount: number | null): Placement | string | null {
   const { tuples, format, ddl } = space;
   const bucketField = bucketFieldOf(space);
   if (bucketField === null || bucketCount === null) return null;
   if (ddl.hasOtherFunction) return '_ddl_sharding_func names another function than strcrc32';
-  const named = ddl.key?.map((name) => format.findIndex((field) => field.name === name));
-  if (named === undefined && bucketCount ** countBuckets(space, bucketField) < minOdds)
-    return `it has too few rows to tell its sharding key: ${byHand}`;
-  const [first, second] = (named === undefined ? candidatesOf(space, bucketField) : [named])
+
+  // The optional module tarantool/ddl records the key, which then only needs to be verified.
+  const recordedKey = ddl.key?.map((name) => format.findIndex((field) => field.name === name));
+  if (recordedKey === undefined) {
+    // A wrong key hits each sampled bucket with a probability of 1 / bucketCount.
+    const oddsAgainstChance = bucketCount ** countSampledBuckets(space, bucketField);
+    if (oddsAgainstChance < minOdds)
+      return `it has too few rows to tell its sharding key: ${declareKeyAdvice}`;
+  }
+
+  const candidates = recordedKey === undefined ? listCandidateKeys(space, bucketField) : [recordedKey];
+  const [shortestFit, nextFit] = candidates
     .map((key) => ({ key, bucketField, bucketCount }))
     .filter((placement) => tuples.every((tuple) => isPlacedBy(placement, tuple)));
-  if (first === undefined)
+  if (shortestFit === undefined)
     return `its bucket_id is not the strcrc32 of its fields for ${bucketCount} buckets: it has another function, or a replica set is missing`;
-  return second?.key.length === first.key.length ? `several sharding keys fit its rows: ${byHand}` : first;
+
+  const isAmbiguous = nextFit?.key.length === shortestFit.key.length;
+  return isAmbiguous ? `several sharding keys fit its rows: ${declareKeyAdvice}` : shortestFit;
 }
 
-const countBuckets = ({ tuples }: SurveyedSpace, bucketField: number): number =>
+const countSampledBuckets = ({ tuples }: SurveyedSpace, bucketField: number): number =>
   new Set(tuples.map((tuple) => bucketIn(tuple, bucketField))).size;
 
-/** Each field, each pair, and the first parts of each index; the shortest first. */
-function candidatesOf({ sample, indexes }: SurveyedSpace, bucketField: number): readonly Key[] {
-  const isPart = (field: number): boolean =>
-    field !== bucketField && sample.every((types) => (types[field] ?? 'any') !== 'any');
-  const fields = [...(sample[0] ?? []).keys()].slice(0, 100).filter(isPart);
-  const pairs = fields.flatMap((a) => fields.filter((b) => b !== a).map((b) => [a, b]));
-  const prefixes = indexes
-    .map(({ parts }) => parts.map(({ field }) => field).filter(isPart))
-    .flatMap((parts) => parts.map((_, at) => parts.slice(0, at + 1)));
-  const keys = [...fields.map((field) => [field]), ...pairs, ...prefixes];
-  return [...new Map(keys.map((key) => [key.join(), key])).values()].toSorted((a, b) => a.length - b.length);
+/** Returns each field, each ordered pair of fields, and each prefix of an index; the shortest keys first. */
+function listCandidateKeys(
+  { sampleTypes, indexes }: SurveyedSpace,
+  bucketField: number,
+): readonly KeyPositions[] {
+  // A part of the key must have a value of a known type in every sampled row.
+  const canBeKeyPart = (field: number): boolean =>
+    field !== bucketField && sampleTypes.every((types) => isKnownType(types[field]));
+
+  const firstRow = sampleTypes[0] ?? [];
+  const fields = [...firstRow.keys()].slice(0, maxCandidateFields).filter(canBeKeyPart);
+  const singles = fields.map((field) => [field]);
+  const pairs = fields.flatMap((first) => {
+    const otherFields = fields.filter((field) => field !== first);
+    return otherFields.map((second) => [first, second]);
+  });
+  const indexPrefixes = indexes.flatMap(({ parts }) => {
+    const indexFields = parts.map(({ field }) => field).filter(canBeKeyPart);
+    return indexFields.map((_, last) => indexFields.slice(0, last + 1));
+  });
+
+  const distinctKeys = new Map<string, KeyPositions>();
+  for (const key of [...singles, ...pairs, ...indexPrefixes]) distinctKeys.set(key.join(), key);
+  return [...distinctKeys.values()].toSorted((a, b) => a.length - b.length);
 }
 
-/** Each row fits twice the true number of buckets half of the time, so this many do once in 65,536 times. */
-const minEvidence = 16;
-const factors = Array.from({ length: 99 }, (_, at) => at + 2);
+const isKnownType = (type: string | null | undefined): boolean => type != null && type !== 'any';
 
-/** The rows of buckets 1 to 1,500 of 3,000 also fit a cluster of 1,500. Only then do they fit both numbers. */
+/** By chance, one key fits twice the true bucket count half of the time; 16 keys all do so once in 65,536 times. */
+const minDistinctKeys = 16;
+/** The greatest multiple of the bucket count that is tried. */
+const maxFactor = 100;
+
+/**
+ * True if the rows were sharded for a multiple of `bucketCount`, which means that replica sets are missing.
+ *
+ * A bucket number is a hash modulo the bucket count. So the rows in buckets 1 to 1,500 of 3,000 look like a complete
+ * cluster of 1,500 buckets. But they all fit the count 3,000 as well, which the rows of such a cluster would not.
+ */
 export function hasMoreBuckets(spaces: readonly SurveyedSpace[], bucketCount: number): boolean {
   const rows = spaces.flatMap((space) => {
-    const placement = placementOf(space, bucketCount);
+    const placement = inferPlacement(space, bucketCount);
     if (placement === null || typeof placement === 'string') return [];
     return space.tuples.map((tuple) => ({ placement, tuple }));
   });
-  const keys = rows.map(({ placement, tuple }) =>
-    placement.key.map((at) => tuple[at]?.toString('hex')).join(),
+  const encodedKeys = rows.map(({ placement, tuple }) =>
+    placement.key.map((position) => tuple[position]?.toString('hex')).join(),
   );
-  const fit = (count: number): boolean =>
+  if (new Set(encodedKeys).size < minDistinctKeys) return false;
+
+  const fitsAllRows = (count: number): boolean =>
     rows.every(({ placement, tuple }) => isPlacedBy({ ...placement, bucketCount: count }, tuple));
-  return new Set(keys).size >= minEvidence && factors.some((factor) => fit(factor * bucketCount));
+  for (let factor = 2; factor <= maxFactor; factor++) {
+    if (fitsAllRows(factor * bucketCount)) return true;
+  }
+  return false;
 }

@@ -1,6 +1,10 @@
-/* Finds the replica sets of a cluster that vshard manages. */
+/*
+ * Groups the nodes that were given to the command `adopt` into replica sets. With Tarantool's sharding module vshard,
+ * rows are in buckets numbered from 1. A "storage" is a node that holds buckets; a "router" holds no data.
+ */
 import { formatAddress } from '../../base/address.js';
 import { OperatorError } from '../../base/errors.js';
+import { compareVersions } from '../../config/options/versions.js';
 import { BucketReader, bucketSpace } from '../../select-only/buckets.js';
 import { readStoredSpace } from '../../select-only/catalog.js';
 import type { Session } from '../../select-only/session.js';
@@ -8,62 +12,77 @@ import { bucketFieldOf } from '../../select-only/sharded-table.js';
 import { grantRead } from '../../select-only/table.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 import { hasMoreBuckets } from './sharding-key.js';
-import { readSettings, type Storage, type SurveyedNode, type SurveyedSpace } from './survey.js';
+import { readKeyValueSpace, type VshardStorage, type SurveyedNode, type SurveyedSpace } from './survey.js';
 
 export interface Layout {
-  /** One without vshard. With it, routers are omitted. */
+  /** Without vshard, one replica set with all nodes. With vshard, the replica sets of the storages. */
   readonly replicaSets: readonly { readonly name: string; readonly nodes: readonly SurveyedNode[] }[];
   /** Null without vshard. */
   readonly bucketCount: number | null;
 }
 
-export const grantsForVshard = (user: string): string =>
+/** Returns the instruction that lets a user see the buckets and the replica set of a node. */
+export const describeVshardGrants = (user: string): string =>
   `on the master of each replica set, run ${grantRead(user, bucketSpace)} ${grantRead(user, '_schema')}`;
 
-const missingReplicaSet = (reason: string, user: string): OperatorError =>
+const createMissingShardError = (reason: string, user: string): OperatorError =>
   new OperatorError('A replica set is missing', [
     reason,
-    `give the addresses of all storages; ${grantsForVshard(user)}`,
+    `give the addresses of all storages; ${describeVshardGrants(user)}`,
   ]);
 
-/** Resolves to null if the user sees no buckets on the node. Rejects like the session. */
-export async function surveyStorage(session: Session): Promise<Storage | null> {
-  const stored = await readStoredSpace(bucketSpace, session);
-  if (stored?.isReadable !== true) return null;
-  const schema = await readSettings('_schema', session);
-  const textAt = (key: string) => schema.get(key)?.find((value) => typeof value === 'string') ?? null;
-  const version = schema.get('vshard_version')?.map(Number) ?? [];
+/** With an older vshard, our Lua role neither creates nor moves buckets. */
+const minVshardVersion = '0.1.41';
+
+/**
+ * Reads the replica set and the buckets of a node. Resolves to null if the node is not a storage, or if the user
+ * cannot read its buckets. Rejects if a request fails.
+ */
+export async function surveyStorage(session: Session): Promise<VshardStorage | null> {
+  const storedSpace = await readStoredSpace(bucketSpace, session);
+  if (storedSpace?.isReadable !== true) return null;
+
+  const schema = await readKeyValueSpace('_schema', session);
+  const findString = (key: string) => schema.get(key)?.find((value) => typeof value === 'string') ?? null;
+  const versionParts = schema.get('vshard_version')?.map(Number) ?? [];
+  const buckets = await new BucketReader().read(storedSpace.id, session);
   return {
-    // The key has had this name since Tarantool 3.
-    uuid: textAt('replicaset_uuid') ?? textAt('cluster'),
-    name: textAt('replicaset_name'),
-    buckets: (await new BucketReader().read(stored.id, session)).all,
-    isOutdated: version.join('.').localeCompare('0.1.41', 'en', { numeric: true }) < 0,
+    // Before Tarantool 3, the key is `cluster`.
+    uuid: findString('replicaset_uuid') ?? findString('cluster'),
+    name: findString('replicaset_name'),
+    buckets: buckets.all,
+    isOutdated: compareVersions(versionParts.join('.'), minVshardVersion) < 0,
   };
 }
 
-/** @throws OperatorError if the nodes are only a part of a sharded cluster */
+/**
+ * Returns the replica sets of the nodes. The highest bucket number on any node is taken for the bucket count.
+ * @throws OperatorError if the nodes are only a part of a sharded cluster
+ */
 export function layoutOf(nodes: readonly SurveyedNode[], user: string): Layout {
   const storages = nodes.flatMap(({ storage }) => storage ?? []);
-  if (storages.every(({ buckets }) => buckets.isEmpty))
-    return { replicaSets: [{ name: 'adopted', nodes }], bucketCount: null };
-  const unknown = nodes.find(({ storage }) => storage?.uuid === null);
-  if (unknown !== undefined)
-    throw new OperatorError(`Cannot tell the replica set of ${formatAddress(unknown)}`, [
-      grantsForVshard(user),
+  const isSharded = storages.some(({ buckets }) => !buckets.isEmpty);
+  if (!isSharded) return { replicaSets: [{ name: 'adopted', nodes }], bucketCount: null };
+
+  const unidentifiedNode = nodes.find(({ storage }) => storage?.uuid === null);
+  if (unidentifiedNode !== undefined) {
+    throw new OperatorError(`Cannot tell the replica set of ${formatAddress(unidentifiedNode)}`, [
+      describeVshardGrants(user),
     ]);
-  const bucketCount = Math.max(...storages.map(({ buckets }) => buckets.ranges.at(-1)?.last ?? 0));
-  const missing = storages.reduce(
-    (rest, { buckets }) => rest.difference(buckets),
-    BucketSet.range(1, bucketCount),
-  );
-  if (!missing.isEmpty) throw missingReplicaSet(`no node has the buckets ${String(missing)}`, user);
-  const replicaSets = [...new Map(storages.map(({ uuid, name }) => [uuid, name]))].map(
-    ([uuid, name], at) => ({
-      name: name ?? `shard-${at + 1}`,
-      nodes: nodes.filter(({ storage }) => storage?.uuid === uuid),
-    }),
-  );
+  }
+
+  const highestBuckets = storages.map(({ buckets }) => buckets.ranges.at(-1)?.last ?? 0);
+  const bucketCount = Math.max(...highestBuckets);
+  let missingBuckets = BucketSet.range(1, bucketCount);
+  for (const { buckets } of storages) missingBuckets = missingBuckets.difference(buckets);
+  if (!missingBuckets.isEmpty)
+    throw createMissingShardError(`no node has the buckets ${String(missingBuckets)}`, user);
+
+  const namesByUuid = new Map(storages.map(({ uuid, name }) => [uuid, name]));
+  const replicaSets = [...namesByUuid].map(([uuid, name], index) => ({
+    name: name ?? `shard-${index + 1}`,
+    nodes: nodes.filter(({ storage }) => storage?.uuid === uuid),
+  }));
   return { replicaSets, bucketCount };
 }
 
@@ -73,10 +92,12 @@ export function assertComplete(
   { spaces, user }: { spaces: readonly SurveyedSpace[]; user: string },
 ): void {
   if (bucketCount !== null && hasMoreBuckets(spaces, bucketCount))
-    throw missingReplicaSet(`the rows were sharded for more than these ${bucketCount} buckets`, user);
+    throw createMissingShardError(`the rows were sharded for more than these ${bucketCount} buckets`, user);
+
   const masters = replicaSets.flatMap(({ nodes }) => nodes).filter(({ isWritable }) => isWritable);
-  if (bucketCount === null && masters.length > 1 && spaces.some((space) => bucketFieldOf(space) !== null))
+  const looksSharded = masters.length > 1 && spaces.some((space) => bucketFieldOf(space) !== null);
+  if (bucketCount === null && looksSharded)
     throw new OperatorError(`The nodes look like shards, but ${user} sees no buckets`, [
-      grantsForVshard(user),
+      describeVshardGrants(user),
     ]);
 }

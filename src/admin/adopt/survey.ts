@@ -1,3 +1,7 @@
+/*
+ * Reads the spaces of a running Tarantool cluster with a sample of their rows, from which the command `adopt`
+ * proposes a config.yaml. The functions that take a session reject if one of its requests fails.
+ */
 import type { Address } from '../../base/address.js';
 import { readStoredSpace, readStoredSpaces, type StoredSpace } from '../../select-only/catalog.js';
 import { type NodeInfo, type Session, TooLarge } from '../../select-only/session.js';
@@ -8,98 +12,140 @@ import { decodeValue, type Tuple, type Value } from '../../tarantool/msgpack.js'
 
 export interface SurveyedNode extends NodeInfo, Address {
   readonly name: string;
-  readonly storage: Storage | null;
+  /** Null unless the node stores buckets of vshard, Tarantool's sharding module, and the user can read them. */
+  readonly storage: VshardStorage | null;
 }
 
-/** The replica set of a storage of vshard. */
-export interface Storage {
-  /** Null if the user cannot read it. */
+/** The replica set and the buckets of a node in a sharded cluster. */
+export interface VshardStorage {
+  /** The UUID of the replica set; null if the user cannot read it. */
   readonly uuid: string | null;
-  /** Null before Tarantool 3. */
+  /** The name of the replica set; null before Tarantool 3. */
   readonly name: string | null;
   readonly buckets: BucketSet;
-  /** True if no vshard 0.1.41 or later has upgraded its schema. */
+  /** True if the schema of vshard on the node is older than version 0.1.41. */
   readonly isOutdated: boolean;
 }
 
 export interface SurveyedSpace extends StoredSpace {
-  /** What the module tarantool/ddl has recorded about its sharding. */
-  readonly ddl: { readonly key: readonly Value[] | null; readonly hasOtherFunction: boolean };
-  /** Its first rows. */
+  /** What the optional module tarantool/ddl has recorded about the sharding of the space. */
+  readonly ddl: {
+    /** The field names of the sharding key; null if no key is recorded. */
+    readonly key: readonly Value[] | null;
+    /** True if a hash function other than vshard's strcrc32 is recorded. */
+    readonly hasOtherFunction: boolean;
+  };
+  /** The sample: the first rows of the space, with each field still encoded as MessagePack. */
   readonly tuples: readonly Tuple[];
-  /** The types of their values; null for null. */
-  readonly sample: readonly (readonly (string | null)[])[];
+  /** For each row of the sample, the type name of each field; null for a null value. */
+  readonly sampleTypes: readonly (readonly (string | null)[])[];
 }
 
 export const sampleSize = 100;
-/** Of a space with one row for each other space. */
-const maxSettings = 5_000;
+/** The number of rows read from a space of metadata, which can have a row for every other space. */
+const maxMetadataRows = 5_000;
 const strcrc32 = 'vshard.router.bucket_id_strcrc32';
 
-/** Reads the spaces that the user can see. Rejects like the session. */
+/** Reads the spaces that the user can see. */
 export async function surveySpaces(session: Session): Promise<readonly SurveyedSpace[]> {
+  const shardingKeys = await readKeyValueSpace('_ddl_sharding_key', session);
+  const shardingFunctions = await readKeyValueSpace('_ddl_sharding_func', session);
+
   const spaces: SurveyedSpace[] = [];
-  const keys = await readSettings('_ddl_sharding_key', session);
-  const functions = await readSettings('_ddl_sharding_func', session);
   for (const space of await readStoredSpaces(session)) {
-    const tuples = space.isReadable && space.indexes.length > 0 ? await readSample(space, session) : [];
-    const [[key] = [], [name = strcrc32] = []] = [keys.get(space.name), functions.get(space.name)];
-    const ddl = { key: Array.isArray(key) ? key : null, hasOtherFunction: name !== strcrc32 };
-    spaces.push({ ...space, ddl, tuples, sample: tuples.map((tuple) => tuple.map(typeOfField)) });
+    const canSelect = space.isReadable && space.indexes.length > 0;
+    const tuples = canSelect ? await readSample(space, session) : [];
+    const sampleTypes = tuples.map((tuple) => tuple.map(detectFieldType));
+
+    const key = shardingKeys.get(space.name)?.[0];
+    const functionName = shardingFunctions.get(space.name)?.[0];
+    const ddl = {
+      key: Array.isArray(key) ? key : null,
+      hasOtherFunction: functionName !== undefined && functionName !== strcrc32,
+    };
+    spaces.push({ ...space, ddl, tuples, sampleTypes });
   }
   return spaces;
 }
 
-/** The spaces of the first replica set. Sharded ones get the rows of all. */
+/**
+ * Merges the surveys of all replica sets. Returns the spaces of the first replica set, where each sharded space has
+ * the samples of all replica sets.
+ */
 export function mergeSurveys(surveys: readonly (readonly SurveyedSpace[])[]): readonly SurveyedSpace[] {
-  const withAllRows = (space: SurveyedSpace): SurveyedSpace => {
+  const firstSurvey = surveys[0] ?? [];
+  return firstSurvey.map((space) => {
+    const isSharded = bucketFieldOf(space) !== null;
+    if (!isSharded) return space;
+
     const parts = surveys.flat().filter(({ name }) => name === space.name);
-    const [tuples, sample] = [parts.flatMap((part) => part.tuples), parts.flatMap((part) => part.sample)];
+    const isOnEveryShard = parts.length === surveys.length;
     return {
       ...space,
-      tuples,
-      sample,
+      tuples: parts.flatMap((part) => part.tuples),
+      sampleTypes: parts.flatMap((part) => part.sampleTypes),
       isSync: parts.every(({ isSync }) => isSync),
-      isReadable: parts.length === surveys.length && parts.every(({ isReadable }) => isReadable),
+      isReadable: isOnEveryShard && parts.every(({ isReadable }) => isReadable),
     };
-  };
-  return (surveys[0] ?? []).map((space) => (bucketFieldOf(space) === null ? space : withAllRows(space)));
+  });
 }
 
-/** The rows of a small space by their first field. Empty if the user cannot read it. Rejects like the session. */
-export async function readSettings(name: string, session: Session): Promise<ReadonlyMap<Value, Value[]>> {
-  const stored = await readStoredSpace(name, session);
-  if (stored?.isReadable !== true) return new Map();
-  const all = { space: stored.id, index: 0, iterator: 'ALL', key: [], limit: maxSettings } as const;
-  const { tuples } = await session.select(all);
-  return new Map(tuples.map(([key, ...rest]) => [decodeValue(key), rest.map((field) => decodeValue(field))]));
+/**
+ * Reads a small space as a map from the first field of each row to its other fields. Empty if the space is
+ * unreadable.
+ */
+export async function readKeyValueSpace(
+  name: string,
+  session: Session,
+): Promise<ReadonlyMap<Value, Value[]>> {
+  const rows = new Map<Value, Value[]>();
+  const space = await readStoredSpace(name, session);
+  if (space?.isReadable !== true) return rows;
+
+  const { tuples } = await session.select({
+    space: space.id,
+    index: 0,
+    iterator: 'ALL',
+    key: [],
+    limit: maxMetadataRows,
+  });
+  for (const [key, ...fields] of tuples) {
+    const values = fields.map((field) => decodeValue(field));
+    rows.set(decodeValue(key), values);
+  }
+  return rows;
 }
 
-/** Fewer rows if they are large. */
+/** Reads the first rows of a space with growing limits, and keeps the last reply that was not too large. */
 async function readSample({ id }: StoredSpace, session: Session): Promise<readonly Tuple[]> {
-  let found: readonly Tuple[] = [];
+  let sample: readonly Tuple[] = [];
   try {
-    for (const limit of [1, 10, sampleSize])
-      found = (await session.select({ space: id, index: 0, iterator: 'ALL', key: [], limit })).tuples;
+    for (const limit of [1, 10, sampleSize]) {
+      const reply = await session.select({ space: id, index: 0, iterator: 'ALL', key: [], limit });
+      sample = reply.tuples;
+    }
   } catch (error) {
     if (!(error instanceof TooLarge)) throw error;
   }
-  return found;
+  return sample;
 }
 
-function typeOfField(field: Buffer | undefined): string | null {
+/** Returns Tarantool's name for the type of an encoded value; `any` if it cannot be decoded, and null for null. */
+function detectFieldType(field: Buffer | undefined): string | null {
   try {
-    return typeOf(decodeValue(field));
+    return detectValueType(decodeValue(field));
   } catch {
     return 'any';
   }
 }
 
-function typeOf(value: Value): string | null {
+function detectValueType(value: Value): string | null {
   if (value === null) return null;
   if (value instanceof Extension) return value.type;
   if (value instanceof Map) return 'map';
   if (Array.isArray(value)) return 'array';
   if (Buffer.isBuffer(value)) return 'varbinary';
-  return typeof value === 'bigint' || Number.isSafeInteger(value) ? 'integer' : typeof value;
+  if (typeof value === 'bigint' || Number.isSafeInteger(value)) return 'integer';
+  // `string`, `number` and `boolean` have the same names in Tarantool.
+  return typeof value;
 }
