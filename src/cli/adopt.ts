@@ -1,114 +1,134 @@
-import { type Address, formatAddress, isWildcard, parseAddress } from '../base/address.js';
 import { renderConfig } from '../admin/adopt/config-text.js';
 import { propose } from '../admin/adopt/proposal.js';
 import { renderReport } from '../admin/adopt/report.js';
 import { assertComplete, type Layout, layoutOf, surveyStorage } from '../admin/adopt/shards.js';
 import { mergeSurveys, type SurveyedNode, type SurveyedSpace, surveySpaces } from '../admin/adopt/survey.js';
 import { renderWriteSteps } from '../admin/adopt/write-steps.js';
+import { withNodeConnection } from '../admin/cluster-connection.js';
+import { type Address, formatAddress, isWildcard, parseAddress } from '../base/address.js';
 import { systemClock } from '../base/clock.js';
+import { ConfigError, messageOf, OperatorError } from '../base/errors.js';
+import { packageRoot } from '../base/package-root.js';
 import type { Login } from '../config/cluster-config.js';
 import { readPasswordFile } from '../config/setting-files.js';
 import { parseSettings } from '../config/settings.js';
-import { ConfigError, messageOf, OperatorError } from '../base/errors.js';
-import { packageRoot } from '../base/package-root.js';
 import { Session } from '../select-only/session.js';
 import { homeBucket } from '../shards/bucket-router.js';
-import { connect } from '../admin/checks/cluster-facts.js';
+import type { CommandArguments } from './command-arguments.js';
 import { readEnvironment } from './environment-file.js';
+import { exitCodes } from './exit-codes.js';
 import { readOrReport } from './run-command.js';
-import { environmentFileOf, valueOf, type Arguments } from './command.js';
 
-/** For one node: five requests for each of hundreds of spaces, over a slow network. */
-const timeoutMs = 60_000;
+/** The time to survey one node: five requests for each of hundreds of spaces, over a slow network. */
+const surveyTimeoutMs = 60_000;
 
-/** `employee-gateway adopt`: prints a config.yaml, and a report on the standard error. Resolves to the exit code. */
-export async function adopt(args: Arguments): Promise<number> {
-  const given = await readOrReport(async () => ({
-    addresses: parseAddresses(args),
-    login: await readLogin(args),
-  }));
-  if (given === null) return 2;
-  const { addresses, login } = given;
+/**
+ * `employee-gateway adopt`: surveys a Tarantool cluster that was set up without the gateway, and prints a config.yaml that serves
+ * its spaces. A report of what works, and of the steps that would allow writes, goes to the standard error.
+ */
+export async function runAdoptCommand(args: CommandArguments): Promise<number> {
+  const addresses = await readOrReport(() => parseAddresses(args.operands));
+  if (addresses === null) return exitCodes.invalidUsage;
+  const login = await readOrReport(() => readLogin(args));
+  if (login === null) return exitCodes.invalidUsage;
+
   const { user } = login;
-  const layout = layoutOf(await surveyNodes(addresses, login), user);
+  const surveyedNodes = await surveyNodes(addresses, login);
+  const layout = layoutOf(surveyedNodes, user);
   const spaces = await surveyReplicaSets(layout, login);
   assertComplete(layout, { spaces, user });
-  const nodes = layout.replicaSets.flatMap((each) => each.nodes);
-  const findings = { user, nodes, ...layout, ...propose(spaces, { user, ...layout }) };
+
+  const nodes = layout.replicaSets.flatMap((replicaSet) => replicaSet.nodes);
+  const proposal = propose(spaces, { user, ...layout });
+  const findings = { user, nodes, ...layout, ...proposal };
   process.stderr.write(`${renderReport(findings, spaces)}\n`);
   if (findings.entries.size === 0) throw new OperatorError('No space can be served', []);
+
   process.stderr.write(`${await renderWriteSteps(findings, spaces)}\n\n`);
   process.stdout.write(renderConfig(findings));
-  return 0;
+  return exitCodes.success;
 }
 
+/** Returns each node once, even if several addresses lead to it. A node without a unique name gets a generated name. */
 async function surveyNodes(addresses: readonly Address[], login: Login): Promise<readonly SurveyedNode[]> {
   const nodes: SurveyedNode[] = [];
   for (const address of addresses) {
-    const info = await ask(address, login, async (session) => ({
-      ...(await session.info()),
-      storage: await surveyStorage(session),
-    }));
-    if (nodes.some(({ uuid }) => uuid === info.uuid)) continue;
-    const own = nodes.some(({ name }) => name === info.name) ? null : info.name;
-    nodes.push({ ...info, ...address, name: own ?? `node-${nodes.length + 1}` });
+    const info = await queryNode(address, login, readNodeInfo);
+    const isDuplicate = nodes.some(({ uuid }) => uuid === info.uuid);
+    if (isDuplicate) continue;
+
+    const isNameTaken = nodes.some(({ name }) => name === info.name);
+    const uniqueName = isNameTaken ? null : info.name;
+    nodes.push({ ...info, ...address, name: uniqueName ?? `node-${nodes.length + 1}` });
   }
   return nodes;
 }
 
-const isHome = ({ storage }: SurveyedNode): number => Number(storage?.buckets.has(homeBucket));
+async function readNodeInfo(session: Session) {
+  const info = await session.info();
+  const storage = await surveyStorage(session);
+  return { ...info, storage };
+}
 
+/** Reads the spaces from one node of each replica set, preferably a writable node, and merges them with the home shard first. */
 async function surveyReplicaSets({ replicaSets }: Layout, login: Login): Promise<readonly SurveyedSpace[]> {
-  const masters = replicaSets.flatMap(
-    ({ nodes }) => nodes.find(({ isWritable }) => isWritable) ?? nodes.slice(0, 1),
-  );
-  const homeFirst = masters.toSorted((a, b) => isHome(b) - isHome(a));
-  return mergeSurveys(await Promise.all(homeFirst.map((node) => ask(node, login, surveySpaces))));
+  const representatives = replicaSets
+    .map(({ nodes }) => nodes.find(({ isWritable }) => isWritable) ?? nodes[0])
+    .filter((node) => node !== undefined);
+  const homeFirst = representatives.toSorted((a, b) => Number(isInHomeShard(b)) - Number(isInHomeShard(a)));
+  const surveys = await Promise.all(homeFirst.map((node) => queryNode(node, login, surveySpaces)));
+  return mergeSurveys(surveys);
 }
 
-function parseAddresses({ operands }: Arguments): readonly [Address, ...Address[]] {
-  const [first, ...others] = operands.map((text, at) => {
-    const address = parseAddress(text);
-    if (typeof address !== 'string' && !isWildcard(address)) return address;
-    // The text can contain a password.
-    throw new ConfigError(`Invalid address ${at + 1}`, [
-      typeof address === 'string' ? address : 'it has no host: give HOST:PORT',
-    ]);
-  });
-  if (first === undefined) throw new ConfigError('Missing address', ['give HOST:PORT of each node']);
-  return [first, ...others];
+/** The home shard is the replica set that stores the spaces without a sharding key. */
+function isInHomeShard({ storage }: SurveyedNode): boolean {
+  return storage?.buckets.has(homeBucket) ?? false;
 }
 
-async function readLogin(args: Arguments): Promise<Login> {
-  const settings = parseSettings(await readEnvironment(environmentFileOf(args)), {
-    cwd: process.cwd(),
-    packageRoot,
+/** @throws ConfigError */
+function parseAddresses(operands: readonly string[]): readonly Address[] {
+  if (operands.length === 0) throw new ConfigError('Missing address', ['give HOST:PORT of each node']);
+
+  return operands.map((operand, index) => {
+    // The message has the position of the operand, because its text can contain a password.
+    const title = `Invalid address ${index + 1}`;
+    const addressOrProblem = parseAddress(operand);
+    if (typeof addressOrProblem === 'string') throw new ConfigError(title, [addressOrProblem]);
+    if (isWildcard(addressOrProblem)) throw new ConfigError(title, ['it has no host: give HOST:PORT']);
+    return addressOrProblem;
   });
-  const user = valueOf(args, '--user') ?? settings.tarantoolUser;
-  const passwordFile = valueOf(args, '--password-file') ?? settings.tarantoolPasswordFile;
+}
+
+/** Takes the login from the options, or else from the settings. Rejects with ConfigError. */
+async function readLogin(args: CommandArguments): Promise<Login> {
+  const environment = await readEnvironment(args.environmentFile);
+  const settings = parseSettings(environment, { cwd: process.cwd(), packageRoot });
+
+  const user = args.getValue('--user') ?? settings.tarantoolUser;
+  const passwordFile = args.getValue('--password-file') ?? settings.tarantoolPasswordFile;
   const password = passwordFile === null ? settings.tarantoolPassword : await readPasswordFile(passwordFile);
-  if (password !== null || user === 'guest') return { user, password: password ?? '' };
+  if (password !== null) return { user, password };
+  if (user === 'guest') return { user, password: '' };
+
   throw new ConfigError(`No password for user ${JSON.stringify(user)}`, [
     'give --user and --password-file, or set TARANTOOL_USER and TARANTOOL_PASSWORD; without a login, give --user guest',
   ]);
 }
 
-/** Rejects with OperatorError. */
-async function ask<T>(
+/** Runs `query` over a new connection to one node. Rejects with OperatorError. */
+async function queryNode<T>(
   address: Address,
   login: Login,
-  question: (session: Session) => Promise<T>,
+  query: (session: Session) => Promise<T>,
 ): Promise<T> {
   const name = formatAddress(address);
-  const { node, failure } = await connect({ ...address, name }, { login, clock: systemClock });
   try {
-    if (failure !== null) throw failure;
-    return await question(new Session(node, systemClock.now() + timeoutMs));
-  } catch (cause) {
-    throw new OperatorError(`Cannot read ${name} as user ${JSON.stringify(login.user)}`, [messageOf(cause)], {
-      cause,
+    return await withNodeConnection({ ...address, name }, login, (node) => {
+      const deadlineAt = systemClock.now() + surveyTimeoutMs;
+      return query(new Session(node, deadlineAt));
     });
-  } finally {
-    node.stop();
+  } catch (cause) {
+    const title = `Cannot read ${name} as user ${JSON.stringify(login.user)}`;
+    throw new OperatorError(title, [messageOf(cause)], { cause });
   }
 }

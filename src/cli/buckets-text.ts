@@ -1,20 +1,24 @@
-import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
-import { type Paint, alignColumns } from '../base/terminal.js';
 import { colors } from '../admin/checks/findings.js';
 import { checkBuckets } from '../admin/checks/sharding-checks.js';
+import { type Paint, alignColumns } from '../base/terminal.js';
+import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
 
-const columns = ['active', 'target', 'sending', 'receiving', 'garbage'] as const;
+const countColumns = ['active', 'target', 'sending', 'receiving', 'garbage'] as const;
 
-/** A row for each shard, then what is wrong or in progress. */
+/**
+ * Renders how the buckets, the partitions of the sharded rows, are spread over the shards: a table with a row for each shard,
+ * followed by what is wrong or in progress.
+ */
 export function renderBuckets(report: BucketReport, paint: Paint): string {
-  const [header = '', ...rows] = alignColumns([
-    [' ', 'shard', ...columns],
-    ...report.shards.map(({ name, buckets }) => [
-      ' ',
-      buckets !== null && isHomeShard(buckets) ? `${name} (home)` : name,
-      ...columns.map((column) => String(buckets?.[column] ?? '-')),
-    ]),
-  ]);
+  const headings = [' ', 'shard', ...countColumns];
+  const [header = '', ...rows] = alignColumns([headings, ...report.shards.map(listShardCells)]);
   const findings = checkBuckets(report).map(({ level, text }) => paint(colors[level], text));
   return [paint('bold', 'Buckets'), '', paint('dim', header), ...rows, '', ...findings].join('\n');
+}
+
+/** `buckets` is null if the shard has not reported them. The home shard also stores the spaces that are not sharded. */
+function listShardCells({ name, buckets }: BucketReport['shards'][number]): readonly string[] {
+  const isHome = buckets !== null && isHomeShard(buckets);
+  const counts = countColumns.map((column) => String(buckets?.[column] ?? '-'));
+  return [' ', isHome ? `${name} (home)` : name, ...counts];
 }

@@ -1,13 +1,3 @@
-import { systemClock } from '../base/clock.js';
-import { checkAccessMode } from '../config/access-mode.js';
-import { OperatorError } from '../base/errors.js';
-import { warnOfOtherProject } from '../local/locks.js';
-import { checkPlugins } from '../graphql/plugins.js';
-import type { OwnOperation } from '../extensions/declaration.js';
-import { loadProject } from '../extensions/load.js';
-import { warnOfStaleTypes } from '../extensions/space-types.js';
-import { warnOfMixedWrites } from '../config/sharding.js';
-import { openTerminal } from '../base/terminal.js';
 import { clusterChecks } from '../admin/checks/cluster-checks.js';
 import {
   type ClusterFacts,
@@ -25,60 +15,95 @@ import { gatherSettingsFacts, settingsChecks } from '../admin/checks/settings-ch
 import { shardingChecks } from '../admin/checks/sharding-checks.js';
 import { storageChecks } from '../admin/checks/storage-checks.js';
 import { timingChecks } from '../admin/checks/timing-checks.js';
+import { systemClock } from '../base/clock.js';
+import { OperatorError } from '../base/errors.js';
+import { openTerminal } from '../base/terminal.js';
+import { checkAccessMode } from '../config/access-mode.js';
+import type { Configuration } from '../config/configuration.js';
+import { warnOfMixedWrites } from '../config/sharding.js';
+import type { OwnOperation } from '../extensions/declaration.js';
+import { loadProject } from '../extensions/load.js';
+import { warnOfStaleTypes } from '../extensions/space-types.js';
+import { checkPlugins } from '../graphql/plugins.js';
+import { warnOfOtherProject } from '../local/locks.js';
+import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
+import { exitCodes } from './exit-codes.js';
 import { readOrReport } from './run-command.js';
 
-/** `employee-gateway check`: docs/monitoring.md and docs/security.md list the checks. Resolves to the exit code. */
-export async function check(options: readonly string[], environmentFile?: string): Promise<number> {
-  const facts = await readOrReport(async () => {
-    const configuration = await readCommandConfiguration(environmentFile);
-    checkAccessMode(configuration);
-    const warnings = [...configuration.warnings];
-    const warn = (text: string) => warnings.push(text);
-    const { operations, plugins } = await loadProject(configuration.cluster, { warn });
-    checkPlugins(plugins, configuration.settings);
-    warnings.push(...warnOfMixedWrites(operations), ...adviseIsolation(operations));
-    warnings.push(...(await warnOfStaleTypes(configuration.cluster)));
-    return gatherSettingsFacts({ ...configuration, warnings });
-  });
-  if (facts === null) return 2;
-  const findings = [...runChecks(settingsChecks, facts)];
-  if (options.includes('--settings')) {
-    findings.unshift(...runChecks(optionChecks, { cluster: facts.cluster, versions: [] }));
-  } else {
-    const [other] = await warnOfOtherProject(facts.cluster);
-    if (other !== undefined) throw new OperatorError('These nodes cannot be checked', [other]);
-    findings.unshift(...checkCluster(await gatherClusterFacts(facts, systemClock)));
-  }
+/**
+ * `employee-gateway check`: gathers facts about the settings and the nodes, runs checks on these facts, and prints the findings.
+ * docs/monitoring.md and docs/security.md list the checks.
+ */
+export async function runCheckCommand(args: CommandArguments): Promise<number> {
+  const facts = await readOrReport(() => readSettingsFacts(args.environmentFile));
+  if (facts === null) return exitCodes.invalidUsage;
+
+  const settingsFindings = runChecks(settingsChecks, facts);
+  const clusterFindings = args.has('--settings')
+    ? runChecks(optionChecks, { cluster: facts.cluster, versions: [] })
+    : await checkRunningNodes(facts);
+  const findings = [...clusterFindings, ...settingsFindings];
+
   const terminal = openTerminal(process.stdout, process.env);
-  terminal.say(options.includes('--json') ? toJson(findings) : renderFindings(findings, terminal.paint));
-  return summarize(findings).ok ? 0 : 1;
+  terminal.say(args.has('--json') ? toJson(findings) : renderFindings(findings, terminal.paint));
+  return summarize(findings).ok ? exitCodes.success : exitCodes.failure;
 }
 
-function adviseIsolation(operations: readonly OwnOperation[]): readonly string[] {
-  const names = operations.flatMap(({ root, isolation, name }) =>
-    root === 'Mutation' && !isolation ? name : [],
-  );
-  if (names.length === 0) return [];
+/** Reads the configuration and the project's code, and collects their warnings. Rejects with OperatorError if they are invalid. */
+async function readSettingsFacts(environmentFile: string | undefined) {
+  const configuration = await readCommandConfiguration(environmentFile);
+  const { cluster, settings } = configuration;
+  checkAccessMode(configuration);
+
+  const warnings = [...configuration.warnings];
+  const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  checkPlugins(plugins, settings);
+
+  warnings.push(...warnOfMixedWrites(operations));
+  warnings.push(...warnOfMissingIsolation(operations));
+  warnings.push(...(await warnOfStaleTypes(cluster)));
+  return gatherSettingsFacts({ ...configuration, warnings });
+}
+
+/** Returns a warning if the project has custom mutations without an isolation level. */
+function warnOfMissingIsolation(operations: readonly OwnOperation[]): readonly string[] {
+  const mutations = operations.filter(({ root, isolation }) => root === 'Mutation' && !isolation);
+  if (mutations.length === 0) return [];
+
+  const names = mutations.map(({ name }) => name).join(', ');
   return [
-    `The reads of ${names.join(', ')} can be outdated when the writes are applied: add "isolation: serializable" to roles_cfg["roles.records"] when all nodes have version 0.5, or "isolation: none" to keep that (docs/own-operations.md)`,
+    `The reads of ${names} can be outdated when the writes are applied: add "isolation: serializable" to roles_cfg["roles.records"] when all nodes have version 0.5, or "isolation: none" to keep that (docs/own-operations.md)`,
   ];
 }
 
-/** The findings of each replica set, then those of the whole cluster. */
-function checkCluster(facts: ClusterFacts): readonly CheckFinding[] {
+async function checkRunningNodes(configuration: Configuration): Promise<readonly CheckFinding[]> {
+  const [warning] = await warnOfOtherProject(configuration.cluster);
+  if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
+
+  const facts = await gatherClusterFacts(configuration, systemClock);
+  return [...checkEachReplicaSet(facts), ...checkWholeCluster(facts)];
+}
+
+/** Nodes without the gateway's Lua role (`isPlain`) report less, and have their own checks. With sharding, a finding names its shard. */
+function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {
   const { isPlain, bucketCount } = facts.cluster;
-  const ofEach = isPlain
+  const isSharded = bucketCount !== null;
+  const checks = isPlain
     ? plainChecks
     : { ...clusterChecks, ...healthChecks, ...nodeConfigChecks, ...storageChecks };
-  const ofAll = isPlain ? shardingChecks : { ...shardingChecks, ...releaseChecks, ...timingChecks };
-  const ofShards = [...factsByShard(facts)].flatMap(([shard, own]) =>
-    runChecks(ofEach, own).map((finding) => (bucketCount === null ? finding : { shard, ...finding })),
-  );
+
+  const findings: CheckFinding[] = [];
+  for (const [shard, shardFacts] of factsByShard(facts)) {
+    for (const finding of runChecks(checks, shardFacts))
+      findings.push(isSharded ? { shard, ...finding } : finding);
+  }
+  return findings;
+}
+
+function checkWholeCluster(facts: ClusterFacts): readonly CheckFinding[] {
+  const { cluster } = facts;
+  const checks = cluster.isPlain ? shardingChecks : { ...shardingChecks, ...releaseChecks, ...timingChecks };
   const versions = reachableNodes(facts).map(({ status }) => status.version);
-  return [
-    ...ofShards,
-    ...runChecks(ofAll, facts),
-    ...runChecks(optionChecks, { cluster: facts.cluster, versions }),
-  ];
+  return [...runChecks(checks, facts), ...runChecks(optionChecks, { cluster, versions })];
 }

@@ -1,36 +1,39 @@
-import { systemClock } from '../base/clock.js';
+import { ClusterConnection } from '../admin/cluster-connection.js';
 import { ConfigWatcher } from '../config/config-watcher.js';
 import { type ClusterServiceFactory, launch } from '../local/launch.js';
 import { silentLog } from '../observability/log.js';
 import { waitForViews } from '../shards/observed-shards.js';
-import { OpenShards } from '../shards/open-shards.js';
 import { runCommand } from './run-command.js';
 
-/** Observes the nodes: to print the leaders, and to stop them last. */
+/* The program behind `npm run cluster`: runs the nodes on this machine, without a gateway. */
+
+/** Takes the place of the gateway, and only observes the nodes: `launch` prints the leaders, and stops them last. */
 const observerFactory: ClusterServiceFactory = {
   listensOn: () => null,
-  open: async ({ cluster, login, settings }) => {
-    const shards = new OpenShards({ ...settings, ...login, cluster, clock: systemClock, log: silentLog });
-    const watcher = new ConfigWatcher({
+
+  async open(configuration) {
+    const { cluster, login, settings } = configuration;
+    const { shards } = new ClusterConnection(configuration);
+    const configWatcher = new ConfigWatcher({
       cluster,
       login,
       settings,
       log: silentLog,
-      onNodes: (next) => shards.change(next.replicaSets),
+      onNodes: (changedCluster) => shards.change(changedCluster.replicaSets),
     });
     shards.start();
-    watcher.start();
+    configWatcher.start();
+
     return {
       shards,
       url: null,
       ready: (signal) => waitForViews(shards, ({ state }) => state === 'led', signal),
       stop: async () => {
-        await watcher.stop();
+        await configWatcher.stop();
         await shards.stop();
       },
     };
   },
 };
 
-/** `npm run cluster` */
 await runCommand((shutdown) => launch(shutdown, observerFactory));

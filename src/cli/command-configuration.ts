@@ -3,21 +3,23 @@ import { warnOfDotEnv } from '../config/dot-env.js';
 import { warnOfOtherProject } from '../local/locks.js';
 import { readEnvironment } from './environment-file.js';
 
-/** The configuration of a command that starts no nodes. Rejects with ConfigError. */
+/**
+ * Reads the settings and config.yaml for a command that starts no nodes. The settings come from `environmentFile`, or else from
+ * the environment of this process. Rejects with ConfigError.
+ */
 export async function readCommandConfiguration(environmentFile?: string): Promise<Configuration> {
   const environment = await readEnvironment(environmentFile);
-  // Own operations read their variables there.
+  // The project's custom operations read their variables from process.env.
   Object.assign(process.env, environment);
   const configuration = await readConfiguration(environment);
-  const warnings = [
-    ...configuration.warnings,
-    ...(environmentFile === undefined ? await warnOfDotEnv(process.env) : []),
-    ...(await warnOfOtherProject(configuration.cluster)),
-  ];
+
+  const unreadDotEnvWarnings = environmentFile === undefined ? await warnOfDotEnv(process.env) : [];
+  const otherProjectWarnings = await warnOfOtherProject(configuration.cluster);
+  const warnings = [...configuration.warnings, ...unreadDotEnvWarnings, ...otherProjectWarnings];
   return { ...configuration, warnings };
 }
 
-/** For commands whose standard output is read by programs. */
+/** Prints the warnings on the standard error, because programs can read the standard output. */
 export function printWarnings({ warnings }: Configuration): void {
   for (const warning of warnings) process.stderr.write(`${warning}\n`);
 }

@@ -1,41 +1,59 @@
+import type { CommandArguments } from './command-arguments.js';
 import type { Shutdown } from './run-command.js';
 
-/** What follows the name of a command. */
-export interface Arguments {
-  readonly operands: readonly string[];
-  /** The names of all given options. */
-  readonly options: readonly string[];
-  /** Each use of an option that has a value. */
-  readonly values: readonly (readonly [option: string, value: string])[];
+export interface OptionDefinition {
+  /** The name of the option's value in the help, such as `file`. An option without a placeholder takes no value. */
+  readonly placeholder?: string;
+  readonly description: string;
+  /** What applies without the option. Only the help uses this: the command applies its defaults itself. */
+  readonly default?: string | number;
 }
 
-/** Its line of `--help`; for one with a value, also what that must be. */
-type Option = string | readonly [meaning: string, value: string];
+/** Options by their name, such as `--json`. */
+export type OptionDefinitions = Readonly<Record<string, OptionDefinition>>;
 
-export interface Command {
+/** The syntax, help and implementation of one command of `employee-gateway`. */
+export interface CommandDefinition {
+  /** The command's line in the list of all commands. */
   readonly summary: string;
-  /** The names of its words. `[ID]` is optional, and `[NAME...]` stands for any number. */
-  readonly operands?: readonly string[];
-  readonly options: Readonly<Record<string, Option>>;
-  /** Resolves to the exit code. Each command is loaded only when it runs. */
-  readonly run: (shutdown: Shutdown, args: Arguments) => Promise<number>;
+  /** Sentences that follow the summary in the command's own help. */
+  readonly details?: string;
+  /** Descriptions of the positional arguments, by their syntax: `<required>`, `[optional]` or `<several...>`. */
+  readonly operands?: Readonly<Record<string, string>>;
+  readonly options: OptionDefinitions;
+  /** A typical command line, without the name of the program. */
+  readonly example: string;
+  /** Imports the implementation, so that no command pays for loading the others. */
+  readonly load: () => Promise<CommandHandler>;
 }
 
-export type Commands = Readonly<Record<string, Command>>;
+/** Runs a command, and resolves to its exit code. */
+type CommandHandler = (args: CommandArguments, shutdown: Shutdown) => Promise<number>;
 
-/** That of its last use. */
-export const valueOf = ({ values }: Arguments, option: string): string | undefined =>
-  values.findLast(([name]) => name === option)?.[1];
+/** Commands by their name, in the order of the help. */
+export type CommandDefinitions = Readonly<Record<string, CommandDefinition>>;
 
-export const environmentFileOf = (args: Arguments): string | undefined => valueOf(args, '--environment-file');
+/** The name is not --env-file, because Node.js takes that for its own option, even after the name of the script. */
+export const environmentOption: OptionDefinitions = {
+  '--environment-file': {
+    placeholder: 'file',
+    description: 'Take the settings from this file, as a systemd service does',
+  },
+};
 
-/** Not --env-file, which Node.js takes for its own option, even after the name of the script. */
-export const environmentOption = {
-  '--environment-file': ['Take the settings from the file that follows, as a systemd service does', 'a path'],
-} as const;
+export const defaultOperatorUser = 'admin';
 
-export const operatorOptions = {
-  '--user': ['Log in as the user that follows, who has the role super, instead of admin', 'a name'],
-  '--password-file': ['Read its password from the file that follows, instead of config.yaml', 'a path'],
+/** The options of commands that need more privileges on the nodes than the gateway's Tarantool user has. */
+export const operatorOptions: OptionDefinitions = {
+  '--user': {
+    placeholder: 'name',
+    description: 'Log in as this user, who needs the role super',
+    default: defaultOperatorUser,
+  },
+  '--password-file': {
+    placeholder: 'file',
+    description: 'Read the password from this file',
+    default: 'the password in config.yaml',
+  },
   ...environmentOption,
-} as const;
+};

@@ -10,40 +10,55 @@ import {
 import type { Environment } from '../config/environment.js';
 
 /**
- * The variables of `--environment-file`, without those of this process: a service does not see them either. Without a path,
- * those of this process. Prints a warning for each line that it skips. Rejects with ConfigError.
+ * Returns the variables in the file of `--environment-file`, without the variables of this process, which a systemd service would
+ * not see either. Without a path, returns `process.env`. Prints a warning for each skipped line. Rejects with ConfigError.
  */
 export async function readEnvironment(path: string | undefined): Promise<Environment> {
   if (path === undefined) return process.env;
-  // A project's `.env` must give every command the settings that it gives to `start`.
-  const isDotEnv = basename(path) === '.env';
-  const file = isDotEnv ? await readDotEnv(path) : parseEnvironmentFile(await readEnvironmentText(path));
-  for (const warning of file.warnings) process.stderr.write(`${path}: ${warning}\n`);
-  return Object.fromEntries(
-    Object.entries(file.variables).map(([name, value]) => [
-      name,
-      findCredential(value, dirname(path)) ?? value,
-    ]),
-  );
+
+  const { variables, warnings } = await readVariables(path);
+  for (const warning of warnings) process.stderr.write(`${path}: ${warning}\n`);
+
+  const environment = new Map<string, string>();
+  for (const [name, value] of Object.entries(variables))
+    environment.set(name, findOriginalCredential(value, dirname(path)) ?? value);
+  return Object.fromEntries(environment);
 }
 
-/** The original of a copy that LoadCredential makes, if it is in `directory`. The copy exists only while its service runs. */
-function findCredential(value: string, directory: string): string | null {
+async function readVariables(path: string): Promise<EnvironmentFile> {
+  // A project's `.env` must give every command the settings that it gives to `start`, so it keeps its own syntax.
+  if (basename(path) === '.env') return readDotEnv(path);
+  return parseEnvironmentFile(await readEnvironmentText(path));
+}
+
+/**
+ * LoadCredential of systemd copies a secret to /run/credentials/SERVICE/NAME, where it exists only while the service runs.
+ * If `value` is such a path, and `directory` has a file NAME, returns the path of that file. Otherwise returns null.
+ */
+function findOriginalCredential(value: string, directory: string): string | null {
   const name = /^\/run\/credentials\/[^/]+\/([^/]+)$/.exec(value)?.[1];
   if (name === undefined) return null;
-  const original = resolve(directory, name);
-  return existsSync(original) ? original : null;
+
+  const originalPath = resolve(directory, name);
+  return existsSync(originalPath) ? originalPath : null;
 }
 
-/** A name, a part in single or double quotes, and the rest of the line. */
-const assignment =
-  /(?<name>\w+)[ \t]*=[ \t]*(?:'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)")?[ \t]*(?<bare>(?:\\.|[^\\\r\n])*?)[ \t]*$/;
-/** An assignment after `export`, whose quotes can span lines. */
-const exported =
-  /(?<exported>export[ \t]+[\w.-]+[ \t]*=[ \t]*(?:'[^']*'|`[^`]*`|"(?:\\.|[^"\\])*")?[^\r\n]*)/;
+// The grammar of the file, as parts of one regular expression. Quoted values can span lines.
+const blanks = /[ \t]*/.source;
+const restOfLine = /[^\r\n]*/.source;
+const singleQuotedPart = /'(?<singleQuoted>[^']*)'/.source;
+const doubleQuotedPart = /"(?<doubleQuoted>(?:\\.|[^"\\])*)"/.source;
+const unquotedPart = /(?<unquoted>(?:\\.|[^\\\r\n])*?)/.source;
+/** A value in any of the three kinds of quotes that `.env` allows. */
+const dotEnvQuotedPart = /'[^']*'|`[^`]*`|"(?:\\.|[^"\\])*"/.source;
+
+/** `NAME=`, an optional part in quotes, and the rest of the line. */
+const assignment = `(?<name>\\w+)${blanks}=${blanks}(?:${singleQuotedPart}|${doubleQuotedPart})?${blanks}${unquotedPart}${blanks}$`;
+/** `export NAME=value`, captured as a whole. */
+const exportStatement = `(?<exportStatement>export[ \\t]+[\\w.-]+${blanks}=${blanks}(?:${dotEnvQuotedPart})?${restOfLine})`;
 /** Any other line that is neither blank nor a comment. */
-const unknownLine = /[^#;\s][^\r\n]*/;
-const entry = new RegExp(`^[ \\t]*(?:${assignment.source}|${exported.source}|${unknownLine.source})`, 'gms');
+const unknownLine = `[^#;\\s]${restOfLine}`;
+const entryPattern = new RegExp(`^${blanks}(?:${assignment}|${exportStatement}|${unknownLine})`, 'gms');
 
 /**
  * Parses the syntax of EnvironmentFile in systemd.exec(5). A shell would end a value at `;`, and `node --env-file` at `#`. A line
@@ -52,22 +67,39 @@ const entry = new RegExp(`^[ \\t]*(?:${assignment.source}|${exported.source}|${u
 export function parseEnvironmentFile(text: string): EnvironmentFile {
   const variables = new Map<string, string>();
   const warnings: string[] = [];
-  for (const { index, groups = {} } of text.matchAll(entry)) {
-    const parsed = parseEntry(groups);
-    const assignments = Object.entries(parsed.variables);
+  for (const { index, groups = {} } of text.matchAll(entryPattern)) {
+    const entry = parseEntry(groups);
+    const assignments = Object.entries(entry.variables);
+    if (assignments.length === 0) {
+      warnings.push(describeSkippedLine(text, index));
+      continue;
+    }
+
     for (const [name, value] of assignments) variables.set(name, value);
-    warnings.push(...(assignments.length === 0 ? [describeSkippedLine(text, index)] : parsed.warnings));
+    warnings.push(...entry.warnings);
   }
   return { variables: Object.fromEntries(variables), warnings };
 }
 
+/** Takes the groups of one match of `entryPattern`. An unknown line yields no variables. */
 function parseEntry(groups: Readonly<Record<string, string | undefined>>): EnvironmentFile {
-  const { name, single = '', double = '', bare = '' } = groups;
-  if (name === undefined) return parseDotEnv(groups['exported'] ?? '');
-  const value =
-    single + double.replaceAll(/\\(?:\n|(["\\`$]))/g, '$1') + bare.replaceAll(/\\(?:\n|(.))/g, '$1');
-  const followsQuotes = single + double !== '';
-  const hasComment = /\s#/.test(bare) || (followsQuotes && bare.startsWith('#'));
+  const { name, singleQuoted = '', doubleQuoted = '', unquoted = '' } = groups;
+  if (name === undefined) return parseDotEnv(groups['exportStatement'] ?? '');
+
+  const value = singleQuoted + unescapeDoubleQuoted(doubleQuoted) + unescapeUnquoted(unquoted);
+
+  const hasQuotedPart = singleQuoted !== '' || doubleQuoted !== '';
+  const looksLikeComment = /\s#/.test(unquoted) || (hasQuotedPart && unquoted.startsWith('#'));
   const warning = `the # and the text after it are part of ${name}, as under systemd: put a comment on a line of its own, or quote the whole value`;
-  return { variables: { [name]: value }, warnings: hasComment ? [warning] : [] };
+  return { variables: { [name]: value }, warnings: looksLikeComment ? [warning] : [] };
+}
+
+/** In double quotes, a backslash joins two lines, or escapes a double quote, backslash, backtick or dollar sign. */
+function unescapeDoubleQuoted(text: string): string {
+  return text.replaceAll(/\\(?:\n|(["\\`$]))/g, '$1');
+}
+
+/** Outside of quotes, a backslash joins two lines, or escapes any character. */
+function unescapeUnquoted(text: string): string {
+  return text.replaceAll(/\\(?:\n|(.))/g, '$1');
 }

@@ -1,16 +1,21 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { readClusterConfig } from '../config/cluster-config.js';
-import { findProjectConfig } from '../config/project-config.js';
 import { OperatorError, messageOf } from '../base/errors.js';
 import { asObject } from '../base/json.js';
-import { writeSpaceTypes } from '../extensions/space-types.js';
 import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
+import { readClusterConfig } from '../config/cluster-config.js';
+import { findProjectConfig } from '../config/project-config.js';
+import { writeSpaceTypes } from '../extensions/space-types.js';
+import { exitCodes } from './exit-codes.js';
 
-const docs = 'node_modules/employee-gateway/docs/';
-const examples = ['operations/salaries.ts', 'test/salaries.test.mjs'];
-/** The files of Tarantool begin with 0, unlike the snapshots of test runners. docs/backup.md uses the two folders. */
+const installedDocsFolder = 'node_modules/employee-gateway/docs/';
+const exampleFiles = ['operations/salaries.ts', 'test/salaries.test.mjs'];
+
+/**
+ * Patterns of .gitignore for the data of the nodes. `0*` matches the files of Tarantool, but not the snapshots of test runners.
+ * `backups/` and `copy/` are the folders in the examples of docs/backup.md.
+ */
 const dataPatterns = [
   '.data/',
   'backups/',
@@ -26,60 +31,78 @@ const dataPatterns = [
   'applied-config.yaml',
   'development.key',
 ];
-const gitignore = [
-  'node_modules/',
-  'var/',
-  '*.env',
-  '# Rows and hashes of passwords',
-  ...dataPatterns,
-  '',
-].join('\n');
+const gitignoreLines = ['node_modules/', 'var/', '*.env', '# Rows and hashes of passwords', ...dataPatterns];
 
-/** `employee-gateway init`: makes the working directory a project. Resolves to the exit code; rejects with OperatorError. */
-export async function init(): Promise<number> {
-  const { path = resolve('config.yaml'), problem } = await findProjectConfig(process.cwd());
-  // The config.yml of another program is not in the way.
-  if (problem !== undefined && existsSync(path))
+/** `employee-gateway init`: makes the working directory a project, and overwrites no file. Rejects with OperatorError. */
+export async function runInitCommand(): Promise<number> {
+  const { path: configPath = resolve('config.yaml'), problem } = await findProjectConfig(process.cwd());
+  // An unusable file matters only if it has the name that is needed. The config.yml of another program can stay.
+  if (problem !== undefined && existsSync(configPath))
     throw new OperatorError('Cannot create a project here', [`${problem}: run init in another folder`]);
-  const config = withSpacesOnTop(await readFile(defaultClusterConfigIn(packageRoot), 'utf8'));
-  // The examples need the space of this config.yaml.
-  if (await create(basename(path), config.replaceAll('docs/', docs)))
-    for (const file of examples)
-      await create(file, await readFile(join(packageRoot, 'examples', file), 'utf8'));
+
+  const isConfigNew = await createFile(basename(configPath), await buildConfigText());
+  // The examples use a space that an existing config.yaml may not have.
+  if (isConfigNew) await copyExamples();
+
   if (existsSync('operations') && !existsSync('operations/spaces.d.ts')) {
-    await writeSpaceTypes(await readClusterConfig(path));
-    say('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');
+    await writeSpaceTypes(await readClusterConfig(configPath));
+    printLine('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');
   }
-  if (!(await create('.gitignore', gitignore))) await listMissingPatterns();
-  say('\nNext: npx employee-gateway start');
-  return 0;
+
+  const isGitignoreNew = await createFile('.gitignore', `${gitignoreLines.join('\n')}\n`);
+  if (!isGitignoreNew) await printMissingPatterns();
+
+  printLine('\nNext: npx employee-gateway start');
+  return exitCodes.success;
 }
 
-async function listMissingPatterns(): Promise<void> {
-  const lines = (await readFile('.gitignore', 'utf8').catch(() => '')).split(/\r?\n/);
-  const missing = dataPatterns.filter((pattern) => !lines.includes(pattern));
-  if (missing.length > 0) say(`      It should list ${missing.join(' ')}, the data of the nodes`);
+/** Adapts the config.yaml of this package to a project that has installed the package. */
+async function buildConfigText(): Promise<string> {
+  const shippedText = await readFile(defaultClusterConfigIn(packageRoot), 'utf8');
+  return moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
 }
 
-/** The spaces are what users edit. Blank lines separate the sections of the shipped file. */
-function withSpacesOnTop(config: string): string {
-  return config.replace(/^([^]*?\n\n)(roles:[^]*?\n\n)/, '$2$1');
+/** Users mostly edit the spaces, which are in the section that begins with `roles:`. A blank line ends a section. */
+function moveSpacesToTop(configText: string): string {
+  return configText.replace(
+    /^(?<earlierSections>.*?\n\n)(?<rolesSection>roles:.*?\n\n)/s,
+    '$<rolesSection>$<earlierSections>',
+  );
 }
 
-/** Resolves to false if the file exists already. */
-async function create(path: string, text: string): Promise<boolean> {
+async function copyExamples(): Promise<void> {
+  for (const file of exampleFiles) {
+    const text = await readFile(join(packageRoot, 'examples', file), 'utf8');
+    await createFile(file, text);
+  }
+}
+
+async function printMissingPatterns(): Promise<void> {
+  const gitignore = await readFile('.gitignore', 'utf8').catch(() => '');
+  const lines = gitignore.split(/\r?\n/);
+  const missingPatterns = dataPatterns.filter((pattern) => !lines.includes(pattern));
+  if (missingPatterns.length > 0)
+    printLine(`      It should list ${missingPatterns.join(' ')}, the data of the nodes`);
+}
+
+/** Writes a new file, and says so. Resolves to false if the file exists already. */
+async function createFile(path: string, text: string): Promise<boolean> {
   try {
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, text, { flag: 'wx' });
-    say(`Wrote ${path}`);
+    printLine(`Wrote ${path}`);
     return true;
   } catch (cause) {
+    // mkdir also fails with EEXIST, if a file has the name of the folder.
     const { code, syscall } = asObject(cause);
-    if (code !== 'EEXIST' || syscall !== 'open')
-      throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
-    say(`Kept  ${path}`);
+    const fileExists = code === 'EEXIST' && syscall === 'open';
+    if (!fileExists) throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
+
+    printLine(`Kept  ${path}`);
     return false;
   }
 }
 
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+function printLine(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

@@ -1,27 +1,32 @@
 import { openTerminal } from '../base/terminal.js';
 
-export interface Progress {
-  /** Such as `Exporting employees`. */
+export interface RowProgress {
+  /** The text before the bar, such as `Exporting employees`. */
   readonly label: string;
-  /** In rows. */
+  /** The number of rows processed so far. */
   readonly done: number;
-  /** Null while it is not known. */
+  /** The number of all rows, or null while it is not known. */
   readonly total: number | null;
 }
 
-const width = 20;
+const barWidth = 20;
 
-export function renderProgress({ label, done, total }: Progress): string {
-  const rows = done.toLocaleString('en-US');
-  if (total === null || total === 0) return `${label}: ${rows} rows`;
-  // Rows can be added meanwhile.
+/** Returns one line with a bar, or only the number of rows while there is no total. */
+export function renderProgress({ label, done, total }: RowProgress): string {
+  const doneText = done.toLocaleString('en-US');
+  if (total === null || total === 0) return `${label}: ${doneText} rows`;
+
+  // `done` can exceed `total`, because rows can be added after the count.
   const share = Math.min(done / total, 1);
-  const bar = '#'.repeat(Math.floor(share * width)).padEnd(width, '-');
-  return `${label} [${bar}] ${Math.floor(share * 100)}% ${rows} of ${total.toLocaleString('en-US')} rows`;
+  const bar = '#'.repeat(Math.floor(share * barWidth)).padEnd(barWidth, '-');
+  const percent = Math.floor(share * 100);
+  return `${label} [${bar}] ${percent}% ${doneText} of ${total.toLocaleString('en-US')} rows`;
 }
 
 /** Settles as `work` does, and meanwhile shows a bar on the standard error, if that is a terminal. */
-export function withProgressBar<T>(current: () => Progress, work: Promise<T>): Promise<T> {
+export function withProgressBar<T>(getProgress: () => RowProgress, work: Promise<T>): Promise<T> {
   if (!process.stderr.isTTY) return work;
-  return openTerminal(process.stderr, process.env).during(() => renderProgress(current()), work);
+
+  const terminal = openTerminal(process.stderr, process.env);
+  return terminal.during(() => renderProgress(getProgress()), work);
 }

@@ -1,136 +1,170 @@
-import type { ClusterDefinition } from '../config/cluster-config.js';
-import type { Configuration } from '../config/configuration.js';
-import { OperatorError } from '../base/errors.js';
-import { buildGatewaySchema } from '../graphql/build-schema.js';
-import { checkPlugins } from '../graphql/plugins.js';
-import { loadProject } from '../extensions/load.js';
-import { warnOfStaleTypes } from '../extensions/space-types.js';
-import { declaredOf } from '../records/model/space.js';
-import { findBreaks } from '../admin/release/breaks.js';
-import type { NodeSteps } from '../admin/node-steps.js';
-import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
-import { makePlan, type Plan } from '../admin/release/plan.js';
-import { Release } from '../admin/release/release.js';
-import { nodesOf } from '../shards/observed-shards.js';
 import type { Finding } from '../admin/checks/findings.js';
 import { checkOptions } from '../admin/checks/option-checks.js';
 import { withoutRulesAndOptions } from '../admin/checks/remaining-warnings.js';
-import type { Arguments } from './command.js';
-import { timeoutMsOf } from './nodes/timeout.js';
-import { asOperator, type Operator } from './admin-connection.js';
-import { readOrReport } from './run-command.js';
+import type { NodeSteps } from '../admin/node-steps.js';
+import { findBreaks } from '../admin/release/breaks.js';
+import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
+import { makePlan, type Plan } from '../admin/release/plan.js';
+import { Release } from '../admin/release/release.js';
+import { OperatorError } from '../base/errors.js';
+import type { ClusterDefinition } from '../config/cluster-config.js';
+import type { Configuration } from '../config/configuration.js';
+import { loadProject } from '../extensions/load.js';
+import { warnOfStaleTypes } from '../extensions/space-types.js';
+import { buildGatewaySchema } from '../graphql/build-schema.js';
+import { checkPlugins } from '../graphql/plugins.js';
+import { declaredOf } from '../records/model/space.js';
+import { nodesOf } from '../shards/observed-shards.js';
+import { type OperatorSession, runAsOperator } from './cluster-command.js';
+import type { CommandArguments } from './command-arguments.js';
+import { exitCodes } from './exit-codes.js';
+import { parseTimeoutMs } from './nodes/timeout.js';
+import { readOrReport, type Shutdown } from './run-command.js';
 
-interface Planned extends Operator {
-  readonly plan: Plan;
+/*
+ * A release makes running nodes and gateways serve a changed declaration: the spaces of config.yaml, identified by a hash.
+ * Its plan lists the steps, the warnings, and the obstacles that prevent the release.
+ */
+
+/** The result of loading the project's custom operations and plugins. */
+interface ProjectReport {
+  readonly warnings: readonly string[];
+  readonly hasOperations: boolean;
 }
 
-/** `employee-gateway plan`. Resolves to the exit code. */
-export const plan = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  withPlan(signal, args, async ({ plan: made, terminal }) => {
-    const isFit = made.obstacles.length === 0;
-    terminal.say(
-      isFit
-        ? terminal.paint('green', 'Ready for employee-gateway release')
-        : terminal.paint('red', 'This file cannot be released'),
-    );
-    return isFit ? 0 : 1;
-  });
+type ReleaseOutcome = Awaited<ReturnType<Release['finish']>>;
 
-/** `employee-gateway release`. Resolves to the exit code. */
-export const release = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  withPlan(signal, args, async ({ plan: made, nodes, configuration, terminal }) => {
-    if (made.obstacles.length > 0)
+/** `employee-gateway plan`: prints the plan, and changes nothing. */
+export function runPlanCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runWithPrintedPlan(args, signal, async (plan, { terminal }) => {
+    if (plan.obstacles.length > 0) {
+      terminal.say(terminal.paint('red', 'This file cannot be released'));
+      return exitCodes.failure;
+    }
+    terminal.say(terminal.paint('green', 'Ready for employee-gateway release'));
+    return exitCodes.success;
+  });
+}
+
+/** `employee-gateway release`: prints the plan, and carries it out. */
+export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runWithPrintedPlan(args, signal, async (plan, { nodes, connection, terminal }) => {
+    if (plan.obstacles.length > 0)
       throw new OperatorError('Nothing was released', ['first remove what is in the way']);
-    const { hash } = configuration.cluster.declaration;
-    const timeoutMs = timeoutMsOf(args, 'release');
-    const timeouts = { absenceMs: timeoutMs, agreementMs: timeoutMs, replicationMs: timeoutMs };
-    const run = new Release({ nodes, hash, plan: made, timeouts });
-    await terminal.during('Preparing the nodes', run.begin());
-    await terminal.during('Switching the gateways', run.switchGateways());
-    const { waiting, problems, gateways } = await terminal.during('Completing', run.finish());
-    const left = [
-      ...nodesOf(nodes.shards).flatMap(({ name }) =>
-        run.outdated.includes(name) || (waiting.length > 0 && !nodes.isReachable(name))
-          ? `${name} is unreachable: start it with this file, or release again`
-          : [],
-      ),
-      ...gateways.map(
-        (other) =>
-          `Gateways still have the declaration ${other}: see their logs, or put the files on their hosts`,
-      ),
-      ...waiting.map((step) => `Not done yet: ${step}`),
-    ];
-    for (const line of [...problems, ...left]) terminal.say(terminal.paint('yellow', line));
-    terminal.say(
-      left.length === 0
-        ? terminal.paint('green', `Released ${hash}`)
-        : `Released ${hash} in part. The rest follows by itself when all have the file`,
-    );
-    return left.length === 0 ? 0 : 1;
-  });
 
-/** Also finds the mistakes in operations and plugins, with which no gateway would switch. */
-async function readProject(configuration: Configuration) {
+    const { hash } = connection.configuration.cluster.declaration;
+    const timeoutMs = parseTimeoutMs(args, 'release');
+    const timeouts = { absenceMs: timeoutMs, agreementMs: timeoutMs, replicationMs: timeoutMs };
+    const release = new Release({ nodes, hash, plan, timeouts });
+    await terminal.during('Preparing the nodes', release.begin());
+    await terminal.during('Switching the gateways', release.switchGateways());
+    const outcome = await terminal.during('Completing', release.finish());
+
+    const remainingWork = describeRemainingWork(release, outcome, nodes);
+    for (const line of [...outcome.problems, ...remainingWork]) terminal.say(terminal.paint('yellow', line));
+    if (remainingWork.length > 0) {
+      terminal.say(`Released ${hash} in part. The rest follows by itself when all have the file`);
+      return exitCodes.failure;
+    }
+    terminal.say(terminal.paint('green', `Released ${hash}`));
+    return exitCodes.success;
+  });
+}
+
+/** Returns a line for each node, older declaration and step that keeps the release from being complete. */
+function describeRemainingWork(
+  release: Release,
+  outcome: ReleaseOutcome,
+  nodes: NodeSteps,
+): readonly string[] {
+  const { waiting: waitingSteps, gateways: hashesOfGateways } = outcome;
+  const lines: string[] = [];
+  for (const { name } of nodesOf(nodes.shards)) {
+    const hasMissedFile = release.outdated.includes(name);
+    const holdsUpSteps = waitingSteps.length > 0 && !nodes.isReachable(name);
+    if (hasMissedFile || holdsUpSteps)
+      lines.push(`${name} is unreachable: start it with this file, or release again`);
+  }
+  for (const hash of hashesOfGateways)
+    lines.push(
+      `Gateways still have the declaration ${hash}: see their logs, or put the files on their hosts`,
+    );
+  for (const step of waitingSteps) lines.push(`Not done yet: ${step}`);
+  return lines;
+}
+
+/** Connects, prints the plan, and runs `command`. With `--positions`, it only prints the positions of the fields. */
+function runWithPrintedPlan(
+  args: CommandArguments,
+  signal: AbortSignal,
+  command: (plan: Plan, session: OperatorSession) => Promise<number>,
+): Promise<number> {
+  return runAsOperator(args, { signal }, async (session) => {
+    const { connection, terminal } = session;
+    const { cluster } = connection.configuration;
+    const nodes = session.nodes.withTimeout(parseTimeoutMs(args, 'release'));
+    const project = await readOrReport(() => inspectProject(connection.configuration));
+    if (project === null) return exitCodes.invalidUsage;
+
+    const planOfLeaders = await makePlan(nodes, cluster);
+    if (args.has('--positions')) {
+      terminal.say(renderLayouts(planOfLeaders));
+      return exitCodes.success;
+    }
+
+    const plan = addLocalFindings(planOfLeaders, { nodes, cluster, project });
+    const breaks = findBreaks(plan.currentSpaces, cluster.spaces);
+    terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
+    return command(plan, { ...session, nodes });
+  });
+}
+
+/** Loads the project as a gateway would. Rejects with OperatorError for a mistake that would keep the gateways from switching. */
+async function inspectProject(configuration: Configuration): Promise<ProjectReport> {
   const { cluster, settings } = configuration;
   const warnings = [...configuration.warnings];
   const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
+  // The schema is built only to raise its errors.
   buildGatewaySchema(cluster.spaces, undefined, operations);
+
   warnings.push(...(await warnOfStaleTypes(cluster)));
   return { warnings, hasOperations: operations.length > 0 };
 }
 
-/** Adds what the leaders cannot tell. `warnings` are those from reading the project. */
-function withOwnFindings(
-  ofNodes: Plan,
-  { nodes, cluster, warnings }: { nodes: NodeSteps; cluster: ClusterDefinition; warnings: readonly string[] },
+/** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */
+function addLocalFindings(
+  plan: Plan,
+  { nodes, cluster, project }: { nodes: NodeSteps; cluster: ClusterDefinition; project: ProjectReport },
 ): Plan {
-  const all = nodesOf(nodes.shards);
-  const absent = all.flatMap(({ name }) =>
-    nodes.isReachable(name) ? [] : `${name} is unreachable: the later steps will wait for it`,
-  );
-  const mistakes = declaredOf(cluster.spaces).flatMap(({ ruleMistakes }) => ruleMistakes);
-  const options = checkOptions(
-    cluster,
-    all.flatMap(({ status }) => status?.version ?? []),
-  );
-  const ofOptions = (wanted: Finding['level']) =>
-    options.flatMap(({ level, text, fix }) => (level === wanted ? `${text}; ${fix}` : []));
+  const allNodes = nodesOf(nodes.shards);
+  const unreachableNodes = allNodes.filter(({ name }) => !nodes.isReachable(name));
+  const ruleMistakes = declaredOf(cluster.spaces).flatMap((space) => space.ruleMistakes);
+  const tarantoolVersions = allNodes.flatMap(({ status }) => status?.version ?? []);
+  const optionFindings = checkOptions(cluster, tarantoolVersions);
+  const projectWarnings = [...project.warnings, ...warnOfRenames(plan, project)];
+
   return {
-    ...ofNodes,
-    obstacles: [...ofNodes.obstacles, ...mistakes, ...ofOptions('error')],
+    ...plan,
+    obstacles: [...plan.obstacles, ...ruleMistakes, ...describeFindings(optionFindings, 'error')],
     warnings: [
-      ...ofNodes.warnings,
-      ...absent,
-      ...ofOptions('warning'),
-      ...withoutRulesAndOptions(warnings, cluster),
+      ...plan.warnings,
+      ...unreachableNodes.map(({ name }) => `${name} is unreachable: the later steps will wait for it`),
+      ...describeFindings(optionFindings, 'warning'),
+      // Mistakes in rules and options are already listed above.
+      ...withoutRulesAndOptions(projectWarnings, cluster),
     ],
   };
 }
 
-/** Prints the plan, and continues with it. */
-const withPlan = (
-  signal: AbortSignal,
-  args: Arguments,
-  next: (planned: Planned) => Promise<number>,
-): Promise<number> =>
-  asOperator(signal, args, async (operator) => {
-    const { configuration, terminal } = operator;
-    const nodes = operator.nodes.withTimeout(timeoutMsOf(args, 'release'));
-    const project = await readOrReport(() => readProject(configuration));
-    if (project === null) return 2;
-    const [{ warnings, hasOperations }, { cluster }] = [project, configuration];
-    const ofNodes = await makePlan(nodes, cluster);
-    if (args.options.includes('--positions')) {
-      terminal.say(renderLayouts(ofNodes));
-      return 0;
-    }
-    if (hasOperations && ofNodes.steps.some(({ text }) => text.startsWith('rename ')))
-      warnings.push(
-        'Own operations can use the former names only while renamed_from stands: types marks them as deprecated',
-      );
-    const made = withOwnFindings(ofNodes, { nodes, cluster, warnings });
-    const breaks = findBreaks(made.currentSpaces, cluster.spaces);
-    terminal.say(renderPlan(made, { breaks, paint: terminal.paint }));
-    return next({ ...operator, nodes, plan: made });
-  });
+function warnOfRenames({ steps }: Plan, { hasOperations }: ProjectReport): readonly string[] {
+  const hasRenames = steps.some(({ text }) => text.startsWith('rename '));
+  if (!hasOperations || !hasRenames) return [];
+  return [
+    'Own operations can use the former names only while renamed_from stands: types marks them as deprecated',
+  ];
+}
+
+function describeFindings(findings: readonly Finding[], level: Finding['level']): readonly string[] {
+  return findings.filter((finding) => finding.level === level).map(({ text, fix }) => `${text}; ${fix}`);
+}

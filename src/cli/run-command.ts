@@ -1,8 +1,9 @@
 import { OperatorError } from '../base/errors.js';
-import { watchNpm } from '../local/npm-parent.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
+import { watchNpm } from '../local/npm-parent.js';
+import { exitCodes } from './exit-codes.js';
 
-/** How a command is asked to stop. */
+/** Tells a command when to stop. The command can replace the two callbacks. */
 export interface Shutdown {
   /** Aborted by SIGINT, SIGTERM, SIGHUP (unless `onHangUp` is replaced), and when the npm that runs this process exits. */
   readonly signal: AbortSignal;
@@ -16,58 +17,85 @@ export interface Shutdown {
 const sameSignalMs = 500;
 
 /**
- * Runs a command and sets the exit code: the one that the command returns, 0 when it was aborted, 1 when it failed. Prints an
- * {@link OperatorError} as it is and other errors with their stack, unless the cause is a limit of open files.
+ * Runs a command and sets the exit code of the process: the code that the command returns, 0 if a shutdown has aborted it, or 1
+ * after printing its error.
  */
 export async function runCommand(command: (shutdown: Shutdown) => Promise<number>): Promise<void> {
-  const stopping = new AbortController();
-  const shutdown: Shutdown = { signal: stopping.signal, onForced: () => {}, onHangUp: () => stop() };
-  let stoppedAt: number | null = null;
-  const stop = (): void => {
-    const now = performance.now();
-    if (stoppedAt !== null && now - stoppedAt > sameSignalMs) {
-      shutdown.onForced();
-      process.exit(1);
-    }
-    stoppedAt ??= now;
-    stopping.abort();
-  };
-  const signals = ['SIGINT', 'SIGTERM'] as const;
-  const hangUp = (): void => shutdown.onHangUp();
-  for (const signal of signals) process.on(signal, stop);
-  process.on('SIGHUP', hangUp);
-  const unwatchNpm = watchNpm(() => stopping.abort());
+  const { shutdown, stopListening } = listenForShutdown();
   // A closed output must not prevent an orderly shutdown.
   process.stdout.on('error', () => {});
   process.stderr.on('error', () => {});
+
   try {
     process.exitCode = await command(shutdown);
   } catch (error) {
-    process.exitCode = stopping.signal.aborted && isAbort(error) ? 0 : 1;
-    if (process.exitCode !== 0) process.stderr.write(`${describe(error)}\n`);
+    if (shutdown.signal.aborted && isAbortError(error)) {
+      process.exitCode = exitCodes.success;
+    } else {
+      process.exitCode = exitCodes.failure;
+      process.stderr.write(`${describeError(error)}\n`);
+    }
   } finally {
-    unwatchNpm();
-    for (const signal of signals) process.off(signal, stop);
-    process.off('SIGHUP', hangUp);
+    stopListening();
   }
 }
 
-/** The result of `read`; null after printing an OperatorError: the command should exit with 2. Rejects with other errors. */
+/** The first signal asks the command to stop. A second signal ends the process at once. */
+function listenForShutdown(): { shutdown: Shutdown; stopListening: () => void } {
+  const controller = new AbortController();
+  const shutdown: Shutdown = { signal: controller.signal, onForced: () => {}, onHangUp: onStopSignal };
+  let firstSignalAt: number | null = null;
+
+  function onStopSignal(): void {
+    const now = performance.now();
+    firstSignalAt ??= now;
+    const isSecondSignal = now - firstSignalAt > sameSignalMs;
+    if (isSecondSignal) {
+      shutdown.onForced();
+      process.exit(exitCodes.failure);
+    }
+    controller.abort();
+  }
+
+  const onHangUpSignal = (): void => shutdown.onHangUp();
+  process.on('SIGINT', onStopSignal);
+  process.on('SIGTERM', onStopSignal);
+  process.on('SIGHUP', onHangUpSignal);
+  const unwatchNpm = watchNpm(() => controller.abort());
+
+  function stopListening(): void {
+    unwatchNpm();
+    process.off('SIGINT', onStopSignal);
+    process.off('SIGTERM', onStopSignal);
+    process.off('SIGHUP', onHangUpSignal);
+  }
+
+  return { shutdown, stopListening };
+}
+
+/**
+ * Reads the settings or arguments of a command. If `read` throws an OperatorError, prints it and resolves to null: the command
+ * should then exit with `exitCodes.invalidUsage`. Rejects with any other error.
+ */
 export async function readOrReport<T>(read: () => T | Promise<T>): Promise<T | null> {
   try {
     return await read();
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    process.stderr.write(`${describe(error)}\n`);
+    process.stderr.write(`${describeError(error)}\n`);
     return null;
   }
 }
 
-const isAbort = (error: unknown): boolean => error instanceof Error && error.name === 'AbortError';
+function isAbortError(error: unknown): boolean {
+  return error instanceof Error && error.name === 'AbortError';
+}
 
-function describe(error: unknown): string {
-  const limit = explainOpenFileLimit(error);
-  if (limit !== null) return limit;
+/** Only an unexpected error gets a stack trace. An OperatorError is a problem that the user can fix. */
+function describeError(error: unknown): string {
+  const openFileAdvice = explainOpenFileLimit(error);
+  if (openFileAdvice !== null) return openFileAdvice;
   if (error instanceof OperatorError) return error.message;
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+  if (error instanceof Error) return error.stack ?? error.message;
+  return String(error);
 }

@@ -1,11 +1,7 @@
 import { formatDuration } from '../base/format-duration.js';
+import { type Paint, alignColumns } from '../base/terminal.js';
 import { findLastResignation, findSickNodes, findStayingLeader } from '../leadership/health.js';
-import {
-  explainUnlistedMembers,
-  memberIdOf,
-  membershipOf,
-  unlistedMembersOf,
-} from '../replicaset/members.js';
+import { explainUnlistedMembers, memberIdOf, membershipOf } from '../replicaset/members.js';
 import {
   describeUnreachable,
   explainNotWritable,
@@ -13,23 +9,23 @@ import {
   type ReplicaSetView,
 } from '../replicaset/view.js';
 import { describeObstacle, describeResignation, describeSicknessReason } from '../tarantool/health-text.js';
-import {
-  describeDeclarationProblem,
-  type ReplicationLink,
-  type ReplicationStream,
-} from '../tarantool/node-status.js';
-import { type Paint, alignColumns } from '../base/terminal.js';
+import { describeDeclarationProblem } from '../tarantool/node-status.js';
+import { renderReplication } from './replication-text.js';
 
-/** The leader, the nodes with their health, replication between each pair, and problems of the declared spaces. */
+/*
+ * Prints a view: the state of one replica set, as polls of its nodes have found it. A "sick" node responds, but reports that it
+ * cannot work properly; a sick leader resigns if it can. A "detour" reaches a node through another node.
+ */
+
+/** The end of a version such as `2.6.0-0-g47aa4e01e`, which names the Git commit. */
+const buildSuffix = /-\d+-g[0-9a-f]+$/;
+
+/** Renders the leader, the nodes with their health, replication between each pair, and problems of the declared spaces. */
 export function renderTopology(name: string, view: ReplicaSetView, paint: Paint): string {
-  const leader = renderLeader(view, paint);
-  const { members, quorum } = membershipOf(view);
-  const majority =
-    quorum === null ? `${view.quorum} of ${view.nodes.length}` : `${quorum} of ${members.length}`;
   return [
-    `${paint('bold', name)}  term ${view.term}, quorum ${majority}, ${leader}`,
+    `${paint('bold', name)}  term ${view.term}, quorum ${describeQuorum(view)}, ${renderLeader(view, paint)}`,
     '',
-    ...renderNodes(view, paint),
+    ...renderNodeTable(view, paint),
     ...explainUnlistedMembers(view).map(({ text, fix }) => paint('red', `!  ${text}: ${fix}`)),
     ...renderHealth(view, paint),
     '',
@@ -38,106 +34,102 @@ export function renderTopology(name: string, view: ReplicaSetView, paint: Paint)
   ].join('\n');
 }
 
+/** Prefers the quorum that the nodes report to the quorum that follows from config.yaml. */
+function describeQuorum(view: ReplicaSetView): string {
+  const { members, quorum } = membershipOf(view);
+  if (quorum === null) return `${view.quorum} of ${view.nodes.length}`;
+  return `${quorum} of ${members.length}`;
+}
+
 function renderLeader(view: ReplicaSetView, paint: Paint): string {
-  const reason = explainNotWritable(view);
-  if (reason !== null) return paint('red', reason);
-  if (findStayingLeader(view.nodes) !== null)
-    return paint('red', `leader ${view.leader}, writes are slow or fail`);
+  const notWritableReason = explainNotWritable(view);
+  if (notWritableReason !== null) return paint('red', notWritableReason);
+
+  const hasSickLeader = findStayingLeader(view.nodes) !== null;
+  if (hasSickLeader) return paint('red', `leader ${view.leader}, writes are slow or fail`);
   return paint('green', `leader ${view.leader}, writable`);
 }
 
-/** One line: whether writes are possible, and what is not healthy. `allNodes` are those of all shards. */
-export function renderSummaryLine(
-  view: ReplicaSetView,
-  paint: Paint,
-  { allNodes = view.nodes } = {},
-): string {
-  const reason = explainNotWritable(view);
-  if (reason !== null) return paint('red', `${reason.charAt(0).toUpperCase()}${reason.slice(1)}`);
-  const reachable = view.nodes.filter(({ reach }) => reach === 'reachable').length;
-  const links = linksOf(view);
-  const broken = links.filter(({ link }) => !isHealthy(link)).length;
-  const orphans = view.nodes.filter(isOrphan).map((node) => node.name);
-  const { declarationProblems: { length: problems } = [] } = view;
-  const differences = differencesOf(allNodes);
-  const unlisted = unlistedMembersOf(view).map(({ id, name }) => name ?? `member ${id}`);
-  const sick = findSickNodes(view.nodes).map(({ name }) => name);
-  const detours = describeDetours(view);
-  const allHealthy =
-    sick.length === 0 &&
-    detours.length === 0 &&
-    reachable === view.nodes.length &&
-    broken === 0 &&
-    orphans.length === 0 &&
-    unlisted.length === 0 &&
-    problems === 0 &&
-    differences.length === 0;
-  const isHeldUp = findStayingLeader(view.nodes) !== null;
-  const color = allHealthy ? 'green' : 'yellow';
-  return paint(
-    isHeldUp ? 'red' : color,
-    `${isHeldUp ? 'Writes are slow or fail' : 'Writable'}: leader ${view.leader}, ${reachable} of ${view.nodes.length} nodes reachable, ` +
-      (broken === 0
-        ? `replication ${links.length === 0 && reachable > 1 ? 'unknown' : 'healthy'}`
-        : `replication broken in ${broken} of ${links.length} rows`) +
-      (sick.length === 0 ? '' : `, sick: ${sick.join(', ')}`) +
-      (detours.length === 0 ? '' : `, detour to ${detours.join(', ')}`) +
-      (orphans.length === 0 ? '' : `, cannot lead yet: ${orphans.join(', ')}`) +
-      (unlisted.length === 0 ? '' : `, not in config.yaml: ${unlisted.join(', ')}`) +
-      (problems === 0 ? '' : `, problems of declared spaces: ${problems}`) +
-      (differences.length === 0 ? '' : `, nodes differ in ${differences.join(' and ')}`),
-  );
-}
+function renderNodeTable(view: ReplicaSetView, paint: Paint): string[] {
+  const headings = [
+    ' ',
+    'node',
+    'uri',
+    'role',
+    'id',
+    'term',
+    'lsn',
+    'version',
+    'package',
+    'declaration',
+    'uptime',
+    '',
+  ];
+  const rows = view.nodes.map((node) => listNodeCells(node, view));
+  const [header = '', ...lines] = alignColumns([headings, ...rows]);
 
-function differencesOf(nodes: readonly NodeView[]): readonly string[] {
-  const statuses = nodes.flatMap(({ reach, status }) => (reach === 'reachable' ? (status ?? []) : []));
-  return Object.entries({
-    package: statuses.map(({ packageVersion }) => packageVersion),
-    declaration: statuses.map(({ declaration }) => declaration?.hash),
-  }).flatMap(([name, values]) => (new Set(values).size > 1 ? name : []));
-}
-
-function renderNodes(view: ReplicaSetView, paint: Paint): string[] {
-  const rows = view.nodes.map((node) => {
-    const status = node.reach === 'reachable' ? node.status : null;
-    return [
-      node.name === view.leader ? '*' : ' ',
-      node.name,
-      node.uri,
-      describeRole(node, view),
-      orDash(memberIdOf(node, view)),
-      orDash(status?.term),
-      status === null || status.lsn < 0 ? '-' : String(status.lsn),
-      orDash(status?.version.replace(/-\d+-g[0-9a-f]+$/, '')),
-      orDash(status?.packageVersion),
-      orDash(status?.declaration?.hash),
-      status?.uptimeSeconds == null ? '-' : formatDuration(status.uptimeSeconds),
-      node.problem ?? '',
-    ];
+  const coloredLines = view.nodes.map((node, index) => {
+    const line = lines[index] ?? '';
+    if (node.name === view.leader) return paint('green', line);
+    return node.reach === 'reachable' ? line : paint('red', line);
   });
-  const [header = '', ...lines] = alignColumns([
-    [' ', 'node', 'uri', 'role', 'id', 'term', 'lsn', 'version', 'package', 'declaration', 'uptime', ''],
-    ...rows,
-  ]);
+  return [paint('dim', header), ...coloredLines];
+}
+
+function listNodeCells(node: NodeView, view: ReplicaSetView): readonly string[] {
+  // The last status of an unreachable node is outdated.
+  const status = node.reach === 'reachable' ? node.status : null;
+  const hasLsn = status !== null && status.lsn >= 0;
+  const uptimeSeconds = status?.uptimeSeconds ?? null;
   return [
-    paint('dim', header),
-    ...lines.map((line, index) => {
-      const node = view.nodes[index];
-      if (node?.name === view.leader) return paint('green', line);
-      return node?.reach === 'reachable' ? line : paint('red', line);
-    }),
+    node.name === view.leader ? '*' : ' ',
+    node.name,
+    node.uri,
+    describeRole(node, view),
+    formatCell(memberIdOf(node, view)),
+    formatCell(status?.term),
+    hasLsn ? String(status.lsn) : '-',
+    formatCell(status?.version.replace(buildSuffix, '')),
+    formatCell(status?.packageVersion),
+    formatCell(status?.declaration?.hash),
+    uptimeSeconds === null ? '-' : formatDuration(uptimeSeconds),
+    node.problem ?? '',
   ];
 }
 
-/** A line for each sick node, for each detour, and for the last resignation. */
+function formatCell(value: string | number | undefined): string {
+  return value === undefined ? '-' : String(value);
+}
+
+function describeRole(node: NodeView, view: ReplicaSetView): string {
+  if (node.reach === 'unknown') return 'unknown';
+  if (node.reach === 'unreachable' || node.status === null) return describeUnreachable(node);
+
+  const { role, readOnlyReason } = node.status;
+  if (role !== 'leader') return isOrphanNode(node) ? `${role}, not ready (orphan)` : role;
+
+  const isWritableLeader = node.name === view.leader;
+  if (isWritableLeader) return role;
+  return readOnlyReason === null ? 'leader, not writable' : `leader, not writable (${readOnlyReason})`;
+}
+
+/** "Orphan" is Tarantool's term for a node that has not yet caught up with its peers. If elected, it would be read-only. */
+export function isOrphanNode({ reach, status }: NodeView): boolean {
+  return reach === 'reachable' && status?.readOnlyReason === 'orphan';
+}
+
+/** Returns a line for each sick node, for each detour, and for the last resignation of a leader. */
 function renderHealth(view: ReplicaSetView, paint: Paint): string[] {
-  const lines = findSickNodes(view.nodes).map(({ name, sickness: { reason, seconds, obstacle } }) => {
+  const lines = findSickNodes(view.nodes).map(({ name, sickness }) => {
+    const { reason, seconds, obstacle } = sickness;
     const text = `!  ${name} is sick: it has had ${describeSicknessReason(reason)} for ${formatDuration(seconds)}`;
     if (obstacle === null) return paint('yellow', text);
     return paint('red', `${text}, but stays the leader: ${describeObstacle(obstacle)}`);
   });
+
   for (const detour of describeDetours(view))
     lines.push(paint('yellow', `!  no direct connection from this host: detour to ${detour}`));
+
   const resignation = findLastResignation(view.nodes);
   if (resignation !== null) {
     const age = formatDuration(resignation.ageSeconds);
@@ -146,65 +138,10 @@ function renderHealth(view: ReplicaSetView, paint: Paint): string[] {
   return lines;
 }
 
-function describeDetours({ nodes }: ReplicaSetView): readonly string[] {
-  return nodes.flatMap(({ name, reach, via }) =>
-    reach === 'reachable' && via !== undefined ? `${name} through ${via}` : [],
-  );
-}
-
-function describeRole(node: NodeView, view: ReplicaSetView): string {
-  if (node.reach === 'unknown') return 'unknown';
-  if (node.reach === 'unreachable' || node.status === null) return describeUnreachable(node);
-  const { role, readOnlyReason } = node.status;
-  if (role !== 'leader' && isOrphan(node)) return `${role}, not ready (orphan)`;
-  if (role !== 'leader' || node.name === view.leader) return role;
-  return `leader, not writable${readOnlyReason === null ? '' : ` (${readOnlyReason})`}`;
-}
-
-/** Tarantool's term for a node that has not yet caught up with the others. If elected, it would be read-only. */
-const isOrphan = ({ reach, status }: NodeView): boolean =>
-  reach === 'reachable' && status?.readOnlyReason === 'orphan';
-
-function linksOf({
-  nodes,
-}: ReplicaSetView): readonly { readonly node: string; readonly link: ReplicationLink }[] {
-  return nodes.flatMap((node) =>
-    node.reach === 'reachable' && node.status !== null
-      ? node.status.replication.map((link) => ({ node: node.name, link }))
-      : [],
-  );
-}
-
-/** One row for each ordered pair, as the node in the first column reports it. */
-function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
-  const links = linksOf(view);
-  if (links.length === 0) return [paint('dim', 'Replication unknown: no node reports it')];
-  const [header = '', ...lines] = alignColumns([
-    [' ', 'node', 'peer', 'upstream (from peer)', 'downstream (to peer)', ''],
-    ...links.map(({ node, link }) => [
-      isHealthy(link) ? ' ' : '!',
-      node,
-      link.peer,
-      describeStream(link.upstream),
-      describeStream(link.downstream),
-      explainLink(link, view),
-    ]),
-  ]);
-  return [
-    paint('dim', header),
-    ...lines.map((line, index) => {
-      const link = links[index]?.link;
-      return link === undefined || isHealthy(link) ? line : paint('red', line);
-    }),
-  ];
-}
-
-/** A link to a failed peer is no fault of the node that reports it. */
-function explainLink(link: ReplicationLink, { nodes }: ReplicaSetView): string {
-  const message = link.upstream?.message ?? link.downstream?.message ?? '';
-  const isPeerDown =
-    !isHealthy(link) && nodes.some(({ name, reach }) => name === link.peer && reach === 'unreachable');
-  return isPeerDown ? `${message} (check ${link.peer} first)`.trimStart() : message;
+/** Returns a phrase for each node that this host reaches only through another node. */
+export function describeDetours({ nodes }: ReplicaSetView): readonly string[] {
+  const relayedNodes = nodes.filter(({ reach, via }) => reach === 'reachable' && via !== undefined);
+  return relayedNodes.map(({ name, via }) => `${name} through ${via}`);
 }
 
 function renderDeclarationProblems({ declarationProblems = [] }: ReplicaSetView, paint: Paint): string[] {
@@ -214,17 +151,3 @@ function renderDeclarationProblems({ declarationProblems = [] }: ReplicaSetView,
   );
   return ['', paint('dim', '   problems of the spaces in config.yaml'), ...lines];
 }
-
-const isHealthy = ({ upstream, downstream }: ReplicationLink): boolean =>
-  [upstream, downstream].every((stream) => stream?.status === 'follow' || stream?.status === 'sync');
-
-function describeStream(stream: ReplicationStream | null): string {
-  if (stream === null) return 'none';
-  const { status, lagSeconds, idleSeconds } = stream;
-  if (status === 'follow' || status === 'sync') {
-    return lagSeconds === null ? status : `${status}, lag ${formatDuration(lagSeconds)}`;
-  }
-  return idleSeconds === null ? status : `${status}, idle for ${formatDuration(idleSeconds)}`;
-}
-
-const orDash = (value: string | number | undefined): string => (value === undefined ? '-' : String(value));

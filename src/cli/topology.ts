@@ -1,82 +1,83 @@
-import { systemClock, timeoutSignal } from '../base/clock.js';
+import { ClusterConnection, hasPolledAllNodes } from '../admin/cluster-connection.js';
+import { openTerminal, type Paint } from '../base/terminal.js';
 import type { Configuration } from '../config/configuration.js';
-import { silentLog } from '../observability/log.js';
-import { nodeOpenerOf } from '../select-only/plain-node.js';
 import { memberIdOf, unlistedMembersOf } from '../replicaset/members.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
-import { waitForViews } from '../shards/observed-shards.js';
-import { OpenShards } from '../shards/open-shards.js';
-import { openTerminal, type Paint } from '../base/terminal.js';
 import { renderBuckets } from './buckets-text.js';
+import type { CommandArguments } from './command-arguments.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
-import { renderSummaryLine, renderTopology } from './topology-text.js';
+import { exitCodes } from './exit-codes.js';
+import type { Shutdown } from './run-command.js';
+import { renderSummaryLine } from './topology-summary.js';
+import { renderTopology } from './topology-text.js';
 
-/** Healthy nodes respond in milliseconds; a frozen one is detected after a second. */
+/** The observed state of one replica set. A cluster without sharding is a single shard. */
+interface ShardView {
+  readonly name: string;
+  readonly view: ReplicaSetView;
+}
+
+/** Healthy nodes respond in milliseconds; a frozen node is detected after a second. */
 const timeoutMs = 2_000;
 
-const isComplete = ({ state, nodes }: ReplicaSetView) =>
-  state === 'led' && nodes.every(({ reach }) => reach !== 'unknown');
-
-/** `employee-gateway topology`: queries the nodes directly. Resolves to the exit code. */
-export async function topology(
-  signal: AbortSignal,
-  options: readonly string[],
-  environmentFile?: string,
+/** `employee-gateway topology`: asks the nodes, not a gateway, for their state. Fails unless each replica set accepts writes. */
+export async function runTopologyCommand(
+  args: CommandArguments,
+  { signal }: Pick<Shutdown, 'signal'>,
 ): Promise<number> {
-  const configuration = await readCommandConfiguration(environmentFile);
+  const configuration = await readCommandConfiguration(args.environmentFile);
   printWarnings(configuration);
-  const shards = await readViews(configuration, signal);
+
+  const shards = await observeShards(configuration, signal);
+  // Buckets are the partitions of the rows that are spread over the shards. Without sharding there are none.
   const { bucketCount } = configuration.cluster;
-  const report = bucketCount === null ? null : reportBuckets(bucketCount, shards);
+  const bucketReport = bucketCount === null ? null : reportBuckets(bucketCount, shards);
+
   const terminal = openTerminal(process.stdout, process.env);
-  terminal.say(options.includes('--json') ? toJson(shards, report) : toText(shards, report, terminal.paint));
-  return shards.every(({ view }) => explainNotWritable(view) === null) ? 0 : 1;
+  terminal.say(
+    args.has('--json') ? renderJson(shards, bucketReport) : renderText(shards, bucketReport, terminal.paint),
+  );
+
+  const isWritable = shards.every(({ view }) => explainNotWritable(view) === null);
+  return isWritable ? exitCodes.success : exitCodes.failure;
 }
 
-type ShardViews = readonly { readonly name: string; readonly view: ReplicaSetView }[];
-
-async function readViews(
-  { settings, cluster, login }: Configuration,
+/** Polls until each replica set has a leader and all nodes are known, or until the timeout. */
+async function observeShards(
+  configuration: Configuration,
   signal: AbortSignal,
-): Promise<ShardViews> {
-  const shards = new OpenShards({
-    ...settings,
-    ...login,
-    cluster,
-    createNodeOpener: () => nodeOpenerOf(cluster),
-    clock: systemClock,
-    log: silentLog,
-  });
-  try {
-    shards.start();
-    await waitForViews(shards, isComplete, timeoutSignal(timeoutMs, signal)).catch(() => {});
-  } finally {
-    await shards.stop();
-  }
-  return shards.all.map(({ name, replicaSet: { view } }) => ({ name, view }));
+): Promise<readonly ShardView[]> {
+  const connection = new ClusterConnection(configuration);
+  await connection.runConnected(() => connection.waitUntil(isSettled, { timeoutMs, signal }));
+  return connection.shards.all.map(({ name, replicaSet }) => ({ name, view: replicaSet.view }));
 }
 
-function toText(shards: ShardViews, report: BucketReport | null, paint: Paint): string {
+function isSettled(view: ReplicaSetView): boolean {
+  return view.state === 'led' && hasPolledAllNodes(view);
+}
+
+function renderText(shards: readonly ShardView[], bucketReport: BucketReport | null, paint: Paint): string {
   const allNodes = shards.flatMap(({ view }) => view.nodes);
-  return [
-    ...shards.flatMap(({ name, view }) => [
-      renderTopology(name, view, paint),
-      renderSummaryLine(view, paint, { allNodes }),
-    ]),
-    ...(report === null ? [] : [renderBuckets(report, paint)]),
-  ].join('\n\n');
+  const paragraphs = shards.flatMap(({ name, view }) => [
+    renderTopology(name, view, paint),
+    renderSummaryLine(view, paint, { allNodes }),
+  ]);
+  if (bucketReport !== null) paragraphs.push(renderBuckets(bucketReport, paint));
+  return paragraphs.join('\n\n');
 }
 
-function toJson(views: ShardViews, report: BucketReport | null): string {
+/** Without sharding, the JSON is the only replica set. With sharding, it is `{ shards, buckets }`. */
+function renderJson(views: readonly ShardView[], bucketReport: BucketReport | null): string {
   const shards = views.map(({ name, view }) => ({
     name,
     ...view,
     nodes: view.nodes.map((node) => ({ id: memberIdOf(node, view) ?? null, ...node })),
     unlistedMembers: unlistedMembersOf(view),
   }));
-  if (report === null) return JSON.stringify(shards[0], null, 2);
-  const { count, toMove, isMoving, missing, duplicated } = report;
+  if (bucketReport === null) return JSON.stringify(shards[0], null, 2);
+
+  const { count, toMove, isMoving, missing, duplicated } = bucketReport;
   const buckets = { count, toMove, isMoving, missing: missing.toString(), duplicated: duplicated.toString() };
   return JSON.stringify({ shards, buckets }, null, 2);
 }

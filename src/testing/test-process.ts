@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DevelopmentTokens } from '../auth/development-tokens.js';
 import { viewerSchema } from '../auth/viewer.js';
-import { waitForFirstResponse } from '../cli/start.js';
+import { waitForFirstResponse } from '../cli/first-response.js';
 import { systemClock, timeoutSignal } from '../base/clock.js';
 import { accessModeOf } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';

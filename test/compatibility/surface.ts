@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { check } from '../../src/cli/check.js';
-import { commands } from '../../src/cli/command-line.js';
-import { topology } from '../../src/cli/topology.js';
+import { runCheckCommand } from '../../src/cli/check.js';
+import { CommandArguments } from '../../src/cli/command-arguments.js';
+import { commandsByName } from '../../src/cli/commands.js';
+import { runTopologyCommand } from '../../src/cli/topology.js';
 import { deprecatedSettings } from '../../src/base/deprecated-names.js';
 import { packageRoot } from '../../src/base/package-root.js';
 import { exportedNames } from '../support/exported-names.js';
@@ -23,6 +24,7 @@ function get(path: string): string {
 }
 
 const never = new AbortController().signal;
+const jsonArguments = new CommandArguments([], [{ name: '--json' }]);
 
 /** What programs and operators can name, beside the GraphQL schema: one sorted line for each name. */
 export async function readSurface(gateway: {
@@ -31,14 +33,16 @@ export async function readSurface(gateway: {
   readonly environment: Readonly<Record<string, string>>;
 }): Promise<readonly string[]> {
   const lines = [
-    ...Object.entries(commands).flatMap(([name, { options }]) =>
+    ...[...commandsByName].flatMap(([name, { options }]) =>
       ['', ...Object.keys(options)].map((option) => `command ${name} ${option}`.trim()),
     ),
     ...tableIn('docs/errors.md').map(([code]) => `error code ${code}`),
     ...settingLines(),
     ...exportedNames.map((name) => `export ${name}`),
-    ...(await keyLines('check', gateway.environment, () => check(['--json']))),
-    ...(await keyLines('topology', gateway.environment, () => topology(never, ['--json']))),
+    ...(await keyLines('check', gateway.environment, () => runCheckCommand(jsonArguments))),
+    ...(await keyLines('topology', gateway.environment, () =>
+      runTopologyCommand(jsonArguments, { signal: never }),
+    )),
     ...(await metricLines(gateway.metricsUrl)),
     ...(await routeLines(gateway.url)),
   ];

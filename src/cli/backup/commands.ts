@@ -1,21 +1,28 @@
-import { environmentOption, operatorOptions, type Commands } from '../command.js';
+import { type CommandDefinitions, environmentOption, operatorOptions } from '../command.js';
 import { restoreOptions } from './restore-options.js';
 
-export const backupCommands = {
+export const backupCommands: CommandDefinitions = {
   backup: {
-    summary: 'Copy the data of the running cluster into a new folder, and verify it',
-    operands: ['FOLDER'],
+    summary: 'Copy the data of the running cluster, and verify the copy',
+    operands: { '<folder>': 'A new folder, or the existing backup to inspect' },
     options: {
-      '--verify': 'Verify an existing backup instead, and show what it holds. Needs no cluster',
-      '--declaration': 'Print the spaces of config.yaml with which an existing backup was made instead',
+      '--verify': {
+        description: 'Verify an existing backup instead, and show what it holds. Needs no cluster',
+      },
+      '--declaration': {
+        description: 'Print the spaces of config.yaml with which an existing backup was made instead',
+      },
       ...operatorOptions,
     },
-    run: async ({ signal }, args) => (await import('./backup.js')).backup(signal, args),
+    example: 'backup backups/monday',
+    load: async () => (await import('./backup.js')).runBackupCommand,
   },
   restore: {
-    summary: 'Write the data of these nodes, or of all, from a backup into DATA_DIR. Overwrites nothing',
-    operands: ['BACKUP', '[NODE...]'],
+    summary: 'Write the data of nodes from a backup into DATA_DIR',
+    details: 'Overwrites nothing.',
+    operands: { '<backup>': 'The folder of the backup', '[node...]': 'The nodes to restore (default: all)' },
     options: { ...restoreOptions, ...environmentOption },
-    run: async ({ signal }, args) => (await import('./restore.js')).restore(signal, args),
+    example: 'restore backups/monday instance001',
+    load: async () => (await import('./restore.js')).runRestoreCommand,
   },
-} satisfies Commands;
+};

@@ -1,40 +1,53 @@
 import { resolve } from 'node:path';
+import type { Opening } from '../../admin/backup/scratch-copy.js';
+import { OperatorError } from '../../base/errors.js';
+import { openTerminal, type Terminal } from '../../base/terminal.js';
 import { readSettings } from '../../config/configuration.js';
 import type { Settings } from '../../config/settings.js';
-import { OperatorError } from '../../base/errors.js';
-import type { Opening } from '../../admin/backup/scratch-copy.js';
 import { findTarantool } from '../../node-setup/tarantool-binary.js';
-import { openTerminal, type Terminal } from '../../base/terminal.js';
-import { environmentFileOf, type Arguments } from '../command.js';
+import type { CommandArguments } from '../command-arguments.js';
 import { readEnvironment } from '../environment-file.js';
+import { exitCodes } from '../exit-codes.js';
 import { readOrReport } from '../run-command.js';
 
-export interface LocalFiles extends Opening {
+/** The folder of a backup, with the Tarantool executable that can open its files on this machine. */
+export interface LocalBackup extends Opening {
   readonly settings: Settings;
   readonly terminal: Terminal;
 }
 
-/** Runs a command that opens a backup on this machine, which needs no login. Resolves to its exit code, or to 2 for invalid settings. */
-export async function withLocalFiles(
+/** Runs a command whose first operand is the folder of a backup. Needs no connection to the nodes. Resolves to the exit code. */
+export async function runOnLocalBackup(
+  args: CommandArguments,
   signal: AbortSignal,
-  args: Arguments,
-  run: (local: LocalFiles) => Promise<number>,
+  command: (backup: LocalBackup) => Promise<number>,
 ): Promise<number> {
-  const local = await readOrReport(async () => {
-    // The environment file of a node has only its passwords.
-    const { settings } = await readSettings(
-      Object.assign(process.env, await readEnvironment(environmentFileOf(args))),
-    );
-    const search = { wanted: settings.tarantool, searchPath: process.env['PATH'] ?? '' };
-    return { settings, tarantool: await findTarantool({ ...search, install: async () => false }) };
-  });
-  if (local === null) return 2;
+  const settings = await readOrReport(() => readMergedSettings(args.environmentFile));
+  if (settings === null) return exitCodes.invalidUsage;
+  const tarantool = await readOrReport(() => findInstalledTarantool(settings));
+  if (tarantool === null) return exitCodes.invalidUsage;
+
+  const [folder = ''] = args.operands;
   const terminal = openTerminal(process.stdout, process.env);
-  return run({ ...local, folder: resolve(args.operands[0] ?? ''), terminal, signal }).catch(
-    (cause: unknown) => {
-      throw signal.aborted
-        ? new OperatorError('Interrupted', ['the command can be repeated'], { cause })
-        : cause;
-    },
-  );
+  try {
+    return await command({ settings, tarantool, folder: resolve(folder), terminal, signal });
+  } catch (cause) {
+    if (!signal.aborted) throw cause;
+    throw new OperatorError('Interrupted', ['the command can be repeated'], { cause });
+  }
+}
+
+/** Adds the variables of the file to `process.env`. They cannot replace it: the environment file of a node has only passwords. */
+async function readMergedSettings(environmentFile: string | undefined): Promise<Settings> {
+  Object.assign(process.env, await readEnvironment(environmentFile));
+  const { settings } = await readSettings(process.env);
+  return settings;
+}
+
+function findInstalledTarantool(settings: Settings) {
+  return findTarantool({
+    wanted: settings.tarantool,
+    searchPath: process.env['PATH'] ?? '',
+    install: async () => false,
+  });
 }

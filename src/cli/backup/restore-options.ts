@@ -1,39 +1,44 @@
-import { ConfigError } from '../../base/errors.js';
 import type { RestoreChoices } from '../../admin/backup/restore-nodes.js';
-import { type Arguments, valueOf } from '../command.js';
+import { ConfigError } from '../../base/errors.js';
+import type { CommandArguments } from '../command-arguments.js';
+import type { OptionDefinitions } from '../command.js';
 
-/** More rows than most spaces get between two backups, and small enough for clients that keep ids in 32 bits. */
+/**
+ * After a restore, generated ids skip this many numbers, so that ids given out since the backup are not used again. The default is
+ * more rows than most spaces get between two backups, and small enough for clients that keep ids in 32 bits.
+ */
 const defaultIdGap = 1_000_000;
-/** A thousand restores with this gap use a ninth of all ids. */
+/** A thousand restores with this gap use a ninth of the 2^53 possible ids. */
 const maxIdGap = 1e12;
 
 /** The options of `restore` and `start --from`. */
-export const restoreOptions = {
-  '--hide': [
-    'Allow config.yaml to hide the space or space.field of the backup that follows. Repeatable',
-    'a space, or space.field',
-  ],
-  '--erase': [
-    'Allow `removed` to erase the space.field of the backup that follows. Repeatable',
-    'space.field',
-  ],
-  '--ignore-obstacles': 'Restore although the rows do not fit config.yaml. Such a space may not be served',
-  '--id-gap': [
-    `Skip as many generated ids as follows, instead of ${defaultIdGap}. The same on each host`,
-    'a number',
-  ],
-} as const;
+export const restoreOptions: OptionDefinitions = {
+  '--hide': {
+    placeholder: 'space[.field]',
+    description: 'Allow config.yaml to hide this space or field of the backup. Repeatable',
+  },
+  '--erase': {
+    placeholder: 'space.field',
+    description: 'Allow `removed` in config.yaml to erase this field of the backup. Repeatable',
+  },
+  '--ignore-obstacles': {
+    description: 'Restore although the rows do not fit config.yaml. Such a space may not be served',
+  },
+  '--id-gap': {
+    placeholder: 'count',
+    description: 'Skip this many generated ids. Must be the same on each host',
+    default: defaultIdGap,
+  },
+};
 
 /** @throws ConfigError */
-export function parseRestoreChoices(args: Arguments): RestoreChoices {
-  const listValues = (option: string): readonly string[] =>
-    args.values.filter(([name]) => name === option).map(([, value]) => value);
+export function parseRestoreChoices(args: CommandArguments): RestoreChoices {
   const consent = {
-    hide: listValues('--hide'),
-    erase: listValues('--erase'),
-    ignoresObstacles: args.options.includes('--ignore-obstacles'),
+    hide: args.getValues('--hide'),
+    erase: args.getValues('--erase'),
+    ignoresObstacles: args.has('--ignore-obstacles'),
   };
-  return { consent, idGap: parseIdGap(valueOf(args, '--id-gap')) };
+  return { consent, idGap: parseIdGap(args.getValue('--id-gap')) };
 }
 
 function parseIdGap(text: string | undefined): number {

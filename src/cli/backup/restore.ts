@@ -1,39 +1,53 @@
-import { readClusterConfig } from '../../config/cluster-config.js';
+import { planRestoration } from '../../admin/backup/restore-nodes.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { OperatorError } from '../../base/errors.js';
-import { planRestoration } from '../../admin/backup/restore-nodes.js';
-import { createNodeDirectories } from '../../node-setup/data-directory.js';
+import { readClusterConfig, type ClusterDefinition } from '../../config/cluster-config.js';
 import { lockDirectory } from '../../local/locks.js';
-import type { Arguments } from '../command.js';
-import { readOrReport } from '../run-command.js';
-import { withLocalFiles } from './local-files.js';
+import { createNodeDirectories } from '../../node-setup/data-directory.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import { readOrReport, type Shutdown } from '../run-command.js';
+import { runOnLocalBackup } from './local-files.js';
 import { parseRestoreChoices } from './restore-options.js';
 
-/** `employee-gateway restore`. Resolves to the exit code. */
-export const restore = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  withLocalFiles(signal, args, async (local) => {
-    const choices = await readOrReport(async () => parseRestoreChoices(args));
-    if (choices === null) return 2;
-    const { clusterConfig, dataDir } = local.settings;
+/** `employee-gateway restore`: writes the data directories of nodes on this host from a backup. */
+export function runRestoreCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnLocalBackup(args, signal, async (backup) => {
+    const choices = await readOrReport(() => parseRestoreChoices(args));
+    if (choices === null) return exitCodes.invalidUsage;
+
+    const { terminal } = backup;
+    const { clusterConfig, dataDir } = backup.settings;
     const cluster = await readClusterConfig(clusterConfig);
-    const all = cluster.nodes.map(({ name }) => name);
-    const names = args.operands.length > 1 ? args.operands.slice(1) : all;
-    const unknown = names.find((name) => !all.includes(name));
-    if (unknown !== undefined)
-      throw new OperatorError(`${cluster.path} has no node ${JSON.stringify(unknown)}`, [
-        `use ${all.join(', ')}`,
-      ]);
-    const write = await planRestoration(names, { ...local, ...choices, cluster, dataDir });
-    await createNodeDirectories(dataDir, names);
-    const releases = new DisposeStack();
+    const nodeNames = selectNodes(args.operands.slice(1), cluster);
+    const writeNodeData = await planRestoration(nodeNames, { ...backup, ...choices, cluster, dataDir });
+    await createNodeDirectories(dataDir, nodeNames);
+
+    const locks = new DisposeStack();
     try {
-      await lockDirectory(dataDir, { cluster, releases });
-      const restored = await write();
-      if (restored.length > 0)
-        local.terminal.say(`Restored ${restored.join(', ')} of ${cluster.path} in ${dataDir}`);
+      await lockDirectory(dataDir, { cluster, releases: locks });
+      const restoredNodes = await writeNodeData();
+      if (restoredNodes.length > 0)
+        terminal.say(`Restored ${restoredNodes.join(', ')} of ${cluster.path} in ${dataDir}`);
     } finally {
-      await releases.releaseAll();
+      await locks.releaseAll();
     }
-    local.terminal.say('When every host has its data, start the nodes, and run check');
-    return 0;
+
+    terminal.say('When every host has its data, start the nodes, and run check');
+    return exitCodes.success;
   });
+}
+
+/**
+ * Returns the given names, or the names of all nodes if none is given.
+ * @throws OperatorError for an unknown name
+ */
+function selectNodes(givenNames: readonly string[], cluster: ClusterDefinition): readonly string[] {
+  const allNames = cluster.nodes.map(({ name }) => name);
+  const unknownName = givenNames.find((name) => !allNames.includes(name));
+  if (unknownName !== undefined)
+    throw new OperatorError(`${cluster.path} has no node ${JSON.stringify(unknownName)}`, [
+      `use ${allNames.join(', ')}`,
+    ]);
+  return givenNames.length > 0 ? givenNames : allNames;
+}

@@ -4,37 +4,64 @@ import type { Space } from '../../records/model/space.js';
 import type { Author } from '../../records/query/history.js';
 import type { PastChange } from '../../records/store/changes/history.js';
 
+/* Formats entries of the change log. Their values come from users, and must not be able to control the operator's terminal. */
+
+/** Longer values are cut, so that a change stays about one line. */
 const maxValueLength = 60;
+/** Control characters, and characters that change the direction of text. */
+const unsafeCharacters = /[\p{Cc}\p{Bidi_Control}]/gu;
+/** Letters, digits, and the punctuation that is usual in ids and user names. */
+const plainText = /^[\p{L}\p{N}_.:@|/+-]+$/u;
 
-/** JSON in which no character controls a terminal. */
-export const toJson = (value: unknown): string =>
-  JSON.stringify(value, (_, each: unknown) => (typeof each === 'bigint' ? String(each) : each)).replaceAll(
-    /[\p{Cc}\p{Bidi_Control}]/gu,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+/** Returns JSON in which unsafe characters are escaped, and bigints are strings. */
+export function toTerminalSafeJson(value: unknown): string {
+  const json = JSON.stringify(value, (_key, item: unknown) =>
+    typeof item === 'bigint' ? String(item) : item,
   );
-
-/** An id or a subject, quoted if it is no plain word. */
-export const word = (text: string): string => (/^[\p{L}\p{N}_.:@|/+-]+$/u.test(text) ? text : toJson(text));
-
-export const authorText = (author: Author | null): string =>
-  author === null ? 'a direct write' : `${word(author.subject)} (${word(author.operation)})`;
-
-export const transactionText = ({ at, author, transaction }: PastChange): string =>
-  `${at.toISOString()}  ${authorText(author)}  transaction ${transaction}`;
-
-export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
-
-/** Such as `salary: 5000 -> 5500`; all values of a row that comes or goes. */
-export function differenceText(space: Space, from: Row | null, to: Row | null): string {
-  const rows = [from, to].filter((row) => row !== null);
-  return changedFields(space, from, to)
-    .filter(({ isKey }) => !isKey)
-    .map(
-      (field) =>
-        `${field.graphqlName}: ${rows.map((row) => shorten(toJson(valueIn(row, field)))).join(' -> ')}`,
-    )
-    .join(', ');
+  return json.replaceAll(unsafeCharacters, toUnicodeEscape);
 }
 
-const shorten = (text: string): string =>
-  text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text;
+function toUnicodeEscape(character: string): string {
+  const hexCode = character.charCodeAt(0).toString(16);
+  return `\\u${hexCode.padStart(4, '0')}`;
+}
+
+/** Returns an id or a name as it is, or as a JSON string if it has spaces or unusual characters. */
+export function quoteUnlessPlain(text: string): string {
+  return plainText.test(text) ? text : toTerminalSafeJson(text);
+}
+
+/** The author is null for a write that has bypassed the gateway. */
+export function renderAuthor(author: Author | null): string {
+  if (author === null) return 'a direct write';
+  return `${quoteUnlessPlain(author.subject)} (${quoteUnlessPlain(author.operation)})`;
+}
+
+/** Returns the time, author and id of the transaction that has made a change. */
+export function renderTransaction({ at, author, transaction }: PastChange): string {
+  return `${at.toISOString()}  ${renderAuthor(author)}  transaction ${transaction}`;
+}
+
+/** Returns a phrase such as `1 row` or `1500 rows`. */
+export function countNoun(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
+}
+
+/**
+ * Lists the changed fields apart from the primary key, such as `salary: 5000 -> 5500`. `before` is null for an added row, and
+ * `after` for a removed row; each field then has a single value.
+ */
+export function renderRowDifference(space: Space, before: Row | null, after: Row | null): string {
+  const versions = [before, after].filter((row) => row !== null);
+  const fields = changedFields(space, before, after).filter(({ isKey }) => !isKey);
+  const differences = fields.map((field) => {
+    const values = versions.map((row) => renderValue(valueIn(row, field)));
+    return `${field.graphqlName}: ${values.join(' -> ')}`;
+  });
+  return differences.join(', ');
+}
+
+function renderValue(value: unknown): string {
+  const json = toTerminalSafeJson(value);
+  return json.length > maxValueLength ? `${json.slice(0, maxValueLength)}…` : json;
+}

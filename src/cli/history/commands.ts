@@ -1,42 +1,73 @@
-import { environmentOption, operatorOptions, type Commands } from '../command.js';
+import {
+  type CommandDefinitions,
+  environmentOption,
+  operatorOptions,
+  type OptionDefinitions,
+} from '../command.js';
+import { defaultListLimit } from './limit.js';
 
-const selectionOptions = {
-  '--since': ['From this time on, such as 2026-01-31T12:00Z, or 15m, 2h or 1d ago', 'a time'],
-  '--until': ['Up to this time', 'a time'],
-  '--subject': ['Only the changes of this user', 'a subject'],
-  '--operation': ['Only those of this mutation, such as removeEmployees, or of import', 'a name'],
-  '--kind': ['Only rows that were added, updated or removed', 'added, updated or removed'],
-  '--transaction': ['Only those of the transaction with this id', 'an id that history shows'],
-} as const;
+/** The options that select entries of the change log. */
+const selectionOptions: OptionDefinitions = {
+  '--since': {
+    placeholder: 'time',
+    description: 'From this time on, such as 2026-01-31T12:00Z, or 15m, 2h or 1d ago',
+  },
+  '--until': { placeholder: 'time', description: 'Up to this time' },
+  '--subject': { placeholder: 'subject', description: 'Only the changes of this user' },
+  '--operation': {
+    placeholder: 'name',
+    description: 'Only the changes of this mutation, such as removeEmployees, or of import',
+  },
+  '--kind': { placeholder: 'kind', description: 'Only rows that were added, updated or removed' },
+  '--transaction': {
+    placeholder: 'id',
+    description: 'Only the changes of this transaction, whose id history shows',
+  },
+};
 
-export const historyCommands = {
+/** The commands that work with the change log, in which the nodes record each write. */
+export const historyCommands: CommandDefinitions = {
   history: {
-    summary: 'Show the last changes of a space or a row, and who has made them',
-    operands: ['SPACE', '[ID]'],
+    summary: 'Show the last changes of a space or row, and their authors',
+    operands: {
+      '<space>': 'The name of the space',
+      '[id]': 'Only this row. Write -- before an id that begins with a dash',
+    },
     options: {
       ...selectionOptions,
-      '--limit': ['Show this many changes instead of 50', 'a number'],
-      '--json': 'Print JSON Lines, with whole rows',
+      '--limit': { placeholder: 'count', description: 'Show this many changes', default: defaultListLimit },
+      '--json': { description: 'Print JSON Lines, with whole rows' },
       ...environmentOption,
     },
-    run: async ({ signal }, args) => (await import('./history.js')).history(signal, args),
+    example: 'history employees 7 --since 2h',
+    load: async () => (await import('./history.js')).runHistoryCommand,
   },
   undo: {
-    summary:
-      'Show how changes would be put back, with the rest of their transactions. Exit code 1: some rows stay',
-    operands: ['SPACE', '[ID]'],
+    summary: 'Take back changes, with the rest of their transactions',
+    details:
+      'Needs --since or --transaction. Without --apply, it only shows what it would do. Exit code 1: some rows stay as they are.',
+    operands: {
+      '<space>': 'The name of the space',
+      '[id]': 'Only this row. Write -- before an id that begins with a dash',
+    },
     options: {
       ...selectionOptions,
-      '--apply': 'Put them back',
-      '--limit': ['List this many rows instead of 50', 'a number'],
+      '--apply': { description: 'Put the rows back' },
+      '--limit': { placeholder: 'count', description: 'List this many rows', default: defaultListLimit },
       ...operatorOptions,
     },
-    run: async ({ signal }, args) => (await import('./undo.js')).undo(signal, args),
+    example: 'undo employees --since 15m --kind removed',
+    load: async () => (await import('./undo.js')).runUndoCommand,
   },
   erase: {
-    summary: 'Erase the copies of removed rows from the change log and from stored results',
-    operands: ['SPACE', 'ID...'],
+    summary: 'Erase the remaining copies of removed rows',
+    details: 'The copies are in the change log and in the stored results of writes.',
+    operands: {
+      '<space>': 'The name of the space',
+      '<id...>': 'The removed rows. Write -- before ids that begin with a dash',
+    },
     options: operatorOptions,
-    run: async ({ signal }, args) => (await import('./erase.js')).erase(signal, args),
+    example: 'erase employees 7 12',
+    load: async () => (await import('./erase.js')).runEraseCommand,
   },
-} satisfies Commands;
+};

@@ -1,75 +1,103 @@
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { OperatorError } from '../../base/errors.js';
-import type { Transfer } from '../../import-export/file-job.js';
 import { readChanges, unlessUnrecorded, valueIn } from '../../admin/history/selection.js';
 import type { Step } from '../../admin/node-steps.js';
+import { OperatorError } from '../../base/errors.js';
+import type { Transfer } from '../../import-export/file-job.js';
 import { formatId, parseId, type Id } from '../../records/model/ids.js';
 import { findSpace } from '../../records/model/space.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import { rowById } from '../../records/query/read.js';
-import type { Arguments } from '../command.js';
-import { withTransfer } from '../import-export/open-file-job.js';
-import { asOperator } from '../admin-connection.js';
-import { counted, word } from './change-text.js';
+import type { OperatorSession } from '../cluster-command.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import type { Shutdown } from '../run-command.js';
+import { runOnSpaceAsOperator } from '../space-command.js';
+import { countNoun, quoteUnlessPlain } from './change-text.js';
 
-/** The results of operator/erasure.lua. */
-const counts = z.array(z.object({ changes: z.number(), results: z.number() }));
+/** The replies of operator/erasure.lua, one for each shard: the number of erased copies by their place. */
+const erasedCountsSchema = z.array(z.object({ changes: z.number(), results: z.number() }));
 
-/** `employee-gateway erase`. Resolves to the exit code. */
-export const erase = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  asOperator(signal, args, ({ nodes, terminal }) =>
-    withTransfer(signal, args, async (source) => {
-      const { space } = source;
-      const ids = args.operands.slice(1).map((text) => parseId(space, text, 'ID'));
-      await assertRemoved(ids, source);
-      const request = { hash: space.declarationHash, space: space.name, ids };
-      const onLeaders = (step: Step) =>
-        Promise.all(
-          nodes.shards.all.map(async (shard) => (await nodes.onLeader(shard, step, request)).result),
-        );
-      const buckets = await onLeaders('erasure.buckets');
-      const erased = counts.parse(await terminal.during('Erasing', onLeaders('erasure.erase')));
-      if (!isDeepStrictEqual(await onLeaders('erasure.buckets'), buckets))
-        throw new OperatorError('A bucket has moved meanwhile, and can still have a copy', [
-          'repeat the command',
-        ]);
-      const total = (key: 'changes' | 'results') => erased.reduce((sum, each) => sum + each[key], 0);
-      terminal.say(
-        `Erased ${counted(total('changes'), 'change')} and ${counted(total('results'), 'stored result')}`,
-      );
-      if (total('changes') + total('results') === 0)
-        terminal.say('There was no copy. Unless you repeat the command, check the space and the id');
-      for (const line of await findRemovedReferrers(ids, source))
-        terminal.say(terminal.paint('yellow', line));
-      terminal.say('The files of the nodes and backups keep their copies for longer: docs/erasure.md');
-      return 0;
-    }),
+/**
+ * `employee-gateway erase`: after a row is removed, the nodes still have copies of it in the change log, and in the results that
+ * they store for retries of writes. This command erases these copies.
+ */
+export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnSpaceAsOperator(args, signal, async (job, session) => {
+    const { terminal } = session;
+    const ids = args.operands.slice(1).map((text) => parseId(job.space, text, 'ID'));
+    await assertRemoved(ids, job);
+
+    const { changes, results } = await eraseCopies(ids, job, session);
+    terminal.say(`Erased ${countNoun(changes, 'change')} and ${countNoun(results, 'stored result')}`);
+    if (changes + results === 0)
+      terminal.say('There was no copy. Unless you repeat the command, check the space and the id');
+
+    for (const warning of await warnOfRemovedReferrers(ids, job))
+      terminal.say(terminal.paint('yellow', warning));
+    terminal.say('The files of the nodes and backups keep their copies for longer: docs/erasure.md');
+    return exitCodes.success;
+  });
+}
+
+/** Rejects with OperatorError if one of the rows still exists. */
+async function assertRemoved(ids: readonly Id[], job: Transfer): Promise<void> {
+  const { space } = job;
+  const store = await job.nextBatch();
+  const rows = await Promise.all(ids.map((id) => store.read(rowById(space, id, leaderMode))));
+
+  const existingIds = ids.filter((_id, index) => rows[index] !== null);
+  const problems = existingIds.map(
+    (id) => `${space.name} ${quoteUnlessPlain(formatId(id))} exists: remove it first`,
   );
-
-async function assertRemoved(ids: readonly Id[], source: Transfer): Promise<void> {
-  const store = await source.nextBatch();
-  const rows = await Promise.all(ids.map((id) => store.read(rowById(source.space, id, leaderMode))));
-  const problems = ids
-    .filter((_, place) => rows[place] !== null)
-    .map((id) => `${source.space.name} ${word(formatId(id))} exists: remove it first`);
   if (problems.length > 0) throw new OperatorError('Nothing was erased', problems);
 }
 
-/** Such as the rows of a cascade. Only the operator knows whether they must be erased, too. */
-async function findRemovedReferrers(ids: readonly Id[], source: Transfer): Promise<readonly string[]> {
-  const [erased, lines] = [new Set(ids.map(formatId)), new Set<string>()];
-  for (const { space: name, field } of source.space.referrers) {
-    const space = findSpace(name, source.context.spaces);
-    if (space.renamedTo !== null) continue;
-    const log = await readChanges(source, { space, filter: {}, kind: 'REMOVED' }).catch(unlessUnrecorded);
-    const found = new Set(
-      log?.changes
-        .filter(({ previous }) => erased.has(formatId(valueIn(previous, field))))
-        .map(({ id }) => word(id)),
-    );
-    if (found.size > 0)
-      lines.add(`These removed ${name} referred to it, and need their own erase: ${[...found].join(' ')}`);
+/** Erases on the leader of each shard. Resolves to the numbers of erased changes and stored results. */
+async function eraseCopies(ids: readonly Id[], { space }: Transfer, { nodes, terminal }: OperatorSession) {
+  const request = { hash: space.declarationHash, space: space.name, ids };
+  async function runOnAllLeaders(step: Step): Promise<readonly unknown[]> {
+    const replies = await Promise.all(nodes.shards.all.map((shard) => nodes.onLeader(shard, step, request)));
+    return replies.map(({ result }) => result);
   }
-  return [...lines];
+
+  // A bucket is the unit in which data moves between shards. It could carry a copy to a shard that has already finished.
+  const bucketsBefore = await runOnAllLeaders('erasure.buckets');
+  const erasureResults = await terminal.during('Erasing', runOnAllLeaders('erasure.erase'));
+  const countsByShard = erasedCountsSchema.parse(erasureResults);
+  const bucketsAfter = await runOnAllLeaders('erasure.buckets');
+  if (!isDeepStrictEqual(bucketsAfter, bucketsBefore))
+    throw new OperatorError('A bucket has moved meanwhile, and can still have a copy', [
+      'repeat the command',
+    ]);
+
+  return {
+    changes: countsByShard.reduce((sum, { changes }) => sum + changes, 0),
+    results: countsByShard.reduce((sum, { results }) => sum + results, 0),
+  };
+}
+
+/**
+ * Names the removed rows that referred to the erased rows, such as the rows of a cascading removal. Only the operator knows
+ * whether they must be erased too.
+ */
+async function warnOfRemovedReferrers(ids: readonly Id[], job: Transfer): Promise<readonly string[]> {
+  const erasedIds = new Set(ids.map(formatId));
+  const warnings = new Set<string>();
+  for (const { space: spaceName, field } of job.space.referrers) {
+    const space = findSpace(spaceName, job.context.spaces);
+    const isFormerName = space.renamedTo !== null;
+    if (isFormerName) continue;
+
+    const log = await readChanges(job, { space, filter: {}, kind: 'REMOVED' }).catch(unlessUnrecorded);
+    const removals = log?.changes ?? [];
+    const referrers = removals.filter(({ previous }) => erasedIds.has(formatId(valueIn(previous, field))));
+    if (referrers.length === 0) continue;
+
+    const referrerIds = new Set(referrers.map(({ id }) => quoteUnlessPlain(id)));
+    warnings.add(
+      `These removed ${spaceName} referred to it, and need their own erase: ${[...referrerIds].join(' ')}`,
+    );
+  }
+  return [...warnings];
 }

@@ -2,45 +2,70 @@ import { readChanges, valueIn } from '../../admin/history/selection.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
-import type { Arguments } from '../command.js';
-import { withTransfer } from '../import-export/open-file-job.js';
-import { counted, differenceText, toJson, transactionText, word } from './change-text.js';
-import { parseLimit, parseSelection } from './options.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import type { Shutdown } from '../run-command.js';
+import { runOnSpace } from '../space-command.js';
+import {
+  countNoun,
+  quoteUnlessPlain,
+  renderRowDifference,
+  renderTransaction,
+  toTerminalSafeJson,
+} from './change-text.js';
+import { parseListLimit } from './limit.js';
+import { parseSelection } from './options.js';
 
-/** `employee-gateway history`. Resolves to the exit code. */
-export const history = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  withTransfer(signal, args, async (source) => {
-    const [{ space }, limit] = [source, parseLimit(args)];
-    const { changes, reach } = await readChanges(source, parseSelection(space, args), limit + 1);
-    const render = args.options.includes('--json') ? asJson : asText;
-    for (const [place, change] of changes.slice(0, limit).entries())
-      process.stdout.write(`${render(space, change, changes[place - 1])}\n`);
-    const count =
-      changes.length > limit
-        ? `The newest ${counted(limit, 'change')}; --limit shows more`
-        : counted(changes.length, 'change');
-    process.stderr.write(`${count}. The log of ${space.name} reaches back to ${reach.at.toISOString()}\n`);
-    return 0;
+/** `employee-gateway history`: prints entries of the change log of a space, the newest first. */
+export function runHistoryCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnSpace(args, signal, async (job) => {
+    const { space } = job;
+    const limit = parseListLimit(args);
+    const selection = parseSelection(space, args);
+
+    // One extra change tells whether the limit hides any.
+    const { changes, reach } = await readChanges(job, selection, limit + 1);
+    const listedChanges = changes.slice(0, limit);
+    if (args.has('--json')) printAsJsonLines(space, listedChanges);
+    else printAsText(space, listedChanges);
+
+    const count = countNoun(listedChanges.length, 'change');
+    const summary = changes.length > limit ? `The newest ${count}; --limit shows more` : count;
+    process.stderr.write(`${summary}. The log of ${space.name} reaches back to ${reach.at.toISOString()}\n`);
+    return exitCodes.success;
   });
-
-/** A transaction has one heading. */
-function asText(space: Space, change: PastChange, above?: PastChange): string {
-  const line = `  ${change.kind.toLowerCase()} ${word(change.id)}  ${differenceText(space, change.previous, change.row)}`;
-  return above?.transaction === change.transaction ? line : `${transactionText(change)}\n${line}`;
 }
 
-function asJson({ fields }: Space, { at, author, transaction, kind, id, previous, row }: PastChange): string {
-  const valuesOf = (each: Row | null) =>
-    each && Object.fromEntries(fields.map((field) => [field.graphqlName, valueIn(each, field)]));
-  return toJson({
-    at,
-    kind,
-    id,
-    subject: null,
-    operation: null,
-    ...author,
-    transaction,
-    before: valuesOf(previous),
-    after: valuesOf(row),
-  });
+/** Prints a heading for each transaction, and its changes below. */
+function printAsText(space: Space, changes: readonly PastChange[]): void {
+  let currentTransaction: string | undefined;
+  for (const change of changes) {
+    if (change.transaction !== currentTransaction) process.stdout.write(`${renderTransaction(change)}\n`);
+    currentTransaction = change.transaction;
+
+    const difference = renderRowDifference(space, change.previous, change.row);
+    process.stdout.write(`  ${change.kind.toLowerCase()} ${quoteUnlessPlain(change.id)}  ${difference}\n`);
+  }
+}
+
+function printAsJsonLines(space: Space, changes: readonly PastChange[]): void {
+  for (const { at, author, transaction, kind, id, previous, row } of changes) {
+    const json = toTerminalSafeJson({
+      at,
+      kind,
+      id,
+      subject: author?.subject ?? null,
+      operation: author?.operation ?? null,
+      transaction,
+      before: toFieldValues(space, previous),
+      after: toFieldValues(space, row),
+    });
+    process.stdout.write(`${json}\n`);
+  }
+}
+
+/** Returns the values of a row by their GraphQL names, or null if the row did not exist. */
+function toFieldValues({ fields }: Space, row: Row | null): Record<string, unknown> | null {
+  if (row === null) return null;
+  return Object.fromEntries(fields.map((field) => [field.graphqlName, valueIn(row, field)]));
 }

@@ -4,28 +4,30 @@ import { findReplicaSets } from '../../config/instances.js';
 import { asMap } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 
-/** How much the change log of one replica set holds. */
+/** The capacity of the change log, in which a replica set records its writes. Beyond it, the oldest entries are dropped. */
 export interface ChangeLogLimits {
   readonly maxRows: number;
   readonly maxBytes: number;
 }
 
-/** The defaults of changes/retention.lua. */
+// These defaults must equal those of the nodes, in changes/retention.lua.
 const defaultMaxRows = 200_000;
 const defaultShareOfMemory = 1 / 16;
 
-/** The limits for an instance whose `memtx.memory` is `memoryBytes`. Rejects with ConfigError. */
+/** Reads the limits of one node from config.yaml. `memoryBytes` is the node's `memtx.memory`. Rejects with ConfigError. */
 export async function readChangeLogLimits(
-  path: string,
-  { name, memoryBytes }: { readonly name: string; readonly memoryBytes: number },
+  configPath: string,
+  node: { readonly name: string; readonly memoryBytes: number },
 ): Promise<ChangeLogLimits> {
-  const document = asMap(parseTarantoolYaml(await readConfigText(path)).value);
-  const instance = findReplicaSets(document)
-    .flatMap(({ instances }) => instances)
-    .find((each) => each.name === name);
-  const changes = asMap(recordsSettingsOf(instance?.options ?? {})['changes']);
+  const configText = await readConfigText(configPath);
+  const document = asMap(parseTarantoolYaml(configText).value);
+  const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
+  const instance = instances.find(({ name }) => name === node.name);
+
+  const roleSettings = recordsSettingsOf(instance?.options ?? {});
+  const logSettings = asMap(roleSettings['changes']);
   return {
-    maxRows: Number(changes['max_rows'] ?? defaultMaxRows),
-    maxBytes: Number(changes['max_bytes'] ?? defaultShareOfMemory * memoryBytes),
+    maxRows: Number(logSettings['max_rows'] ?? defaultMaxRows),
+    maxBytes: Number(logSettings['max_bytes'] ?? defaultShareOfMemory * node.memoryBytes),
   };
 }

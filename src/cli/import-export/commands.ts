@@ -1,64 +1,98 @@
-import { environmentOption, type Commands } from '../command.js';
+import { type CommandDefinitions, environmentOption, type OptionDefinitions } from '../command.js';
 
-export const fileCommands = {
+const formatOption: OptionDefinitions = {
+  '--format': {
+    placeholder: 'format',
+    description: 'csv or jsonl',
+    default: 'jsonl for a .jsonl or .ndjson file, else csv',
+  },
+};
+
+/** The commands that copy rows between a space and a file. */
+export const fileCommands: CommandDefinitions = {
   export: {
     summary: 'Print the rows of a space as CSV or JSON Lines',
-    operands: ['SPACE'],
+    operands: { '<space>': 'The name of the space' },
     options: {
-      '--output': [
-        'Write the file that follows instead. It has this name only when it is complete',
-        'a path',
-      ],
-      '--format': [
-        'csv or jsonl. The default is jsonl for a file with this ending, else csv',
-        'csv or jsonl',
-      ],
-      '--filter': ['The filter of the list as JSON, such as {"name":{"startsWith":"A"}}', 'JSON'],
-      '--order-by': ['Its order as JSON, such as {"field":"NAME","direction":"DESC"}', 'JSON'],
-      '--columns': ['Only these fields, such as id,name', 'names of fields'],
-      '--delimiter': ['comma, semicolon or tab', 'comma, semicolon or tab'],
-      '--decimal': ['point or comma', 'point or comma'],
+      '--output': {
+        placeholder: 'file',
+        description: 'Write this file instead. It has this name only when it is complete',
+      },
+      ...formatOption,
+      '--filter': {
+        placeholder: 'json',
+        description: 'The filter of the list, such as {"name":{"startsWith":"A"}}',
+      },
+      '--order-by': {
+        placeholder: 'json',
+        description: 'The order of the list, such as {"field":"NAME","direction":"DESC"}',
+      },
+      '--columns': { placeholder: 'fields', description: 'Only these fields, such as id,name' },
+      '--delimiter': { placeholder: 'name', description: 'comma, semicolon or tab', default: 'comma' },
+      '--decimal': { placeholder: 'sign', description: 'point or comma', default: 'point' },
       ...environmentOption,
     },
-    run: async ({ signal }, args) => (await import('./export.js')).exportSpace(signal, args),
+    example: 'export employees --columns id,name --output employees.csv',
+    load: async () => (await import('./export.js')).runExportCommand,
   },
   import: {
-    summary: 'Add the rows of a CSV or JSON Lines file. Repeat it to go on. Exit code 1: problems found',
-    operands: ['SPACE', 'FILE'],
+    summary: 'Add the rows of a CSV or JSON Lines file',
+    details: 'Repeat the command to continue an interrupted import. Exit code 1: problems found.',
+    operands: { '<space>': 'The name of the space', '<file>': 'The file to read' },
     options: {
-      '--dry-run': 'List all problems, and write nothing',
-      '--upsert': 'Update the rows whose id is stored, and add the others',
-      '--by': ['The same by another unique key, such as email or tenant,email', 'the fields of a unique key'],
-      '--skip-invalid': 'Write the valid rows even if others have problems',
-      '--format': [
-        'csv or jsonl. The default is jsonl for a file with this ending, else csv',
-        'csv or jsonl',
-      ],
-      '--ignore': ['Skip these columns, such as notes,total or #1', 'names of columns'],
-      '--encoding': ['Such as utf-8 or windows-1252, if the file does not tell', 'an encoding'],
-      '--delimiter': ['comma, semicolon, tab or pipe', 'comma, semicolon or tab'],
-      '--null': [
-        "The cell that stands for no value, such as NULL or '\\N'; '' if only an empty one does",
-        'a text',
-      ],
-      '--escapes': ['backslash for a dump of a database, or none', 'backslash or none'],
-      '--decimal': ['point or comma, for numbers such as 1.234', 'point or comma'],
-      '--dates': ['dmy, mdy or ymd, for dates such as 03/04/2025', 'dmy, mdy or ymd'],
-      '--century': [
-        'The first of the hundred years that two digits can mean: 1900, 1930, 1970 or 2000',
-        'a year',
-      ],
-      '--timezone': ['For times without an offset, such as UTC or Europe/Berlin', 'a time zone'],
-      '--reformatted': [
-        'keep or write, for a stored 01581 that a spreadsheet has saved as 1581',
-        'keep or write',
-      ],
-      '--repeated': ['skip or add, for rows without an id that were imported before', 'skip or add'],
-      '--state': ['Record the progress in the file that follows, instead of FILE.SPACE.import', 'a path'],
-      '--restart': 'Forget the recorded progress, and begin again',
-      '--resume-at': ['Go on at this line, if the nodes no longer know about the last batch', 'a line'],
+      '--dry-run': { description: 'List all problems, and write nothing' },
+      '--upsert': { description: 'Update the rows whose id is stored, and add the others' },
+      '--by': {
+        placeholder: 'fields',
+        description: 'Upsert by another unique key, such as email or tenant,email',
+      },
+      '--skip-invalid': { description: 'Write the valid rows even if others have problems' },
+      ...formatOption,
+      '--ignore': {
+        placeholder: 'columns',
+        description: 'Skip these columns, such as notes,total or #1. Repeatable',
+      },
+      '--encoding': {
+        placeholder: 'name',
+        description: 'Such as utf-8 or windows-1252, if the file does not tell',
+      },
+      '--delimiter': { placeholder: 'name', description: 'comma, semicolon, tab or pipe' },
+      '--null': {
+        placeholder: 'string',
+        description: "The cell that stands for no value, such as NULL or '\\N'; '' if only an empty one does",
+      },
+      '--escapes': { placeholder: 'style', description: 'backslash for a dump of a database, or none' },
+      '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
+      '--dates': { placeholder: 'order', description: 'dmy, mdy or ymd, for dates such as 03/04/2025' },
+      '--century': {
+        placeholder: 'year',
+        description: 'The first of the hundred years that two digits can mean: 1900, 1930, 1970 or 2000',
+      },
+      '--timezone': {
+        placeholder: 'zone',
+        description: 'For times without an offset, such as UTC or Europe/Berlin',
+      },
+      '--reformatted': {
+        placeholder: 'action',
+        description: 'keep or write, for a stored 01581 that a spreadsheet has saved as 1581',
+      },
+      '--repeated': {
+        placeholder: 'action',
+        description: 'skip or add, for rows without an id that were imported before',
+      },
+      '--state': {
+        placeholder: 'file',
+        description: 'Record the progress in this file',
+        default: 'FILE.SPACE.import',
+      },
+      '--restart': { description: 'Forget the recorded progress, and begin again' },
+      '--resume-at': {
+        placeholder: 'line',
+        description: 'Continue at this line, if the nodes no longer know about the last batch',
+      },
       ...environmentOption,
     },
-    run: async ({ signal }, args) => (await import('./import.js')).importFile(signal, args),
+    example: 'import employees employees.csv --dry-run',
+    load: async () => (await import('./import.js')).runImportCommand,
   },
-} satisfies Commands;
+};

@@ -1,70 +1,81 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { messageOf, OperatorError } from '../../base/errors.js';
 import { Export } from '../../import-export/export/export.js';
-import type { Transfer } from '../../import-export/file-job.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
 import { withProgressBar } from '../progress-bar.js';
-import type { Arguments } from '../command.js';
-import { formatOf, withTransfer } from './open-file-job.js';
+import type { Shutdown } from '../run-command.js';
+import { runOnSpace } from '../space-command.js';
+import { chooseFileFormat } from './file-format.js';
+import { formatQuantity } from './import-text.js';
 
-/** `employee-gateway export SPACE`. Resolves to the exit code. */
-export const exportSpace = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  withTransfer(signal, args, async (transfer) => {
-    const path = transfer.parameters.get('output');
-    const file = new Export(transfer, formatOf(path ?? '', transfer));
+/** `employee-gateway export`: writes the rows of a space to the standard output, or to the file of `--output`. */
+export function runExportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnSpace(args, signal, async (job) => {
+    const path = args.getValue('--output');
+    const exporter = new Export(job, chooseFileFormat(path ?? '', args));
     try {
-      // A bar would stand between the rows.
-      if (path === undefined && process.stdout.isTTY) return await print(file);
-      return await withBar(transfer, file, path === undefined ? print(file) : save(file, path));
+      // If the rows go to the terminal, a progress bar would stand between them.
+      if (path === undefined && process.stdout.isTTY) return await printRows(exporter);
+
+      const writing = path === undefined ? printRows(exporter) : saveRows(exporter, path);
+      const exitCode = await showProgress(writing, { exporter, label: `Exporting ${job.space.name}` });
+      if (exitCode === exitCodes.success)
+        process.stderr.write(`Exported ${formatQuantity(exporter.rows, 'row')}\n`);
+      return exitCode;
     } catch (error) {
-      throw signal.aborted
-        ? new OperatorError(`Stopped after ${file.rows} rows: the file is incomplete`, [])
-        : error;
+      if (!signal.aborted) throw error;
+      throw new OperatorError(`Stopped after ${exporter.rows} rows: the file is incomplete`, []);
     }
   });
-
-async function withBar(transfer: Transfer, file: Export, work: Promise<number>): Promise<number> {
-  let total: number | null = null;
-  // The export does not wait for the count, and can do without it.
-  if (process.stderr.isTTY)
-    file.count().then(
-      (count) => (total = count),
-      () => {},
-    );
-  const label = `Exporting ${transfer.space.name}`;
-  const code = await withProgressBar(() => ({ label, done: file.rows, total }), work);
-  if (code === 0)
-    process.stderr.write(
-      `Exported ${file.rows.toLocaleString('en-US')} ${file.rows === 1 ? 'row' : 'rows'}\n`,
-    );
-  return code;
 }
 
-async function print(file: Export): Promise<number> {
-  for await (const text of file.text()) {
-    const error = await new Promise((resolve) => process.stdout.write(text, resolve));
-    // `head` has read enough.
-    if (error instanceof Error && 'code' in error && error.code === 'EPIPE') return 1;
+/** Settles as `writing` does, and shows a progress bar meanwhile. */
+function showProgress<T>(
+  writing: Promise<T>,
+  { exporter, label }: { exporter: Export; label: string },
+): Promise<T> {
+  let total: number | null = null;
+  async function countRows(): Promise<void> {
+    total = await exporter.count();
+  }
+
+  // Only the bar needs the total, so the export neither waits for the count nor fails with it.
+  if (process.stderr.isTTY) countRows().catch(() => {});
+  return withProgressBar(() => ({ label, done: exporter.rows, total }), writing);
+}
+
+async function printRows(exporter: Export): Promise<number> {
+  for await (const chunk of exporter.text()) {
+    const error = await new Promise((resolve) => process.stdout.write(chunk, resolve));
+    // A reader such as `head` closes the pipe when it has enough. That needs no message.
+    const isPipeClosed = error instanceof Error && 'code' in error && error.code === 'EPIPE';
+    if (isPipeClosed) return exitCodes.failure;
     if (error) throw new OperatorError('Cannot write the output', [messageOf(error)]);
   }
-  return 0;
+  return exitCodes.success;
 }
 
 /** The file gets its name when it is complete, so a failure leaves an earlier export as it was. */
-async function save(file: Export, path: string): Promise<number> {
-  const partial = `${path}.partial`;
-  const fail = (cause: unknown): never => {
+async function saveRows(exporter: Export, path: string): Promise<number> {
+  function fail(cause: unknown): never {
     throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
-  };
-  // The rename would replace a device or a pipe.
-  if ((await stat(path).catch(() => null))?.isFile() === false) fail('it is no regular file');
-  const handle = await open(partial, 'w').catch(fail);
+  }
+
+  // The final rename would replace a device or a pipe.
+  const existing = await stat(path).catch(() => null);
+  if (existing !== null && !existing.isFile()) fail('it is no regular file');
+
+  const partialPath = `${path}.partial`;
+  const file = await open(partialPath, 'w').catch(fail);
   try {
-    for await (const text of file.text()) await handle.appendFile(text).catch(fail);
-    await handle.sync().catch(fail);
-    await rename(partial, path).catch(fail);
-    return 0;
+    for await (const chunk of exporter.text()) await file.appendFile(chunk).catch(fail);
+    await file.sync().catch(fail);
+    await rename(partialPath, path).catch(fail);
+    return exitCodes.success;
   } finally {
-    await handle.close();
-    if (file.rows === 0) await rm(partial, { force: true });
+    await file.close();
+    // After a failure, the partial file is kept only if it has rows.
+    if (exporter.rows === 0) await rm(partialPath, { force: true });
   }
 }

@@ -1,42 +1,71 @@
 import type { ImportPreview, ImportProblem, ImportSummary } from '../../import-export/import/report.js';
 import { quote } from '../../import-export/read/row-file.js';
 
-/* What the command `import` prints. */
+/* The output of the command `import`. */
 
-/** As compilers print it, so that editors find the line. A cell must not move the cursor of a terminal. */
+const controlCharacters = /\p{Cc}/gu;
+
+/** Returns `file:line: column: message`, as compilers print it, so that editors find the line. */
 export function renderProblem(path: string, { line, column, message }: ImportProblem): string {
-  const text = `${path}${line === null ? '' : `:${line}`}: ${column === null ? '' : `${column}: `}${message}`;
-  return text.replaceAll(/\p{Cc}/gu, ' ');
+  const location = line === null ? path : `${path}:${line}`;
+  const description = column === null ? message : `${column}: ${message}`;
+  // The message can quote a cell, which must not move the cursor of the terminal.
+  return `${location}: ${description}`.replaceAll(controlCharacters, ' ');
 }
 
-export const counted = (count: number, noun: string): string =>
-  `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
-
-export function renderSummary(summary: ImportSummary): string {
-  const { outcome, rows, added, updated, unchanged = 0, skipped, problemCount } = summary;
-  const found = counted(problemCount, 'problem');
-  const effects = Object.entries({
-    added,
-    updated: updated - unchanged,
-    ...(unchanged > 0 && { unchanged }),
-    skipped,
-  });
-  const counts = effects.map(([name, count]) => `${count.toLocaleString('en-US')} ${name}`).join(', ');
-  if (outcome === 'imported') return `Imported ${counted(added + updated, 'row')}: ${counts}`;
-  if (outcome === 'refused') return `Nothing was written: ${found}`;
-  return `Checked ${counted(rows, 'row')}, and wrote nothing: ${problemCount > 0 ? found : `an import would have ${counts}`}`;
+/** Returns a phrase such as `1 row` or `1,500 rows`. */
+export function formatQuantity(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${formatNumber(count)} ${noun}s`;
 }
 
-/** A line for each column in which stored values change, with the first change as an example. */
-export function renderChanges({ columns, rows }: ImportPreview): readonly string[] {
-  return columns.flatMap(({ header, field, changeCount }, at) => {
-    if (changeCount === undefined) return [];
-    const count = `${quote(header)} changes in ${counted(changeCount, 'row')}`;
-    const row = rows.find(({ changes }) => changes?.some((change) => change.field === field));
-    const from = row?.changes?.find((change) => change.field === field)?.from;
-    if (row === undefined || from === undefined) return count;
-    return `${count}, such as line ${row.line}: ${renderValue(from)} to ${renderValue(row.values[at] ?? null)}`;
-  });
+/** Returns the last line of an import or of a dry run. */
+export function renderImportSummary(summary: ImportSummary): string {
+  const { outcome, rows, added, updated, problemCount } = summary;
+  const problems = formatQuantity(problemCount, 'problem');
+  const effects = renderEffects(summary);
+  if (outcome === 'imported') return `Imported ${formatQuantity(added + updated, 'row')}: ${effects}`;
+  if (outcome === 'refused') return `Nothing was written: ${problems}`;
+
+  const dryRunResult = problemCount > 0 ? problems : `an import would have ${effects}`;
+  return `Checked ${formatQuantity(rows, 'row')}, and wrote nothing: ${dryRunResult}`;
+}
+
+/** The summary's `updated` includes the `unchanged` rows; the output lists them apart. */
+function renderEffects({ added, updated, unchanged = 0, skipped }: ImportSummary): string {
+  const effects = [`${formatNumber(added)} added`, `${formatNumber(updated - unchanged)} updated`];
+  if (unchanged > 0) effects.push(`${formatNumber(unchanged)} unchanged`);
+  effects.push(`${formatNumber(skipped)} skipped`);
+  return effects.join(', ');
+}
+
+/** Returns a line for each column in which the import changes stored values, with an example if the preview has one. */
+export function renderChangedColumns(preview: ImportPreview): readonly string[] {
+  const lines: string[] = [];
+  for (const [columnIndex, { header, changeCount }] of preview.columns.entries()) {
+    if (changeCount === undefined) continue;
+
+    const statement = `${quote(header)} changes in ${formatQuantity(changeCount, 'row')}`;
+    const example = renderFirstChange(preview, columnIndex);
+    lines.push(example === null ? statement : `${statement}, such as ${example}`);
+  }
+  return lines;
+}
+
+/** Returns null if the rows of the preview show no change in this column. */
+function renderFirstChange({ columns, rows }: ImportPreview, columnIndex: number): string | null {
+  const field = columns[columnIndex]?.field;
+  for (const row of rows) {
+    const change = row.changes?.find((candidate) => candidate.field === field);
+    if (change === undefined) continue;
+    // The former value is missing if it is hidden or invalid.
+    if (change.from === undefined) return null;
+
+    const newValue = row.values[columnIndex] ?? null;
+    return `line ${row.line}: ${renderValue(change.from)} to ${renderValue(newValue)}`;
+  }
+  return null;
 }
 
 const renderValue = (value: string | null): string => (value === null ? 'null' : quote(value));
+
+const formatNumber = (count: number): string => count.toLocaleString('en-US');

@@ -1,106 +1,149 @@
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { formatFailure } from '../../import-export/failure.js';
+import type { Transfer } from '../../import-export/file-job.js';
 import { batchTimeoutMs } from '../../import-export/import/batches.js';
 import type { Check } from '../../import-export/import/check.js';
 import { passes } from '../../import-export/import/run.js';
 import { quote } from '../../import-export/read/row-file.js';
-import type { Transfer } from '../../import-export/file-job.js';
 import { hasSerialIds } from '../../records/model/space.js';
 import { getEnd } from '../../records/protocol/changes.js';
 import { waitForView } from '../../replicaset/replica-set.js';
 import { statusOfLeader } from '../../shards/observed-shards.js';
 import type { OpenShards } from '../../shards/open-shards.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
-import { readChangeLogLimits } from './change-log-limits.js';
-import { counted } from './import-text.js';
+import { readChangeLogLimits, type ChangeLogLimits } from './change-log-limits.js';
+import { formatQuantity } from './import-text.js';
 
-interface Scope {
+/** Where an import writes: the cluster, its replica sets, and the job that has the space. */
+interface ImportDestination {
   readonly cluster: ClusterDefinition;
   readonly shards: OpenShards;
-  readonly transfer: Transfer;
+  readonly job: Transfer;
 }
 
-/** What an operator should know before the rows of a checked file are written. Rejects like a read. */
-export async function warnBeforeWriting(check: Check, scope: Scope): Promise<readonly string[]> {
-  const leader = await findLeader(scope);
-  const aboutNodes =
-    leader === null
-      ? []
-      : [...warnOfOlderNode(check, leader), ...(await warnOfChangeLog(check, leader, scope))];
-  return [...warnOfUpdateTimes(check), ...aboutNodes];
+/** How much of the change log an import fills, by the limit that it reaches first. */
+interface ChangeLogUsage {
+  /** 1 means the whole log. */
+  readonly share: number;
+  readonly description: string;
+  /** The setting of config.yaml that raises the limit. */
+  readonly setting: string;
 }
 
-/** The leader of the first shard. Null if it has none in time, which the first write reports. */
-async function findLeader({ shards, transfer }: Scope): Promise<NodeStatus | null> {
+/** An import that fills less of the change log leaves most of the history, and gets no warning. */
+const minShareForWarning = 1 / 2;
+
+/** Versions 0.0 to 0.5 of the Lua application, which do not move the id sequence past imported ids. */
+const versionsWithoutSequenceUpdate = /^0\.[0-5]\./;
+
+/** Returns what an operator should know before an import writes. `check` is the result of validating the whole file. */
+export async function warnBeforeWriting(
+  check: Check,
+  destination: ImportDestination,
+): Promise<readonly string[]> {
+  const leader = await waitForLeader(destination);
+  const warnings = [...warnOfUpdateTimes(check)];
+  if (leader === null) return warnings;
+
+  warnings.push(...warnOfOlderLeader(check, leader));
+  warnings.push(...(await warnOfChangeLog(check, leader, destination)));
+  return warnings;
+}
+
+/** Resolves to the leader of the first shard, or to null if there is no leader in time. The first write then reports that. */
+async function waitForLeader({ shards, job }: ImportDestination): Promise<NodeStatus | null> {
   const [shard] = shards.all;
   if (shard === undefined) return null;
-  const signal = AbortSignal.any([transfer.signal, AbortSignal.timeout(batchTimeoutMs)]);
+
+  const signal = AbortSignal.any([job.signal, AbortSignal.timeout(batchTimeoutMs)]);
   await waitForView(shard.replicaSet, (view) => statusOfLeader(view) !== null, signal).catch(() => {});
   return statusOfLeader(shard.replicaSet.view);
 }
 
+/** Warns of columns for fields that each update sets to the current time. */
 function warnOfUpdateTimes({ plan, counts }: Check): readonly string[] {
   if (counts.updated === 0) return [];
-  return [...plan.file.columns]
-    .filter(([field]) => field.isUpdateTime)
-    .map(
-      ([, header]) => `The column ${quote(header)} is skipped for stored rows: their update sets it to now`,
-    );
+
+  const warnings: string[] = [];
+  for (const [field, header] of plan.file.columns) {
+    if (field.isUpdateTime)
+      warnings.push(`The column ${quote(header)} is skipped for stored rows: their update sets it to now`);
+  }
+  return warnings;
 }
 
-function warnOfOlderNode(
-  { plan: { space }, work }: Check,
+function warnOfOlderLeader(
+  { plan, work }: Check,
   { packageVersion = '0.0.0' }: NodeStatus,
 ): readonly string[] {
-  const hasSequence = hasSerialIds(space) && space.shardingKey === null;
-  if (!hasSequence || work.withIds === 0 || !/^0\.[0-5]\./.test(packageVersion)) return [];
+  const hasIdSequence = hasSerialIds(plan.space) && plan.space.shardingKey === null;
+  const importsIds = work.withIds > 0;
+  if (!hasIdSequence || !importsIds) return [];
+  if (!versionsWithoutSequenceUpdate.test(packageVersion)) return [];
   return [
     'The leader is older than version 0.6.0, so later generated ids can be lower than those of this file',
   ];
 }
 
-/** An import that takes less of the log leaves most of the history. */
-const notableShare = 1 / 2;
-
-async function warnOfChangeLog(check: Check, leader: NodeStatus, scope: Scope): Promise<readonly string[]> {
-  const { cluster, shards, transfer } = scope;
+/** The command `undo` needs the change log, which all spaces share. A large import pushes older changes out of that log. */
+async function warnOfChangeLog(
+  check: Check,
+  leader: NodeStatus,
+  destination: ImportDestination,
+): Promise<readonly string[]> {
+  const { cluster, shards, job } = destination;
   if (leader.memory === null || leader.name === null) return [];
+
   const limits = await readChangeLogLimits(cluster.path, {
     name: leader.name,
     memoryBytes: leader.memory.limit,
   });
-  const logCount = transfer.space.shardingKey === null ? 1 : shards.all.length;
-  const entries = passes.reduce((sum, pass) => sum + check.work[pass], 0);
-  const byRows = entries / (logCount * limits.maxRows);
-  const byBytes = check.changeBytes / (logCount * limits.maxBytes);
-  const share = Math.max(byRows, byBytes);
-  if (share < notableShare || !(await isRecorded(scope))) return [];
-  const size =
-    byRows > byBytes
-      ? `${counted(entries, 'change')} to the change log, which holds ${(logCount * limits.maxRows).toLocaleString('en-US')}`
-      : `about ${formatMebibytes(check.changeBytes)} to the change log, which holds ${formatMebibytes(logCount * limits.maxBytes)}`;
-  const effect =
+  // The rows of a sharded space spread over the logs of all shards.
+  const logCount = job.space.shardingKey === null ? 1 : shards.all.length;
+  const totalLimits = { maxRows: logCount * limits.maxRows, maxBytes: logCount * limits.maxBytes };
+  const { share, description, setting } = estimateLogUsage(check, totalLimits);
+  if (share < minShareForWarning) return [];
+  if (!(await areChangesRecorded(destination))) return [];
+
+  const consequence =
     share >= 1
       ? 'undo can take back neither all of this import nor earlier changes of any space'
       : 'undo loses the oldest changes of all spaces, and soon those of this import';
-  const setting = byRows > byBytes ? 'changes.max_rows' : 'changes.max_bytes';
-  return [`This import adds ${size}: ${effect}. Make a backup first, or raise ${setting}`];
+  return [`This import adds ${description}: ${consequence}. Make a backup first, or raise ${setting}`];
+}
+
+function estimateLogUsage(
+  { work: rowsByPass, changeBytes }: Check,
+  { maxRows, maxBytes }: ChangeLogLimits,
+): ChangeLogUsage {
+  // An import writes in several passes over the file, and each written row is one change.
+  const changeCount = passes.reduce((sum, pass) => sum + rowsByPass[pass], 0);
+  const shareOfRows = changeCount / maxRows;
+  const shareOfBytes = changeBytes / maxBytes;
+
+  if (shareOfRows > shareOfBytes) {
+    const description = `${formatQuantity(changeCount, 'change')} to the change log, which holds ${maxRows.toLocaleString('en-US')}`;
+    return { share: shareOfRows, description, setting: 'changes.max_rows' };
+  }
+  const description = `about ${formatMebibytes(changeBytes)} to the change log, which holds ${formatMebibytes(maxBytes)}`;
+  return { share: shareOfBytes, description, setting: 'changes.max_bytes' };
 }
 
 const formatMebibytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 
-async function isRecorded({ shards, transfer: { space, context, signal } }: Scope): Promise<boolean> {
+/** Finds out whether the space has a change log, by asking the first shard for the end of that log. */
+async function areChangesRecorded({ shards, job }: ImportDestination): Promise<boolean> {
   const [shard] = shards.all;
   if (shard === undefined) return false;
+
+  const { space, context, signal } = job;
+  const isSharded = space.shardingKey !== null && shards.bucketCount !== null;
+  const target = isSharded ? { space, buckets: true as const } : { space };
   try {
-    const target = {
-      space,
-      ...(space.shardingKey !== null && shards.bucketCount !== null && { buckets: true as const }),
-    };
     await getEnd(shard.replicaSet, target, { deadlineAt: context.clock.now() + batchTimeoutMs, signal });
     return true;
   } catch (error) {
-    // After any other error, a needless warning is better than none.
+    // Only these codes prove that there is no log. In doubt, a needless warning is better than a missing one.
     const code = formatFailure(error).extensions?.['code'];
     return code !== 'CHANGES_NOT_RECORDED' && code !== 'NOT_AVAILABLE';
   }

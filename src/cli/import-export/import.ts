@@ -1,120 +1,177 @@
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
+import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { messageOf, OperatorError } from '../../base/errors.js';
+import { openTerminal, type Terminal } from '../../base/terminal.js';
+import { internalCauseOf } from '../../graphql/errors/format-error.js';
 import { formatFailure } from '../../import-export/failure.js';
+import type { Transfer } from '../../import-export/file-job.js';
 import { Import, type Listener, type Operator } from '../../import-export/import/import.js';
+import type { Journal } from '../../import-export/import/journal.js';
 import { maxFileBytes, tooLargeMessage } from '../../import-export/import/options.js';
 import { Repeats } from '../../import-export/import/repeats/repeats.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
 import { sourceOf } from '../../import-export/import/source.js';
 import type { Source } from '../../import-export/read/row-file.js';
-import { internalCauseOf } from '../../graphql/errors/format-error.js';
-import { openTerminal } from '../../base/terminal.js';
-import { renderProgress, withProgressBar, type Progress } from '../progress-bar.js';
-import type { Arguments } from '../command.js';
-import {
-  assertResumable,
-  assertStillStored,
-  reachedBy,
-  readLastId,
-  readState,
-  type Command,
-} from './import-state.js';
-import { counted, renderChanges, renderProblem, renderSummary } from './import-text.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import { renderProgress, withProgressBar, type RowProgress } from '../progress-bar.js';
+import type { Shutdown } from '../run-command.js';
+import { runOnSpace } from '../space-command.js';
+import { chooseFileFormat } from './file-format.js';
+import { describeImportProgress, prepareResumption } from './import-resumption.js';
+import { assertStillStored, readLastId, type ImportInvocation, readImportState } from './import-state.js';
+import { renderProblem, renderChangedColumns, renderImportSummary, formatQuantity } from './import-text.js';
 import { warnBeforeWriting } from './import-warnings.js';
-import { formatOf, withTransfer } from './open-file-job.js';
 
-const labels = { read: 'Reading', check: 'Checking', write: 'Importing' } as const;
+const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' } as const;
 
-/** `employee-gateway import SPACE FILE`. Resolves to the exit code. */
-export const importFile = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  withTransfer(signal, args, async (transfer, { cluster }, shards) => {
+/**
+ * `employee-gateway import`: checks all rows of a file, then writes them in batches. A journal file records the progress, so that
+ * the same command continues after an interruption, and adds no row twice.
+ */
+export function runImportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnSpace(args, signal, async (job, connection) => {
+    const { cluster } = connection.configuration;
     if (cluster.isPlain)
       throw new OperatorError('The nodes lack the role roles.records', ['they can only be read']);
+
     const path = args.operands[1] ?? '';
     const terminal = openTerminal(process.stdout, process.env);
-    let progress: Progress = { label: labels.read, done: 0, total: null };
-    const listener: Listener = (event) => {
-      if (event.type === 'problem') terminal.say(renderProblem(path, event));
-      else progress = { label: labels[event.phase], done: event.rows, total: event.total };
-    };
-    const say = (text: string) => terminal.say(text);
-    const onWarning = (message: string) => say(`${path}: warning: ${message}`);
-    const operator: Operator = {
-      onWarning,
-      async onChecked(check) {
-        for (const line of renderChanges(check.preview)) say(line);
-        for (const message of await warnBeforeWriting(check, { cluster, shards, transfer }))
-          onWarning(message);
-      },
-    };
-    const job = new Import(transfer, { format: formatOf(path, transfer), listener, operator });
-    const work = withSource(path, (source) => run(source, { transfer, cluster, job, path }, say));
-    // On one terminal, the problems must be printed above the bar.
-    const shown = process.stdout.isTTY
-      ? terminal.during(() => renderProgress(progress), work)
-      : withProgressBar(() => progress, work);
-    const summary = await shown.catch((error: unknown) => {
-      const isEarly = signal.aborted && !(error instanceof OperatorError);
-      throw isEarly ? new OperatorError('Interrupted before a row was written', []) : error;
-    });
-    if (summary === null) return 0;
-    terminal.say(renderSummary(summary));
-    return summary.problemCount === 0 ? 0 : 1;
-  });
+    const { listener, showProgress } = createProgressDisplay(path, terminal);
+    const operator = createWarningPrinter(job, { connection, path, terminal });
+    const importer = new Import(job, { format: chooseFileFormat(path, args), listener, operator });
 
-async function withSource<T>(path: string, use: (source: Source) => Promise<T>): Promise<T> {
-  const fail = (cause: unknown): never => {
-    throw new OperatorError(`Cannot import ${path}`, [messageOf(cause)], { cause });
+    const importing = withFileSource(path, (source) =>
+      importOrResume(source, { job, cluster, importer, path }, terminal),
+    );
+    const summary = await showProgress(importing).catch((error: unknown) => {
+      // An interruption after the first write is already an OperatorError, which says where the import stopped.
+      if (!signal.aborted || error instanceof OperatorError) throw error;
+      throw new OperatorError('Interrupted before a row was written', []);
+    });
+    if (summary === null) return exitCodes.success;
+
+    terminal.say(renderImportSummary(summary));
+    return summary.problemCount === 0 ? exitCodes.success : exitCodes.failure;
+  });
+}
+
+/** Returns a listener that prints the problems of an import and tracks its progress, and a function that shows that progress. */
+function createProgressDisplay(path: string, terminal: Terminal) {
+  let progress: RowProgress = { label: phaseLabels.read, done: 0, total: null };
+
+  const listener: Listener = (event) => {
+    if (event.type === 'problem') terminal.say(renderProblem(path, event));
+    else progress = { label: phaseLabels[event.phase], done: event.rows, total: event.total };
   };
-  // Without the flag, a named pipe would block.
-  const handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(fail);
+
+  function showProgress<T>(work: Promise<T>): Promise<T> {
+    // If the problems go to a terminal, the same object must draw the bar, so that it prints them above the bar.
+    if (process.stdout.isTTY) return terminal.during(() => renderProgress(progress), work);
+    return withProgressBar(() => progress, work);
+  }
+
+  return { listener, showProgress };
+}
+
+/** Returns the callbacks that print warnings, and, once the file is checked, which stored values will change. */
+function createWarningPrinter(
+  job: Transfer,
+  { connection, path, terminal }: { connection: ClusterConnection; path: string; terminal: Terminal },
+): Operator {
+  const destination = { cluster: connection.configuration.cluster, shards: connection.shards, job };
+  const printWarning = (message: string) => terminal.say(`${path}: warning: ${message}`);
+  return {
+    onWarning: printWarning,
+    async onChecked(check) {
+      for (const line of renderChangedColumns(check.preview)) terminal.say(line);
+      for (const message of await warnBeforeWriting(check, destination)) printWarning(message);
+    },
+  };
+}
+
+/** Opens the file for the duration of `work`. Each call of the source reads the file from its start, and fails if it has changed. */
+async function withFileSource<T>(path: string, work: (source: Source) => Promise<T>): Promise<T> {
+  function fail(cause: unknown): never {
+    throw new OperatorError(`Cannot import ${path}`, [messageOf(cause)], { cause });
+  }
+
+  // Without O_NONBLOCK, opening a named pipe would block.
+  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(fail);
   try {
-    const first = await handle.stat();
-    if (!first.isFile()) fail('it is read several times, so it must be a regular file');
-    if (first.size > maxFileBytes) fail(tooLargeMessage);
-    return await use(async function* () {
-      for await (const chunk of sourceOf(handle)()) {
-        if ((await handle.stat()).mtimeMs !== first.mtimeMs) fail('it has changed during the import');
+    const initialStats = await file.stat();
+    if (!initialStats.isFile()) fail('it is read several times, so it must be a regular file');
+    if (initialStats.size > maxFileBytes) fail(tooLargeMessage);
+
+    return await work(async function* readUnchangedFile() {
+      const readChunks = sourceOf(file);
+      for await (const chunk of readChunks()) {
+        const { mtimeMs } = await file.stat();
+        if (mtimeMs !== initialStats.mtimeMs) fail('it has changed during the import');
         yield chunk;
       }
     });
   } finally {
-    await handle.close();
+    await file.close();
   }
 }
 
-/** Resolves to null if the file was imported before. */
-async function run(
+/** Resolves to null if there is nothing to do, because the whole file was imported before. */
+async function importOrResume(
   source: Source,
-  command: Command,
-  say: (text: string) => void,
+  invocation: ImportInvocation,
+  terminal: Terminal,
 ): Promise<ImportSummary | null> {
-  const { transfer, job, path } = command;
-  const { journal, content, previous } = await readState(source, command);
-  if (previous?.relation === 'sameCommand') await assertStillStored(previous, transfer);
-  if (previous?.relation === 'sameCommand' && previous.skipped.length === 0) {
-    say(`${path} was imported already, as ${journal.path} records. To add its rows again, use --restart`);
-    if (!job.options.isDryRun) return null;
+  const { job, importer, path } = invocation;
+  const { isDryRun, repeated } = importer.options;
+  const { journal, contentDigest, previous } = await readImportState(source, invocation);
+
+  if (previous?.relation === 'sameCommand') {
+    await assertStillStored(previous, job);
+    if (previous.skipped.length === 0) {
+      terminal.say(
+        `${path} was imported already, as ${journal.path} records. To add its rows again, use --restart`,
+      );
+      if (!isDryRun) return null;
+    }
   }
-  const onOmitted = (count: number) =>
-    say(`Leaving out ${counted(count, 'row')} that the previous import has written`);
-  const repeats = new Repeats(journal, { content, previous, answer: job.options.repeated, onOmitted });
-  if (job.options.isDryRun) return job.dryRun(source, journal.isForeign ? undefined : repeats);
-  assertResumable(journal, command);
-  if (journal.hasBegun) say(`Continuing the import that ${journal.path} records`);
+
+  // Recognizes the rows without an id that the previous import has written.
+  const repeats = new Repeats(journal, {
+    content: contentDigest,
+    previous,
+    answer: repeated,
+    onOmitted: (count) =>
+      terminal.say(`Leaving out ${formatQuantity(count, 'row')} that the previous import has written`),
+  });
+  // A foreign journal belongs to a run with other contents, options or nodes, and says nothing about these rows.
+  if (isDryRun) return importer.dryRun(source, journal.isForeign ? undefined : repeats);
+
+  prepareResumption(journal, invocation);
+  if (journal.hasBegun) terminal.say(`Continuing the import that ${journal.path} records`);
   try {
-    const summary = await job.write(source, journal, repeats);
-    if (summary.outcome !== 'imported') return summary;
-    const rows = repeats.listImported();
-    if (rows === null) journal.remove();
-    else journal.complete({ ...rows, lastId: await readLastId(transfer) });
+    const summary = await importer.write(source, journal, repeats);
+    if (summary.outcome === 'imported') await closeJournal(journal, repeats, job);
     return summary;
   } catch (cause) {
-    if (!journal.hasBegun || (internalCauseOf(cause) !== undefined && !transfer.signal.aborted)) throw cause;
-    const reason = transfer.signal.aborted ? 'Interrupted' : formatFailure(cause).message;
-    throw new OperatorError(`${reason}. ${reachedBy(journal)}`, ['the same command goes on from there'], {
-      cause,
-    });
+    throw explainStop(cause, journal, job.signal);
   }
+}
+
+/** Keeps the journal of a complete import only if a later import needs it to recognize repeated rows. */
+async function closeJournal(journal: Journal, repeats: Repeats, job: Transfer): Promise<void> {
+  const importedRows = repeats.listImported();
+  if (importedRows === null) journal.remove();
+  else journal.complete({ ...importedRows, lastId: await readLastId(job) });
+}
+
+/** Returns an error that says how far the import has come. Before the first write, and for an internal error, returns `cause`. */
+function explainStop(cause: unknown, journal: Journal, signal: AbortSignal): unknown {
+  const isInternalError = internalCauseOf(cause) !== undefined && !signal.aborted;
+  if (!journal.hasBegun || isInternalError) return cause;
+
+  const reason = signal.aborted ? 'Interrupted' : formatFailure(cause).message;
+  const title = `${reason}. ${describeImportProgress(journal)}`;
+  return new OperatorError(title, ['the same command goes on from there'], { cause });
 }

@@ -1,30 +1,39 @@
-import { environmentOption, operatorOptions, type Commands } from '../command.js';
-import { timeoutOption } from './timeout.js';
+import { type CommandDefinitions, environmentOption, operatorOptions } from '../command.js';
+import { defineTimeoutOption } from './timeout.js';
 
-export const nodeCommands = {
+/** The commands for the maintenance of nodes. */
+export const nodeCommands: CommandDefinitions = {
   transfer: {
-    summary: 'Make this node the leader of its replica set; without a name, any follower that is up to date',
-    operands: ['[NODE]'],
+    summary: 'Make another node the leader of its replica set',
+    operands: { '[node]': 'The new leader (default: any follower that is up to date)' },
     options: {
-      '--from': ['Move leadership away from the node that follows, if it leads', 'the name of a node'],
-      ...timeoutOption('transfer'),
+      '--from': { placeholder: 'node', description: 'Move leadership away from this node, if it leads' },
+      ...defineTimeoutOption('transfer'),
       ...environmentOption,
     },
-    run: async ({ signal }, args) => (await import('./nodes.js')).transfer(signal, args),
+    example: 'transfer --from instance001',
+    load: async () => (await import('./nodes.js')).runTransferCommand,
   },
   wait: {
-    summary: 'Wait until there is a leader, and all nodes replicate. Exit code 1: not in time',
-    options: { ...timeoutOption('wait'), ...environmentOption },
-    run: async ({ signal }, args) => (await import('./nodes.js')).wait(signal, args),
+    summary: 'Wait until there is a leader and all nodes replicate',
+    details: 'Exit code 1: not in time.',
+    options: { ...defineTimeoutOption('wait'), ...environmentOption },
+    example: 'wait --timeout 60',
+    load: async () => (await import('./nodes.js')).runWaitCommand,
   },
   expel: {
-    summary: 'Remove a stopped node that config.yaml no longer has from the quorum, by its name or id',
-    operands: ['NODE'],
+    summary: 'Remove a stopped node from the quorum',
+    details: 'First remove the node from config.yaml.',
+    operands: { '<node>': 'The name or id of the node' },
     options: {
-      '--shard': ['Look only in the replica set that follows. With shards, an id needs it', 'a name'],
-      ...timeoutOption('expel'),
+      '--shard': {
+        placeholder: 'name',
+        description: 'Look only in this replica set. With shards, an id needs it',
+      },
+      ...defineTimeoutOption('expel'),
       ...operatorOptions,
     },
-    run: async ({ signal }, args) => (await import('./nodes.js')).expel(signal, args),
+    example: 'expel instance004',
+    load: async () => (await import('./nodes.js')).runExpelCommand,
   },
-} satisfies Commands;
+};

@@ -1,79 +1,112 @@
-import { OperatorError } from '../../base/errors.js';
 import { expelFrom } from '../../admin/nodes/expel.js';
 import { transferToAny } from '../../admin/nodes/transfer-to-any.js';
 import { waitForReplication } from '../../admin/nodes/wait.js';
+import { OperatorError } from '../../base/errors.js';
 import { unlistedMembersOf } from '../../replicaset/members.js';
 import { firstShard, type Shard, type Shards } from '../../shards/shards.js';
-import { valueOf, type Arguments } from '../command.js';
-import { asGateway, asOperator } from '../admin-connection.js';
-import { timeoutMsOf } from './timeout.js';
+import { runAsOperator, runOnCluster } from '../cluster-command.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import type { Shutdown } from '../run-command.js';
+import { parseTimeoutMs } from './timeout.js';
 
-/** `employee-gateway transfer`. Resolves to the exit code. */
-export const transfer = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  asGateway(signal, args, async ({ shards, terminal }) => {
-    const [[to], from] = [args.operands, valueOf(args, '--from')];
-    if (to !== undefined && from !== undefined)
+/* The commands for the maintenance of nodes. A shard is one replica set; a cluster without sharding is a single shard. */
+
+/** `employee-gateway transfer`: moves the leadership of a replica set to a node, or away from a node. */
+export function runTransferCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnCluster(args, { signal }, async ({ connection, terminal }) => {
+    const [toNode] = args.operands;
+    const fromNode = args.getValue('--from');
+    if (toNode !== undefined && fromNode !== undefined)
       throw new OperatorError('Too many nodes', ['give either NODE or --from NODE']);
-    const shard = shardOf(to ?? from, shards);
-    const before = shard.replicaSet.view.leader;
-    const candidates = to === undefined ? namesIn(shard).filter((name) => name !== (from ?? before)) : [to];
-    const leader = await transferToAny(shard, candidates, {
-      timeoutMs: timeoutMsOf(args, 'transfer'),
-      signal,
-    });
-    terminal.say(`${leader} ${leader === before ? 'already' : 'now'} leads ${shard.name}`);
-    return 0;
-  });
 
-/** `employee-gateway wait`. Resolves to the exit code. */
-export const wait = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  asGateway(signal, args, async ({ shards, terminal }) => {
-    const timeoutMs = timeoutMsOf(args, 'wait');
+    const shard = findShardByNode(toNode ?? fromNode, connection.shards);
+    const formerLeader = shard.replicaSet.view.leader;
+    const excludedNode = fromNode ?? formerLeader;
+    const otherNodes = listNodeNames(shard).filter((name) => name !== excludedNode);
+    const candidates = toNode === undefined ? otherNodes : [toNode];
+
+    const timeoutMs = parseTimeoutMs(args, 'transfer');
+    const leader = await transferToAny(shard, candidates, { timeoutMs, signal });
+    terminal.say(`${leader} ${leader === formerLeader ? 'already' : 'now'} leads ${shard.name}`);
+    return exitCodes.success;
+  });
+}
+
+/** `employee-gateway wait`: waits until each replica set has a leader, and all nodes replicate. */
+export function runWaitCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runOnCluster(args, { signal }, async ({ connection, terminal }) => {
+    const { shards } = connection;
+    const timeoutMs = parseTimeoutMs(args, 'wait');
     await terminal.during('Waiting for the nodes', waitForReplication(shards, { timeoutMs, signal }));
+
     for (const { name, replicaSet } of shards.all)
       terminal.say(`${replicaSet.view.leader} leads ${name}, and all of its nodes replicate`);
-    return 0;
+    return exitCodes.success;
   });
+}
 
-/** `employee-gateway expel`. Resolves to the exit code. */
-export const expel = (signal: AbortSignal, args: Arguments): Promise<number> =>
-  asOperator(signal, args, async ({ shards: { all }, nodes, configuration, terminal }) => {
-    const [[node = ''], only] = [args.operands, valueOf(args, '--shard')];
-    const [shards, isId] = [all.filter(({ name }) => name === (only ?? name)), /^\d+$/.test(node)];
-    if (shards.length === 0 || (isId && shards.length > 1))
-      throw new OperatorError(`Cannot expel ${node}`, [
-        `give --shard with one of ${all.map(({ name }) => name).join(', ')}`,
-      ]);
-    const expulsion = {
-      node,
-      hash: configuration.cluster.declaration.hash,
-      timeoutMs: timeoutMsOf(args, 'expel'),
-    };
+/** `employee-gateway expel`: removes a node, given by its name or id, from the members that count for the quorum. */
+export function runExpelCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  return runAsOperator(args, { signal }, async ({ connection, nodes, terminal }) => {
+    const [node = ''] = args.operands;
+    const shards = selectShardsToSearch(connection.shards, { node, shardName: args.getValue('--shard') });
+    const { hash } = connection.configuration.cluster.declaration;
+    const timeoutMs = parseTimeoutMs(args, 'expel');
+
     for (const shard of shards) {
-      if (!(await expelFrom(nodes, shard, expulsion))) continue;
-      terminal.say(`Expelled ${node} from ${shard.name}. Empty its data directory before it starts again`);
-      return 0;
+      const isExpelled = await expelFrom(nodes, shard, { node, hash, timeoutMs });
+      if (isExpelled) {
+        terminal.say(`Expelled ${node} from ${shard.name}. Empty its data directory before it starts again`);
+        return exitCodes.success;
+      }
     }
-    // The name can be mistyped; and Tarantool 2.6 knows only the names of its config.yaml.
-    const hints = shards.flatMap(({ name: shard, replicaSet }) =>
-      unlistedMembersOf(replicaSet.view).map(
-        ({ id, name }) => `for ${name ?? 'the member without a name'}, run expel ${id} --shard ${shard}`,
-      ),
-    );
-    if (hints.length > 0) throw new OperatorError(`No member is known as ${node}`, hints);
+
+    // The node can still be a member: its name can be mistyped, and Tarantool 2.6 knows only the names in its config.yaml.
+    const suggestions = shards.flatMap(suggestExpulsions);
+    if (suggestions.length > 0) throw new OperatorError(`No member is known as ${node}`, suggestions);
     terminal.say(`${node} is not a member: nothing was changed`);
-    return 0;
+    return exitCodes.success;
   });
+}
 
-const namesIn = ({ replicaSet }: Shard): readonly string[] => replicaSet.view.nodes.map(({ name }) => name);
+/** @throws OperatorError if the shard is unknown, or if the node is ambiguous: an id is unique only within a replica set */
+function selectShardsToSearch(
+  { all: allShards }: Shards,
+  { node, shardName }: { readonly node: string; readonly shardName: string | undefined },
+): readonly Shard[] {
+  const selected = shardName === undefined ? allShards : allShards.filter(({ name }) => name === shardName);
+  const isId = /^\d+$/.test(node);
+  const isAmbiguous = isId && selected.length > 1;
+  if (selected.length > 0 && !isAmbiguous) return selected;
 
-/** @throws OperatorError */
-function shardOf(node: string | undefined, shards: Shards): Shard {
-  if (node === undefined && shards.all.length === 1) return firstShard(shards);
-  const shard = shards.all.find((each) => namesIn(each).some((name) => name === node));
-  if (shard !== undefined) return shard;
-  throw new OperatorError(
-    node === undefined ? 'There are several shards' : `config.yaml has no node ${node}`,
-    [`name one of ${shards.all.flatMap(namesIn).join(', ')}`],
+  const shardNames = allShards.map(({ name }) => name).join(', ');
+  throw new OperatorError(`Cannot expel ${node}`, [`give --shard with one of ${shardNames}`]);
+}
+
+/** Returns the command to run for each member of the shard that config.yaml does not list. */
+function suggestExpulsions(shard: Shard): readonly string[] {
+  return unlistedMembersOf(shard.replicaSet.view).map(
+    ({ id, name }) => `for ${name ?? 'the member without a name'}, run expel ${id} --shard ${shard.name}`,
   );
+}
+
+/**
+ * Returns the shard that has the node. Without a node, returns the only shard.
+ * @throws OperatorError
+ */
+function findShardByNode(node: string | undefined, shards: Shards): Shard {
+  const advice = `name one of ${shards.all.flatMap(listNodeNames).join(', ')}`;
+  if (node === undefined) {
+    if (shards.all.length === 1) return firstShard(shards);
+    throw new OperatorError('There are several shards', [advice]);
+  }
+
+  const shard = shards.all.find((candidate) => listNodeNames(candidate).includes(node));
+  if (shard === undefined) throw new OperatorError(`config.yaml has no node ${node}`, [advice]);
+  return shard;
+}
+
+function listNodeNames({ replicaSet }: Shard): readonly string[] {
+  return replicaSet.view.nodes.map(({ name }) => name);
 }

@@ -1,20 +1,31 @@
 import { OperatorError } from '../../base/errors.js';
-import { valueOf, type Arguments } from '../command.js';
+import type { CommandArguments } from '../command-arguments.js';
+import type { OptionDefinitions } from '../command.js';
 
-/** In seconds. A node that starts reads all of its data; `release` waits for a usual restart, the others only for elections and connections. */
-const defaultTimeouts = { transfer: 15, wait: 300, expel: 30, release: 60 } as const;
+/**
+ * `transfer` and `expel` wait only for elections and connections, and `release` for a usual restart of a node.
+ * `wait` must outlast the start of a large node, which reads all of its data.
+ */
+const defaultTimeoutSeconds = { transfer: 15, wait: 300, expel: 30, release: 60 } as const;
 
-export const timeoutOption = (command: keyof typeof defaultTimeouts) =>
-  ({
-    '--timeout': [
-      `Give up after the seconds that follow, instead of ${defaultTimeouts[command]}`,
-      'a number of seconds',
-    ],
-  }) as const;
+type CommandWithTimeout = keyof typeof defaultTimeoutSeconds;
 
-/** @throws OperatorError */
-export function timeoutMsOf(args: Arguments, command: keyof typeof defaultTimeouts): number {
-  const seconds = valueOf(args, '--timeout') ?? String(defaultTimeouts[command]);
+export function defineTimeoutOption(command: CommandWithTimeout): OptionDefinitions {
+  return {
+    '--timeout': {
+      placeholder: 'seconds',
+      description: 'Give up after this time',
+      default: defaultTimeoutSeconds[command],
+    },
+  };
+}
+
+/**
+ * Returns the value of `--timeout`, or the default of the command, in milliseconds.
+ * @throws OperatorError
+ */
+export function parseTimeoutMs(args: CommandArguments, command: CommandWithTimeout): number {
+  const seconds = args.getValue('--timeout') ?? String(defaultTimeoutSeconds[command]);
   if (/^\d{1,5}$/.test(seconds)) return Number(seconds) * 1000;
   throw new OperatorError('Invalid --timeout', ['give whole seconds from 0 to 99999']);
 }

@@ -13,7 +13,7 @@ const hash = 'new';
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('hex');
 const reply = (content: object) => `reply_${encode(content)}`;
 
-/** The error of a call, as src/cli/admin-connection.ts wraps it. */
+/** The error of a call, as src/admin/cluster-connection.ts wraps it. */
 function failedCall(code: NodeErrorCode): OperatorError {
   const cause = new NodeError(code, { outcome: 'unknown', node: 'instance001', message: code });
   return new OperatorError('Cannot call instance001', [code], { cause });

@@ -1,63 +1,122 @@
 import { describe, expect, test } from 'vitest';
-import { parseCommandLine, renderHelp } from '../../../src/cli/command-line.js';
+import { parseCommandLine } from '../../../src/cli/command-line.js';
+import { commandsByName } from '../../../src/cli/commands.js';
 
-describe('the command line', () => {
-  test('runs a command with its options', () => {
-    expect(parseCommandLine(['serve'])).toEqual({
-      kind: 'run',
-      command: 'serve',
-      options: [],
-      operands: [],
-      values: [],
-    });
-    expect(parseCommandLine(['topology', '--json'])).toEqual({
-      kind: 'run',
-      command: 'topology',
-      options: ['--json'],
-      operands: [],
-      values: [],
-    });
+const parse = (line: string) => parseCommandLine(line === '' ? [] : line.split(' '));
+
+function parseArguments(line: string) {
+  const result = parse(line);
+  if (result.kind !== 'run') throw new Error(result.text);
+  return result.args;
+}
+
+function readReply(line: string, kind: 'information' | 'invalid' = 'information'): string {
+  const result = parse(line);
+  if (result.kind === 'run' || result.kind !== kind) throw new Error(`"${line}" is of kind ${result.kind}`);
+  return result.text;
+}
+
+describe('arguments', () => {
+  test('options can stand before, between and after operands', () => {
+    const args = parseArguments('import --upsert employees --format csv a.txt --dry-run');
+    expect(args.operands).toEqual(['employees', 'a.txt']);
+    expect(args.options).toEqual([
+      { name: '--upsert' },
+      { name: '--format', value: 'csv' },
+      { name: '--dry-run' },
+    ]);
   });
 
-  test('keeps each use of an option of token', () => {
-    expect(parseCommandLine(['token', '--sub', 'ann', '--claim', 'a=1', '--claim=b=2'])).toMatchObject({
-      values: [
-        ['--sub', 'ann'],
-        ['--claim', 'a=1'],
-        ['--claim', 'b=2'],
-      ],
-    });
+  test('a repeated option keeps all values, and the last one wins', () => {
+    const args = parseArguments('token --sub bob --claim a=1 --claim=b=2 --sub ann');
+    expect(args.getValues('--claim')).toEqual(['a=1', 'b=2']);
+    expect(args.getValue('--sub')).toBe('ann');
   });
 
-  test('runs check for npm run gateway -- --check', () => {
-    expect(parseCommandLine(['serve', '--check', '--json'])).toEqual({
-      kind: 'run',
+  test.each(['', '-', '--', '-h', '--version', '-03:00'])('%j can be the value of an option', (value) => {
+    expect(parseArguments(`import a b --null ${value}`).getValue('--null')).toBe(value);
+    expect(parseArguments(`import a b --null=${value}`).getValue('--null')).toBe(value);
+  });
+
+  test('all words after -- are operands', () => {
+    const args = parseArguments('erase sessions -- -Xk3 --help --user=a');
+    expect(args).toMatchObject({ operands: ['sessions', '-Xk3', '--help', '--user=a'], options: [] });
+  });
+
+  test('an id that begins with a dash and a digit needs no --', () => {
+    const args = parseArguments('erase sessions -5 -3Xk --user ann a -1:2 -- -b');
+    expect(args.operands).toEqual(['sessions', '-5', '-3Xk', 'a', '-1:2', '-b']);
+    expect(args.getValues('--user')).toEqual(['ann']);
+  });
+
+  test('npm run gateway -- --check runs check', () => {
+    expect(parse('serve --check --json')).toMatchObject({
       command: 'check',
-      options: ['--json'],
-      operands: [],
-      values: [],
+      args: { options: [{ name: '--json' }] },
     });
   });
+});
 
-  test.each([[['--help']], [['-h']], [['help']], [['serve', '--help']], [['topology', '--json', '--help']]])(
-    'shows the help for %j',
-    (args) => expect(parseCommandLine(args)).toEqual({ kind: 'help' }),
+describe('help', () => {
+  test.each(['--help', '-h', 'help', '--help serve', 'help nonsense'])(
+    '%s lists the commands in groups',
+    (line) => {
+      const help = readReply(line);
+      expect(help).toMatch(/^Develop:\n {2}init /m);
+      for (const name of commandsByName.keys()) expect(help).toContain(`\n  ${name} `);
+      expect(help).not.toContain('--json');
+    },
   );
 
-  test('shows the version', () => {
-    expect(parseCommandLine(['--version'])).toEqual({ kind: 'version' });
-    expect(renderHelp('1.2.3')).toContain('employee-gateway 1.2.3');
+  test.each([...commandsByName])(
+    '%s has its own help, with a valid example',
+    (name, { options, example }) => {
+      const help = readReply(`${name} --help`);
+      expect(help).toContain(`Usage: employee-gateway ${name} `);
+      for (const option of Object.keys(options)) expect(help).toContain(`\n  ${option} `);
+      expect(readReply(`${name} -h`)).toBe(help);
+      expect(readReply(`help ${name}`)).toBe(help);
+
+      expect(help).toContain(`Example:\n  employee-gateway ${example}\n`);
+      expect(parse(example)).toMatchObject({ kind: 'run', command: name });
+    },
+  );
+
+  test('shows placeholders and defaults', () => {
+    expect(readReply('wait -h')).toMatch(/--timeout <seconds> .*\(default: 300\)/);
   });
 
+  test.each(['import a b --state --help', 'import --nonsense --help'])('%s only shows the help', (line) => {
+    expect(readReply(line)).toBe(readReply('help import'));
+  });
+
+  test.each(['--version', '--version serve'])('%s prints only the version', (line) => {
+    expect(readReply(line)).toMatch(/^\d+\.\d+\.\d+\S*\n$/);
+  });
+});
+
+describe('mistakes', () => {
   test.each([
-    [[], 'Missing command'],
-    [['server'], 'Unknown command "server"'],
-    [['check', '--environment-file'], '--environment-file needs a path'],
-    [['token', '--sub', '--role', 'hr'], '--sub needs a subject'],
-    [['import', 'employees'], 'import needs SPACE FILE'],
-    [['toString'], 'Unknown command "toString"'],
-    [['serve', '--port', '4000'], 'Unknown option "--port" of serve'],
-  ])('rejects %j with the reason', (args, problem) =>
-    expect(parseCommandLine(args)).toEqual({ kind: 'invalid', problem }),
-  );
+    ['', 'Usage: employee-gateway <command>'],
+    ['server', "unknown command 'server'\n(Did you mean serve?)\nSee employee-gateway --help"],
+    ['server --help', "unknown command 'server'"],
+    ['toString', "unknown command 'toString'"],
+    ['check --jsno', '(Did you mean --json?)\nSee employee-gateway check --help'],
+    ['history employees --limt=500', '(Did you mean --limit?)'],
+    ['serve --port 4000', "unknown option '--port'"],
+    ['serve --version', "unknown option '--version'"],
+    ['erase sessions -Xk3', "unknown option '-Xk3'"],
+    ['check --environment-file', "option '--environment-file <file>' argument missing"],
+    ['import a b --state --dry-run', "option '--state <file>' argument missing"],
+    ['undo employees --apply=false', "option '--apply' takes no value"],
+    ['import employees', "missing required argument 'file'"],
+    ['erase employees', "missing required argument 'id'"],
+    ['export employees a.csv', 'too many arguments'],
+  ])('%j is refused with the reason', (line, reason) => {
+    expect(readReply(line, 'invalid')).toContain(reason);
+  });
+
+  test('the value of an unknown option is not printed', () => {
+    expect(readReply('plan --password=hunter2', 'invalid')).not.toContain('hunter2');
+  });
 });

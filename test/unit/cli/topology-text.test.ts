@@ -3,7 +3,8 @@ import { explainNotWritable, type NodeView, type ReplicaSetView } from '../../..
 import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
 import { plain } from '../../../src/base/terminal.js';
 import { formatDuration } from '../../../src/base/format-duration.js';
-import { renderSummaryLine, renderTopology } from '../../../src/cli/topology-text.js';
+import { renderSummaryLine } from '../../../src/cli/topology-summary.js';
+import { renderTopology } from '../../../src/cli/topology-text.js';
 import { afterResignation, sick } from '../../support/fakes/node-health.js';
 
 const names = ['instance001', 'instance002', 'instance003'];

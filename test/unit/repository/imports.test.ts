@@ -49,6 +49,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
   [/^@apollo\//, ['src/graphql', 'src/http']],
   [/^csv-(parse|stringify)\b/, ['src/import-export']],
+  [/^commander$/, ['src/cli']],
   [/^jiti$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],

@@ -1,0 +1,120 @@
+/* How commands connect to the nodes: to the whole cluster, following its leaders as a gateway does, or briefly to one node. */
+
+import { once } from 'node:events';
+import type { Address } from '../base/address.js';
+import { systemClock, timeoutSignal } from '../base/clock.js';
+import { messageOf, OperatorError } from '../base/errors.js';
+import type { Login } from '../config/cluster-config.js';
+import type { Configuration } from '../config/configuration.js';
+import { silentLog } from '../observability/log.js';
+import { pollArgumentsOf } from '../records/protocol/declaration.js';
+import type { ReplicaSetView } from '../replicaset/view.js';
+import { nodeOpenerOf } from '../select-only/plain-node.js';
+import { waitForViews } from '../shards/observed-shards.js';
+import { OpenShards } from '../shards/open-shards.js';
+import type { TarantoolNode } from '../tarantool/node.js';
+import { connect } from './checks/cluster-facts.js';
+import type { Evaluate } from './node-steps.js';
+
+export interface ClusterConnectionOptions {
+  /**
+   * True for a command that reads or writes rows. Its status polls then tell the nodes which declaration of the spaces it uses.
+   * Other commands must not do so: the nodes would count them as gateways, and a release waits for those.
+   */
+  readonly accessesRows?: boolean;
+}
+
+/** The slowest call, the plan of a release, reads all rows of the spaces that change. */
+const evaluationTimeoutMs = 600_000;
+
+/** The connections of a command to all nodes of config.yaml, as the gateway's Tarantool user. The constructor does not connect. */
+export class ClusterConnection {
+  readonly configuration: Configuration;
+  /** The replica sets. A cluster without sharding has one. */
+  readonly shards: OpenShards;
+
+  constructor(configuration: Configuration, { accessesRows = false }: ClusterConnectionOptions = {}) {
+    const { settings, cluster, login } = configuration;
+    this.configuration = configuration;
+    this.shards = new OpenShards({
+      ...settings,
+      ...login,
+      cluster,
+      createNodeOpener: () => nodeOpenerOf(cluster),
+      pollArguments: (node) => (accessesRows ? pollArgumentsOf(cluster.spaces, node) : []),
+      clock: systemClock,
+      log: silentLog,
+    });
+  }
+
+  /** Begins to connect, runs `work`, and disconnects. */
+  async runConnected<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      this.shards.start();
+      return await work();
+    } finally {
+      await this.shards.stop();
+    }
+  }
+
+  /** Waits until the observed state of each replica set has met `condition`. Also resolves at the timeout and at the signal. */
+  async waitUntil(
+    condition: (view: ReplicaSetView) => boolean,
+    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  ): Promise<void> {
+    await waitForViews(this.shards, condition, timeoutSignal(timeoutMs, signal)).catch(() => {});
+  }
+
+  /** Returns a function that evaluates Lua on a node. The gateway's user may not do that, so each call connects anew with `login`. */
+  createEvaluator(login: Login): Evaluate {
+    return async (name, expression, signal) => {
+      const address = this.configuration.cluster.nodes.find((node) => node.name === name);
+      if (address === undefined) throw new Error(`There is no node ${name}`);
+
+      try {
+        return await withNodeConnection(address, login, (node) => evaluateLua(node, expression, signal));
+      } catch (cause) {
+        const title = `Cannot call ${name} as user ${JSON.stringify(login.user)}, who needs the role super`;
+        throw new OperatorError(title, [messageOf(cause)], { cause });
+      }
+    };
+  }
+}
+
+/** True if each node is known to be either reachable or unreachable. */
+export function hasPolledAllNodes({ nodes }: ReplicaSetView): boolean {
+  return nodes.every(({ reach }) => reach !== 'unknown');
+}
+
+/** Connects to one node for the duration of `work`. Rejects with NodeError if the first attempt to connect fails. */
+export async function withNodeConnection<T>(
+  address: Address & { readonly name: string },
+  login: Login,
+  work: (node: TarantoolNode) => Promise<T>,
+): Promise<T> {
+  const { node, failure } = await connect(address, { login, clock: systemClock });
+  try {
+    if (failure !== null) throw failure;
+    return await work(node);
+  } finally {
+    node.stop();
+  }
+}
+
+/** Resolves to the string that a Lua expression yields. A call cannot be canceled, so the signal closes the connection. */
+async function evaluateLua(node: TarantoolNode, expression: string, signal: AbortSignal): Promise<string> {
+  signal.throwIfAborted();
+  const callEnded = new AbortController();
+  once(signal, 'abort', { signal: callEnded.signal }).then(
+    () => node.stop(),
+    () => {},
+  );
+
+  try {
+    const code = `return {status = 'ok', text = ${expression}}`;
+    const reply = await node.call('dostring', [code], systemClock.now() + evaluationTimeoutMs);
+    return String(reply['text']);
+  } finally {
+    callEnded.abort();
+  }
+}

@@ -1,0 +1,53 @@
+import { allowAll } from '../auth/identity.js';
+import { systemClock } from '../base/clock.js';
+import { OperatorError } from '../base/errors.js';
+import { buildGatewaySchema } from '../graphql/build-schema.js';
+import { createContextFactory } from '../graphql/context.js';
+import { Transfer } from '../import-export/file-job.js';
+import { declaredOf, lookUpSpace, type Space } from '../records/model/space.js';
+import type { ClusterConnection } from './cluster-connection.js';
+
+interface FileJobRequest {
+  readonly spaceName: string;
+  /** The options of the command, by their name without dashes. */
+  readonly parameters: ReadonlyMap<string, string>;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Gives a command access to the rows of a space, through the object that an export or import over HTTP uses. The command has all
+ * permissions, and no row-level rules apply. The connection needs `accessesRows`. Rejects with OperatorError for an unknown space.
+ */
+export async function createCommandFileJob(
+  { configuration, shards }: ClusterConnection,
+  { spaceName, parameters, signal }: FileJobRequest,
+): Promise<Transfer> {
+  const { spaces } = configuration.cluster;
+  const { requestTimeoutMs } = configuration.settings;
+  const space = requireSpace(spaceName, spaces);
+  const api = { schema: buildGatewaySchema(spaces), permissions: new Map() };
+
+  const unrestricted = await allowAll.identify({ authorization: null, address: '127.0.0.1' });
+  const createContext = createContextFactory(
+    { spaces, shards, clock: systemClock, requestTimeoutMs },
+    async () => false,
+  );
+  const context = createContext({
+    transport: 'http',
+    byGet: false,
+    requestId: '',
+    idempotencyKey: null,
+    // The change log records this subject as the author of the command's writes.
+    identity: { ...unrestricted, subject: 'command' },
+    signal,
+  });
+  return new Transfer({ space, api, context, parameters, requestTimeoutMs, signal });
+}
+
+function requireSpace(name: string, spaces: readonly Space[]): Space {
+  const space = lookUpSpace(name, spaces);
+  if (space !== undefined) return space;
+
+  const knownNames = declaredOf(spaces).map((declared) => declared.name);
+  throw new OperatorError(`There is no space ${JSON.stringify(name)}`, [`use ${knownNames.join(', ')}`]);
+}

@@ -1,0 +1,62 @@
+import { Command, Option, type ParseOptionsResult } from 'commander';
+import { CommandArguments, type GivenOption } from './command-arguments.js';
+import type { CommandDefinition, OptionDefinition } from './command.js';
+
+/** No option begins with a digit, so a word such as `-5` or `-3Xk` is an id. Commander alone accepts only the number. */
+const dashAndDigit = /^-\d/;
+
+/** Parses the arguments of one command with the library commander, and has the command's help. */
+export class CommandParser extends Command {
+  readonly #definition: CommandDefinition;
+  readonly #givenOptions: GivenOption[] = [];
+
+  /** `onParsed` is called only if the command line names this command and is valid. */
+  constructor(name: string, definition: CommandDefinition, onParsed: (args: CommandArguments) => void) {
+    super(name);
+    this.#definition = definition;
+    const { summary, details = '', operands = {}, options, example } = definition;
+
+    this.summary(summary);
+    this.description(`${summary}.\n${details}`.trim());
+    this.addHelpText('after', `\nExample:\n  employee-gateway ${example}`);
+
+    for (const [syntax, description] of Object.entries(operands)) this.argument(syntax, description);
+    for (const [optionName, option] of Object.entries(options)) this.#declareOption(optionName, option);
+    this.action(() => onParsed(new CommandArguments(this.args, this.#givenOptions)));
+  }
+
+  /** Commander calls this to separate operands from options. `unknown` begins at the first word that looks like an unknown option. */
+  override parseOptions(words: string[]): ParseOptionsResult {
+    const { operands, unknown } = super.parseOptions(words);
+    const [firstUnknown, ...laterWords] = unknown;
+    if (firstUnknown === undefined) return { operands, unknown };
+
+    if (dashAndDigit.test(firstUnknown)) {
+      const later = this.parseOptions(laterWords);
+      return { operands: [...operands, firstUnknown, ...later.operands], unknown: later.unknown };
+    }
+
+    // Report only the name of `--name=value`: the value can be a secret, and prevents the suggestion of a similar name.
+    const [name = ''] = firstUnknown.split('=');
+    if (this.#isOption(name)) this.error(`error: option '${name}' takes no value`);
+    return { operands, unknown: [name] };
+  }
+
+  #declareOption(name: string, definition: OptionDefinition): void {
+    const flags = definition.placeholder === undefined ? name : `${name} <${definition.placeholder}>`;
+    const defaultNote = definition.default === undefined ? '' : ` (default: ${definition.default})`;
+    const option = new Option(flags, definition.description + defaultNote);
+    this.addOption(option);
+
+    this.on(`option:${option.name()}`, (value?: string) => {
+      // Commander takes any next word as the value. `import --state --dry-run` would then write rows.
+      if (value !== undefined && this.#isOption(value))
+        this.error(`error: option '${flags}' argument missing`);
+      this.#givenOptions.push({ name, value });
+    });
+  }
+
+  #isOption(word: string): boolean {
+    return Object.hasOwn(this.#definition.options, word);
+  }
+}

@@ -1,0 +1,139 @@
+import { backupCommands } from './backup/commands.js';
+import { restoreOptions } from './backup/restore-options.js';
+import {
+  type CommandDefinition,
+  type CommandDefinitions,
+  environmentOption,
+  operatorOptions,
+} from './command.js';
+import { historyCommands } from './history/commands.js';
+import { fileCommands } from './import-export/commands.js';
+import { nodeCommands } from './nodes/commands.js';
+import { defineTimeoutOption } from './nodes/timeout.js';
+
+const developmentCommands: CommandDefinitions = {
+  init: {
+    summary: 'Create a project in this folder',
+    details: 'Writes config.yaml, an example operation and its test. Overwrites nothing.',
+    options: {},
+    example: 'init',
+    load: async () => (await import('./init.js')).runInitCommand,
+  },
+  adopt: {
+    summary: 'Print a config.yaml for nodes that already run',
+    details: 'Also reports which features work with them. Changes nothing.',
+    operands: { '[host:port...]': 'The address of each node' },
+    options: {
+      '--user': { placeholder: 'name', description: 'Log in as this user', default: 'TARANTOOL_USER' },
+      '--password-file': {
+        placeholder: 'file',
+        description: 'Read the password from this file',
+        default: 'TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD',
+      },
+      ...environmentOption,
+    },
+    example: 'adopt db1:3301 db2:3301 --user reader --password-file secret',
+    load: async () => (await import('./adopt.js')).runAdoptCommand,
+  },
+  start: {
+    summary: 'Run the nodes and the gateway on this machine',
+    details: 'For development. Also reads the .env of the project.',
+    options: {
+      '--from': {
+        placeholder: 'backup',
+        description: 'Begin with the data of the backup in this folder. DATA_DIR must have no data',
+      },
+      ...restoreOptions,
+    },
+    example: 'start --from backups/monday',
+    load: async () => (await import('./start.js')).runStartCommand,
+  },
+  token: {
+    summary: 'Print a token for development',
+    details: 'Only start accepts it, and only in this project; serve never does.',
+    options: {
+      '--sub': { placeholder: 'subject', description: 'The user, such as ann' },
+      '--role': { placeholder: 'role', description: 'A role of JWT_ROLE_PERMISSIONS. Repeatable' },
+      '--permission': {
+        placeholder: 'permission',
+        description: 'A permission. Repeatable. Without any: default, which reads and writes all spaces',
+      },
+      '--claim': {
+        placeholder: 'name=value',
+        description: 'A claim, whose value is JSON or a string. A repeated name makes a list',
+      },
+      '--unrestricted': { description: 'All permissions and no row-level rules, instead of a user' },
+    },
+    example: 'token --sub ann --claim tenant=acme',
+    load: async () => (await import('./token.js')).runTokenCommand,
+  },
+  types: {
+    summary: 'Write the TypeScript types of the spaces',
+    details: 'The file is operations/spaces.d.ts.',
+    options: environmentOption,
+    example: 'types',
+    load: async () => (await import('./types.js')).runTypesCommand,
+  },
+  schema: {
+    summary: 'Print the GraphQL schema',
+    options: environmentOption,
+    example: 'schema --environment-file .env',
+    load: async () => (await import('./schema.js')).runSchemaCommand,
+  },
+};
+
+const deploymentCommands: CommandDefinitions = {
+  serve: {
+    summary: 'Run the gateway alone, until SIGTERM or Ctrl-C',
+    details: 'Its settings are environment variables: docs/configuration.md.',
+    options: {},
+    example: 'serve',
+    load: async () => (await import('./serve.js')).runServeCommand,
+  },
+  check: {
+    summary: 'Check the nodes and the settings',
+    details: 'Exit code 1: errors found; 2: invalid settings.',
+    options: {
+      '--settings': { description: 'Check only the settings, without connecting to the nodes' },
+      '--json': { description: 'Print JSON' },
+      ...environmentOption,
+    },
+    example: 'check --environment-file gateway.env',
+    load: async () => (await import('./check.js')).runCheckCommand,
+  },
+  plan: {
+    summary: 'Show what a release of these files would do',
+    details: 'Changes nothing. Exit code 1: something prevents the release.',
+    options: {
+      '--positions': { description: 'Show only the stored names and positions of the fields' },
+      ...operatorOptions,
+    },
+    example: 'plan --password-file secret',
+    load: async () => (await import('./release.js')).runPlanCommand,
+  },
+  release: {
+    summary: 'Apply changed files without a restart',
+    details: 'The nodes and the gateways then serve the files on their hosts.',
+    options: { ...defineTimeoutOption('release'), ...operatorOptions },
+    example: 'release --timeout 120',
+    load: async () => (await import('./release.js')).runReleaseCommand,
+  },
+  topology: {
+    summary: 'Show the nodes, the leader and replication',
+    details: 'Exit code 1: no writable leader.',
+    options: { '--json': { description: 'Print JSON' }, ...environmentOption },
+    example: 'topology --json',
+    load: async () => (await import('./topology.js')).runTopologyCommand,
+  },
+};
+
+/** All commands of `employee-gateway`, under the headings of `--help`. */
+export const commandGroups = [
+  { heading: 'Develop:', commands: developmentCommands },
+  { heading: 'Operate:', commands: { ...deploymentCommands, ...nodeCommands } },
+  { heading: 'Manage data:', commands: { ...fileCommands, ...historyCommands, ...backupCommands } },
+];
+
+export const commandsByName: ReadonlyMap<string, CommandDefinition> = new Map(
+  commandGroups.flatMap(({ commands }) => Object.entries(commands)),
+);

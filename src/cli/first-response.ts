@@ -1,0 +1,77 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Space } from '../records/model/space.js';
+import { problemsOfRequest } from '../replicaset/declaration-problems.js';
+import type { ReplicaSetView } from '../replicaset/view.js';
+import { type ObservedShards, statusOfLeader, viewsOf } from '../shards/observed-shards.js';
+
+/** The leader creates new spaces within this time. A space that fails later has a problem, even if the leader does not list it. */
+const spaceCreationMs = 5_000;
+/** The gateway itself waits for a leader; this delay is for errors that come at once. */
+const retryDelayMs = 50;
+/** The codes of errors that concern a single space, and can last until the user corrects that space. */
+const spaceErrorCodes = new Set<unknown>(['NODE_OUTDATED', 'NOT_AVAILABLE', 'INVALID_STORED_VALUE']);
+
+interface ProbeOptions {
+  readonly spaces: readonly Space[];
+  readonly shards: ObservedShards;
+  readonly signal: AbortSignal;
+}
+
+interface ResponseError {
+  readonly path?: readonly unknown[];
+  readonly extensions: { readonly code?: unknown };
+}
+
+interface ProbeResponse {
+  readonly data?: unknown;
+  readonly errors?: readonly ResponseError[];
+}
+
+/**
+ * Queries a starting gateway for one row of each space (table) until that succeeds: then all parts work, from HTTP to the rows on
+ * the leader. Does not wait for a space that has a lasting problem. Rejects with the signal's reason.
+ */
+export async function waitForFirstResponse(url: string, options: ProbeOptions): Promise<void> {
+  const { spaces, shards, signal } = options;
+  const listFields = spaces.map(({ names }) => `${names.many}(first: 1) { nodes { id } }`);
+  const query = `{ topology { leader { name } } ${listFields.join(' ')} }`;
+  const creationDeadlineAt = performance.now() + spaceCreationMs;
+
+  function isLastingError(error: ResponseError): boolean {
+    if (!spaceErrorCodes.has(error.extensions.code)) return false;
+    return isReportedByLeader(error, options) || performance.now() > creationDeadlineAt;
+  }
+
+  for (;;) {
+    const { data, errors = [] } = await postQuery(url, query, signal);
+    // The gateway refuses the query if it needs a token, or trusts only some documents. The state of the leaders must then do.
+    const isRefused = data === undefined;
+    const isReady = isRefused ? viewsOf(shards).every(hasLeaderWithSchema) : errors.every(isLastingError);
+    if (isReady) return;
+    await delay(retryDelayMs, undefined, { signal });
+  }
+}
+
+async function postQuery(url: string, query: string, signal: AbortSignal): Promise<ProbeResponse> {
+  const response = await fetch(`${url}/graphql`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', connection: 'close' },
+    body: JSON.stringify({ query }),
+    signal,
+  });
+  return JSON.parse(await response.text());
+}
+
+/** True if a leader reports a problem with the space whose field has failed. */
+function isReportedByLeader(error: ResponseError, { spaces, shards }: ProbeOptions): boolean {
+  const failedField = error.path?.[0];
+  const space = spaces.find(({ names }) => names.many === failedField);
+  return viewsOf(shards).some((view) => {
+    const problems = problemsOfRequest(view.declarationProblems, [{ space: space?.name }]);
+    return problems.length > 0;
+  });
+}
+
+function hasLeaderWithSchema(view: ReplicaSetView): boolean {
+  return statusOfLeader(view)?.schemaVersion != null;
+}

@@ -1,0 +1,127 @@
+import type { Confusion, RowLog } from '../../admin/history/reused-ids.js';
+import type { Reversal, UndoPlan } from '../../admin/history/undo-plan.js';
+import {
+  countNoun,
+  quoteUnlessPlain,
+  renderAuthor,
+  renderRowDifference,
+  renderTransaction,
+} from './change-text.js';
+
+/*
+ * The output of the command `undo`. A reversal takes one row from its state after the last selected change (`last.row`) back to
+ * its state before the first (`first.previous`). A state is null if the row did not exist. Each list has at most `limit` items.
+ */
+
+/** Few transactions are listed, to leave the screen to the rows. */
+const maxListedTransactions = 10;
+
+export function renderUndoPlan(plan: UndoPlan, limit: number): string {
+  return [
+    ...renderSelectedTransactions(plan, limit),
+    ...renderReversalsByAction(plan, limit),
+    ...renderRowsChangedSince(plan, limit),
+    ...renderRowsWithReusedIds(plan, limit),
+    ...renderIncompleteLogs(plan),
+  ].join('\n');
+}
+
+/** Lists the rows that the nodes have refused to put back, each with the reason. */
+export function renderRefusedReversals(
+  reasons: ReadonlyMap<Reversal, string>,
+  limit: number,
+): readonly string[] {
+  return renderList(
+    [...reasons],
+    limit,
+    ([{ space, last }, reason]) => `${space.name} ${quoteUnlessPlain(last.id)} stays: ${reason}`,
+  );
+}
+
+/** Returns options with absolute times, which select the same changes later, unlike an age such as `--since 15m`. */
+export function suggestApplyOptions({ selected }: UndoPlan): string {
+  const newest = selected[0];
+  const oldest = selected.at(-1);
+  return `--since ${oldest?.at.toISOString()} --until ${newest?.at.toISOString()} --apply`;
+}
+
+function renderSelectedTransactions({ selected }: UndoPlan, limit: number): readonly string[] {
+  const changeByTransaction = new Map(selected.map((change) => [change.transaction, change]));
+  const changeCount = countNoun(selected.length, 'change');
+  const transactionCount = countNoun(changeByTransaction.size, 'transaction');
+  return [
+    `Selected: ${changeCount} in ${transactionCount}, with all other rows of these`,
+    ...renderList(
+      [...changeByTransaction.values()],
+      Math.min(limit, maxListedTransactions),
+      renderTransaction,
+    ),
+  ];
+}
+
+function renderReversalsByAction({ reversals }: UndoPlan, limit: number): readonly string[] {
+  const actions = new Set(reversals.map(describeAction));
+  return [...actions].flatMap((action) => {
+    const group = reversals.filter((reversal) => describeAction(reversal) === action);
+    const heading = `${action} ${countNoun(group.length, 'row')}`;
+    return [heading].concat(renderList(group, limit, renderReversal));
+  });
+}
+
+function describeAction({ space, first, last }: Reversal): string {
+  if (first.previous === null) return `${space.name}: remove`;
+  if (last.row === null) return `${space.name}: bring back`;
+  return `${space.name}: change back`;
+}
+
+function renderReversal({ space, first, last }: Reversal): string {
+  return `${quoteUnlessPlain(last.id)}  ${renderRowDifference(space, last.row, first.previous)}`;
+}
+
+function renderRowsChangedSince({ overtaken }: UndoPlan, limit: number): readonly string[] {
+  if (overtaken.length === 0) return [];
+
+  const heading = `Changed since, and left alone: ${countNoun(overtaken.length, 'row')}. Correct them by hand: history SPACE ID has their former values`;
+  const lines = renderList(overtaken, limit, ({ space, later }) => {
+    const laterChange = `${later.kind.toLowerCase()} at ${later.at.toISOString()} by ${renderAuthor(later.author)}`;
+    return `${space.name} ${quoteUnlessPlain(later.id)}  ${laterChange}`;
+  });
+  return [heading, ...lines];
+}
+
+function renderRowsWithReusedIds({ confusions }: UndoPlan, limit: number): readonly string[] {
+  if (confusions.size === 0) return [];
+
+  const heading = `Left alone, because an id was used again for another row: ${countNoun(confusions.size, 'row')}`;
+  const lines = renderList([...confusions], limit, ([row, reference]) => explainReusedId(row, reference));
+  return [heading, ...lines];
+}
+
+/** `row` is the child or the parent of a reference that, after the undo, would lead to another row with the parent's id. */
+function explainReusedId(row: RowLog, { child, field, parent }: Confusion): string {
+  const reason =
+    row === child
+      ? `its former ${field.graphqlName} meant an earlier ${nameRow(parent)}`
+      : `${nameRow(child)} refers to the row that has this id now`;
+  return `${nameRow(row)}  ${reason}`;
+}
+
+function nameRow({ space, id }: RowLog): string {
+  return `${space.name} ${quoteUnlessPlain(id)}`;
+}
+
+function renderIncompleteLogs({ unknown: spaces }: UndoPlan): readonly string[] {
+  return spaces.map(
+    ({ name }) => `The log of ${name} begins later: whatever these transactions have changed there stays`,
+  );
+}
+
+function renderList<T>(
+  items: readonly T[],
+  limit: number,
+  renderItem: (item: T) => string,
+): readonly string[] {
+  const lines = items.slice(0, limit).map((item) => `  ${renderItem(item)}`);
+  if (items.length > limit) lines.push(`  and ${items.length - limit} more`);
+  return lines;
+}

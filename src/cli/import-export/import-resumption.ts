@@ -1,0 +1,71 @@
+import { BadInputError, OperatorError } from '../../base/errors.js';
+import type { Journal } from '../../import-export/import/journal.js';
+import type { Batch } from '../../import-export/import/run.js';
+import type { ImportInvocation } from './import-state.js';
+
+/*
+ * Continues an interrupted import from its journal, the file that records its progress. A batch is "in doubt" if it was sent, but
+ * the journal has no outcome for it. Sending it again is safe while the nodes remember its idempotency key. After that, only the
+ * user can tell whether it was written, with `--resume-at`.
+ */
+
+/**
+ * Records the answer of `--resume-at` in the journal, if there is one.
+ * @throws OperatorError if continuing could add rows twice
+ */
+export function prepareResumption(journal: Journal, invocation: ImportInvocation): void {
+  if (journal.isForeign)
+    throw new OperatorError(
+      `${journal.path} records an unfinished import with other contents, options or nodes. ${describeImportProgress(journal)}`,
+      [
+        'repeat that command with the file as it was; or remove the stored rows from the file, and use --restart',
+      ],
+    );
+
+  const resumeAt = invocation.job.parameters.get('resume-at');
+  if (resumeAt === undefined) assertSafeToResend(journal, invocation);
+  else recordWrittenBefore(journal, resumeAt);
+}
+
+export function describeImportProgress({ checkpoints }: Journal): string {
+  const lastBatch = checkpoints.at(-1);
+  return lastBatch === undefined ? 'The import has begun' : `The import has reached line ${lastBatch.to}`;
+}
+
+/** Marks the lines of the batch in doubt as written, up to the line before `resumeAt`. */
+function recordWrittenBefore(journal: Journal, resumeAt: string): void {
+  const batch = journal.doubt;
+  if (batch === null)
+    throw new BadInputError('--resume-at', 'needs an import with a batch in doubt: leave it out');
+
+  const line = Number(resumeAt);
+  const isInRange = line >= batch.from && line <= batch.to + 1;
+  if (!/^\d+$/.test(resumeAt) || !isInRange)
+    throw new BadInputError('--resume-at', `must be a line from ${batch.from} to ${batch.to + 1}`);
+
+  journal.onWritten({ pass: batch.pass, from: batch.from, to: line - 1, added: 0, updated: 0, refused: [] });
+}
+
+function assertSafeToResend(journal: Journal, invocation: ImportInvocation): void {
+  const batch = journal.doubt;
+  if (batch === null || !canDuplicateRows(batch, invocation)) return;
+
+  const { cluster, job } = invocation;
+  const ageMs = job.context.clock.date().getTime() - batch.at;
+  if (ageMs <= cluster.timing.idempotencyTtlMs) return;
+
+  throw new OperatorError(
+    `The nodes no longer know whether lines ${batch.from} to ${batch.to} were written`,
+    [
+      `if ${job.space.name} has their rows, repeat the command with --resume-at ${batch.to + 1}`,
+      `if not, with --resume-at ${batch.from}`,
+    ],
+  );
+}
+
+/** False if an id or another unique key identifies the rows of the batch: the nodes would refuse or update them the second time. */
+function canDuplicateRows({ pass }: Batch, { importer, job }: ImportInvocation): boolean {
+  const upsertKey = importer.options.by;
+  const upsertsByOtherKey = upsertKey !== null && upsertKey !== job.space.key;
+  return pass === 'withoutIds' && !upsertsByOtherKey;
+}

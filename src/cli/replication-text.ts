@@ -1,0 +1,66 @@
+import { formatDuration } from '../base/format-duration.js';
+import { type Paint, alignColumns } from '../base/terminal.js';
+import type { ReplicaSetView } from '../replicaset/view.js';
+import type { ReplicationLink, ReplicationStream } from '../tarantool/node-status.js';
+
+/** The replication between a node and one peer, as that node reports it. */
+interface ReportedLink {
+  readonly nodeName: string;
+  readonly link: ReplicationLink;
+}
+
+/** Returns the lines of a table with one row for each ordered pair of nodes. Broken links are marked and red. */
+export function renderReplication(view: ReplicaSetView, paint: Paint): string[] {
+  const links = listReportedLinks(view);
+  if (links.length === 0) return [paint('dim', 'Replication unknown: no node reports it')];
+
+  const headings = [' ', 'node', 'peer', 'upstream (from peer)', 'downstream (to peer)', ''];
+  const rows = links.map(({ nodeName, link }) => [
+    isLinkHealthy(link) ? ' ' : '!',
+    nodeName,
+    link.peer,
+    describeStream(link.upstream),
+    describeStream(link.downstream),
+    explainLink(link, view),
+  ]);
+  const [header = '', ...lines] = alignColumns([headings, ...rows]);
+
+  const coloredLines = links.map(({ link }, index) => {
+    const line = lines[index] ?? '';
+    return isLinkHealthy(link) ? line : paint('red', line);
+  });
+  return [paint('dim', header), ...coloredLines];
+}
+
+/** Returns the links of the reachable nodes. The last status of an unreachable node is outdated. */
+export function listReportedLinks({ nodes }: ReplicaSetView): readonly ReportedLink[] {
+  return nodes.flatMap(({ name, reach, status }) => {
+    if (reach !== 'reachable' || status === null) return [];
+    return status.replication.map((link) => ({ nodeName: name, link }));
+  });
+}
+
+export function isLinkHealthy({ upstream, downstream }: ReplicationLink): boolean {
+  return isReplicating(upstream) && isReplicating(downstream);
+}
+
+function isReplicating(stream: ReplicationStream | null): boolean {
+  return stream?.status === 'follow' || stream?.status === 'sync';
+}
+
+function describeStream(stream: ReplicationStream | null): string {
+  if (stream === null) return 'none';
+
+  const { status, lagSeconds, idleSeconds } = stream;
+  if (isReplicating(stream))
+    return lagSeconds === null ? status : `${status}, lag ${formatDuration(lagSeconds)}`;
+  return idleSeconds === null ? status : `${status}, idle for ${formatDuration(idleSeconds)}`;
+}
+
+/** Returns Tarantool's message about the link. If the peer is down, points to the peer: the reporting node is not at fault. */
+function explainLink(link: ReplicationLink, { nodes }: ReplicaSetView): string {
+  const message = link.upstream?.message ?? link.downstream?.message ?? '';
+  const isPeerDown = nodes.some(({ name, reach }) => name === link.peer && reach === 'unreachable');
+  if (isLinkHealthy(link) || !isPeerDown) return message;
+  return `${message} (check ${link.peer} first)`.trimStart();
+}

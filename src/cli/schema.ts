@@ -1,0 +1,18 @@
+import { loadProject } from '../extensions/load.js';
+import { buildGatewaySchema, printGatewaySchema, printSubgraph } from '../graphql/build-schema.js';
+import type { CommandArguments } from './command-arguments.js';
+import { printWarnings, readCommandConfiguration } from './command-configuration.js';
+import { exitCodes } from './exit-codes.js';
+
+/** `employee-gateway schema`: prints the GraphQL schema, with the project's custom operations. */
+export async function runSchemaCommand(args: CommandArguments): Promise<number> {
+  const configuration = await readCommandConfiguration(args.environmentFile);
+  printWarnings(configuration);
+
+  const { cluster, settings } = configuration;
+  const { operations } = await loadProject(cluster, { warn: (text) => process.stderr.write(`${text}\n`) });
+  const schema = buildGatewaySchema(cluster.spaces, undefined, operations);
+  const schemaText = settings.federation ? printSubgraph(schema, cluster.spaces) : printGatewaySchema(schema);
+  process.stdout.write(schemaText);
+  return exitCodes.success;
+}
