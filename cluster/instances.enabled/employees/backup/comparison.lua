@@ -1,5 +1,10 @@
--- Compares a backup with the declaration that the restored nodes will have. Changes nothing.
+-- Compares a backup with the declaration (`spaces` of config.yaml) that the restored nodes will have. Changes no data.
 -- src/admin/backup/comparison.ts has the type of the result, and decides whether the restore may go on.
+--
+-- `shown` has the spaces and fields that clients could see when the backup was made. `bound` has the newly declared spaces, matched
+-- with the stored data (records/catalog/binding.lua). Both are keyed by the name in Tarantool. In a bound space, a field without an
+-- `entry` in the stored format is new, and a field with `is_hidden` is stored but not declared. An "existing" space belongs to
+-- another program.
 local alterations = require('records.schema.alterations')
 local declaration = require('records.declaration.declaration')
 local declarations = require('backup.declarations')
@@ -19,25 +24,28 @@ local comparison = {}
 ---@field field string? nil for a whole space
 ---@field rows integer
 ---@field given table? the entry of the field in the config.yaml of the backup
----@field new_names string[] the spaces or fields that the backup lacks: one can be the same under another name
+---@field new_names string[] the spaces or fields that only the new declaration has: candidates for a rename
 
 local function has_primary_index(stored_name)
     return box.space[stored_name] ~= nil and box.space[stored_name].index[0] ~= nil
 end
 
+-- Counts the rows that have a value in the field at a position.
 local function count_values(stored_name, number)
-    local existing = box.space[stored_name]
-    local entry = existing:format()[number] or {}
+    local box_space = box.space[stored_name]
+    local entry = box_space:format()[number] or {}
+    -- With an implied default, even the rows that store no value show one.
     if entry.implied ~= nil then
-        return existing:count()
+        return box_space:count()
     end
+
     local count = 0
-    local pace = garbage.pacer()
-    for _, row in existing:pairs() do
+    local yield_if_due = garbage.pacer()
+    for _, row in box_space:pairs() do
         if row[number] ~= nil then
             count = count + 1
         end
-        pace()
+        yield_if_due()
     end
     return count
 end
@@ -71,26 +79,35 @@ local function classify_field(space, number, was_shown)
         return nil
     elseif field ~= nil and alterations.is_removed(space, number) then
         return 'erase'
+    elseif was_shown then
+        return 'hide'
     end
-    return was_shown and 'hide' or nil
+    return nil
 end
 
+-- Appends a loss for each field of a space that has values, and would be hidden or erased.
 ---@param losses Loss[]
 ---@param shown_fields table<integer, ShownField>
 local function add_field_losses(losses, space, shown_fields)
-    for number = 1, math.max(#space.fields, table.maxn(shown_fields)) do
+    local last_number = math.max(#space.fields, table.maxn(shown_fields))
+    for number = 1, last_number do
         local kind = classify_field(space, number, shown_fields[number] ~= nil)
         local rows = kind and count_values(space.name, number) or 0
         if rows > 0 then
             local field = shown_fields[number] or {name = space.fields[number].name}
             table.insert(losses, {
-                kind = kind, space = space.declared_name, field = field.name, rows = rows, given = field.given,
+                kind = kind,
+                space = space.declared_name,
+                field = field.name,
+                rows = rows,
+                given = field.given,
                 new_names = list_new_fields(space),
             })
         end
     end
 end
 
+-- Returns the spaces with rows that are no longer declared, and the lost fields of the other spaces.
 ---@param shown table<string, ShownSpace>
 ---@return Loss[]
 local function find_losses(shown, bound)
@@ -102,41 +119,58 @@ local function find_losses(shown, bound)
             table.insert(losses, {kind = 'hide', space = space.name, rows = rows, new_names = list_new_spaces(bound)})
         end
     end
+
     for stored_name, space in pairs(bound) do
         if has_primary_index(stored_name) then
-            add_field_losses(losses, space, shown[stored_name] and shown[stored_name].fields or {})
+            local shown_space = shown[stored_name] or {fields = {}}
+            add_field_losses(losses, space, shown_space.fields)
         end
     end
     return losses
 end
 
--- A plan that fails is an obstacle, which an operator can overrule: it must not make a backup useless.
+-- Plans the change to a declaration. An error becomes an obstacle, which an operator can overrule: it must not make a backup useless.
 local function try_plan(given)
-    local done, plan = pcall(make_plan, given, {is_backup = true})
-    if done then
-        return plan
+    local ok, result = pcall(make_plan, given, {is_backup = true})
+    if ok then
+        return result
     end
-    return {steps = {}, warnings = {}, obstacles = {('spaces: cannot be compared with the backup: %s'):format(plan)}}
+    return {steps = {}, warnings = {}, obstacles = {('spaces: cannot be compared with the backup: %s'):format(result)}}
 end
 
--- The obstacles that the cluster of the backup had already become warnings: the restore does not cause them.
-local function plan_release(current, given)
-    own_file.configure(current or {})
-    spaces.configure(current and declaration.parse(current, layout.has_text_times()) or {}, {})
-    local plan = try_plan(given)
-    if current == nil or #plan.obstacles == 0 then
+-- Sets this process up like a node that runs with the declaration of the backup, because a plan starts from that state.
+local function load_declaration(backup_declaration)
+    own_file.configure(backup_declaration or {})
+    local parsed = {}
+    if backup_declaration then
+        parsed = declaration.parse(backup_declaration, layout.has_text_times())
+    end
+    spaces.configure(parsed, {})
+end
+
+-- Plans the change from the declaration of the backup, which is nil before version 0.5.0, to the new declaration.
+local function plan_release(backup_declaration, new_declaration)
+    load_declaration(backup_declaration)
+    local plan = try_plan(new_declaration)
+    if backup_declaration == nil or #plan.obstacles == 0 then
         return plan
     end
-    local is_older = validation.set(try_plan(current).obstacles)
+
+    -- The obstacles that the original cluster already had become warnings: the restore does not cause them.
+    local existed_before = validation.set(try_plan(backup_declaration).obstacles)
     local new_obstacles = {}
     for _, text in ipairs(plan.obstacles) do
-        table.insert(is_older[text] and plan.warnings or new_obstacles, text)
+        if existed_before[text] then
+            table.insert(plan.warnings, text)
+        else
+            table.insert(new_obstacles, text)
+        end
     end
     plan.obstacles = new_obstacles
     return plan
 end
 
----@param in_use table[] the declarations of the backup: backup/declarations.lua
+---@param in_use table[] the declarations of the backup, the newest last: backup/declarations.lua
 ---@param given table `spaces` of the new config.yaml
 ---@return {steps: table[], obstacles: string[], warnings: string[], losses: Loss[]} comparison
 ---@return table[]? layouts how the new declaration maps to the stored spaces: operator/plan.lua

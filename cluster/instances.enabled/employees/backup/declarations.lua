@@ -1,4 +1,6 @@
--- The declarations in a backup, and what they show of its data. The nodes store them: records/releases/stored.lua.
+-- Reads the declarations in an opened backup, and finds the spaces and fields that they showed to clients. A declaration is the
+-- key `spaces` of a config.yaml; the nodes store it under its hash (records/releases/stored.lua). The stored name of a space is its
+-- name in Tarantool, which differs from the declared name after a rename.
 local catalog = require('records.catalog.catalog')
 local declaration = require('records.declaration.declaration')
 local layout = require('records.catalog.layout')
@@ -9,24 +11,24 @@ local stored = require('records.releases.stored')
 local declarations = {}
 
 ---@class ShownField
----@field name string as declared
+---@field name string the declared name
 ---@field given table? its entry in config.yaml
 
 ---@class ShownSpace
----@field name string as declared
+---@field name string the declared name
 ---@field fields table<integer, ShownField> by stored position
 
--- Returns `spaces` of the config.yaml that was in use, in a list. A backup from the middle of a release has several
--- declarations: the first stored hash of `likely_hashes` selects one. Without such a hash, the list has all, the newest last.
--- Versions before 0.5.0 stored none.
+-- Returns a list of the declarations that were in use. A backup from the middle of a release stores several declarations: the list
+-- then has only the first that `likely_hashes` names, or else all of them, the newest last. The list is empty before version 0.5.0.
 ---@param likely_hashes string[]
 ---@return table[]
-function declarations.in_use(likely_hashes)
+function declarations.find_in_use(likely_hashes)
     for _, hash in ipairs(likely_hashes) do
         if stored.has(hash) then
             return {stored.read(hash)}
         end
     end
+
     local all = {}
     for _, entry in ipairs(stored.list()) do
         table.insert(all, stored.read(entry.hash))
@@ -34,34 +36,40 @@ function declarations.in_use(likely_hashes)
     return all
 end
 
--- Returns {stored name -> bound space} for `spaces` of a config.yaml.
+-- Matches a declaration with the stored data. Returns {stored name -> space}, where each field has its stored position as `number`.
 ---@param given table
 ---@return table<string, table>
 function declarations.bind(given)
     local parsed = declaration.parse(given, layout.has_text_times())
-    return (catalog.bind(parsed))
+    local bound = catalog.bind(parsed)
+    return bound
 end
 
+-- Adds the spaces and fields of a declaration to `shown`. Keeps the fields that an earlier declaration has added.
 ---@param shown table<string, ShownSpace>
 ---@param given table
 local function add_declared(shown, given)
     for stored_name, space in pairs(declarations.bind(given)) do
         local fields = shown[stored_name] and shown[stored_name].fields or {}
+        local given_fields = given[space.declared_name].fields
         for _, field in ipairs(space.listed) do
-            fields[field.number] = {name = field.name, given = given[space.declared_name].fields[field.place]}
+            fields[field.number] = {name = field.name, given = given_fields[field.place]}
         end
         shown[stored_name] = {name = space.declared_name, fields = fields}
     end
 end
 
--- Versions that stored no declaration could not hide or rename anything, so the formats tell what they showed.
+-- Adds all stored spaces of this project to `shown`. Versions that stored no declaration could not hide or rename anything, so the
+-- formats tell what they showed.
 ---@param shown table<string, ShownSpace>
 local function add_stored(shown)
     for _, row in box.space._space:pairs(box.schema.SYSTEM_ID_MAX, {iterator = 'GT'}) do
-        if not ownership.is_existing({name = row.name, singular = names.old_singular(row.name)}) then
+        local belongs_to_other_program = ownership.is_existing({name = row.name, singular = names.old_singular(row.name)})
+        if not belongs_to_other_program then
             local fields = {}
             for number, entry in ipairs(row.format) do
-                if entry.sharding == nil then
+                local is_bucket_field = entry.sharding ~= nil
+                if not is_bucket_field then
                     fields[number] = {name = entry.name}
                 end
             end
@@ -71,7 +79,7 @@ local function add_stored(shown)
 end
 
 -- Returns {stored name -> space} of all that clients could see when the backup was made.
----@param in_use table[] the result of in_use()
+---@param in_use table[] the result of find_in_use()
 ---@return table<string, ShownSpace>
 function declarations.find_shown(in_use)
     local shown = {}

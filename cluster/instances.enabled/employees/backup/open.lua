@@ -1,6 +1,7 @@
 -- Opens a scratch copy of one shard's backup in the working directory, for src/admin/backup/scratch-copy.ts. It neither listens nor
 -- replicates, and runs no role. Reads a request as JSON, and prints {rows, buckets, files, declaration}.
--- With a `target` it restores: the result then also has `comparison` and `nextIds`.
+-- If the request has a `target`, the script also converts the data for that replica set, and adds {comparison, layouts, nextIds}.
+-- A declaration is the key `spaces` of a config.yaml, which the nodes store with their data.
 local fio = require('fio')
 
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
@@ -13,72 +14,117 @@ local new_replica_set = require('backup.new_replica_set')
 local ownership = require('records.catalog.ownership')
 local vshard = require('records.catalog.vshard')
 
--- Bytes. The nodes have already applied their own limit.
-local MAX_TUPLE_SIZE = 2 ^ 30
+-- A limit that any stored row fits. The nodes have already applied their own limit.
+local MAX_TUPLE_BYTES = 2 ^ 30
+local LOG_LEVEL_ERROR = 2
 
+-- True for a space that has bookkeeping, and no rows of users.
 local function is_internal(name)
-    return name:startswith('records.') or name == ownership.requests_name() or name == 'election_terms' or name == '_bucket'
+    if name == 'election_terms' or name == '_bucket' then
+        return true
+    end
+    return name:startswith('records.') or name == ownership.requests_name()
 end
 
-local function buckets_in(states)
+-- Returns the ids of the buckets in these states of vshard. The list is empty without sharding.
+local function list_buckets(states)
     local ids = {}
-    for _, state in ipairs(box.space._bucket and states or {}) do
-        box.space._bucket.index.status:pairs(state):each(function(row) table.insert(ids, row[1]) end)
+    if box.space._bucket == nil then
+        return ids
+    end
+    for _, state in ipairs(states) do
+        for _, bucket in box.space._bucket.index.status:pairs(state) do
+            local id = bucket[1]
+            table.insert(ids, id)
+        end
     end
     return ids
 end
 
--- vshard removes the rows of a bucket some time after it has left.
-local function count_garbage(index)
+-- Counts the rows of the buckets that have moved to another shard, which vshard removes only some time later.
+local function count_moved_rows(bucket_index)
+    local is_sharded = bucket_index ~= nil and bucket_index.parts[1].type ~= 'string'
+    if not is_sharded then
+        return 0
+    end
+
     local count = 0
-    for _, bucket in ipairs(index and index.parts[1].type ~= 'string' and buckets_in({'sent', 'garbage'}) or {}) do
-        count = count + index:count(bucket)
+    for _, bucket in ipairs(list_buckets({'sent', 'garbage'})) do
+        count = count + bucket_index:count(bucket)
     end
     return count
 end
 
--- Recovery has read all rows of memtx. Those of vinyl are read here, in every index.
+-- Returns {space name -> number of rows}. `shard_index` is the name or id of the index by bucket.
 local function count_rows(shard_index)
     local rows = setmetatable({}, {__serialize = 'map'})
     for _, index in box.space._index:pairs(box.schema.SYSTEM_ID_MAX, {iterator = 'GT'}) do
         local space = box.space[index.id]
+        -- Counting every index proves that all files of vinyl are readable. Recovery has read only the rows of memtx.
         local count = space.index[index.iid]:count()
-        if index.iid == 0 and not is_internal(space.name) then
-            rows[space.name] = count - count_garbage(space.index[shard_index])
+        local is_primary = index.iid == 0
+        if is_primary and not is_internal(space.name) then
+            rows[space.name] = count - count_moved_rows(space.index[shard_index])
         end
     end
     return rows
 end
 
-local function restore(request, in_use, complete)
+-- Compares the data with the declaration of the target, converts it for the new replica set, and writes a new snapshot.
+local function restore(request, backup_declarations, complete_conversion)
     local target = request.target
     if target.sharding ~= nil then
         vshard.assume(target.sharding.bucketCount, target.sharding.index)
     end
-    local compared, layouts = comparison.compare(in_use, target.spaces)
-    complete()
+    local differences, layouts = comparison.compare(backup_declarations, target.spaces)
+
+    complete_conversion()
+    -- Skips the ids that the original cluster may have generated after the backup.
     local next_ids = id_gap.leave(declarations.bind(target.spaces), target.idGap, request.time)
     box.snapshot()
-    return {comparison = compared, layouts = layouts, nextIds = next_ids}
+    return {comparison = differences, layouts = layouts, nextIds = next_ids}
 end
 
-local function open(request)
-    local complete = request.target and new_replica_set.begin(request.target)
+local function open_backup(request)
+    local complete_conversion
+    if request.target then
+        complete_conversion = new_replica_set.begin(request.target)
+    end
     box.cfg({
-        memtx_memory = request.memory, memtx_max_tuple_size = MAX_TUPLE_SIZE, vinyl_max_tuple_size = MAX_TUPLE_SIZE,
-        replication_synchro_quorum = 1, checkpoint_interval = 0, feedback_enabled = false, log_level = 2,
+        memtx_memory = request.memory,
+        memtx_max_tuple_size = MAX_TUPLE_BYTES,
+        vinyl_max_tuple_size = MAX_TUPLE_BYTES,
+        replication_synchro_quorum = 1,
+        checkpoint_interval = 0,
+        feedback_enabled = false,
+        log_level = LOG_LEVEL_ERROR,
     })
-    local in_use = declarations.in_use(request.likelyHashes)
-    local result = complete and restore(request, in_use, complete) or {}
+
+    local backup_declarations = declarations.find_in_use(request.likelyHashes)
+    local result = {}
+    if request.target then
+        result = restore(request, backup_declarations, complete_conversion)
+    end
+
     result.rows = count_rows(request.shardIndex)
-    result.buckets = buckets_in({'active', 'pinned'})
+    result.buckets = list_buckets({'active', 'pinned'})
     result.files = box.backup.start()
-    -- As a text, so that large integers stay exact.
-    result.declaration = in_use[#in_use] and json.encode(in_use[#in_use])
+    local newest_declaration = backup_declarations[#backup_declarations]
+    if newest_declaration then
+        -- The declaration is sent as a string, so that its large integers stay exact in JavaScript.
+        result.declaration = json.encode(newest_declaration)
+    end
     return result
 end
 
+-- With 17 digits, every double keeps its exact value.
 json.cfg({encode_number_precision = 17})
-local done, result = pcall(open, json.decode(io.read('*a')))
-io[done and 'stdout' or 'stderr']:write(done and json.encode(result) or tostring(result))
-os.exit(done and 0 or 1)
+
+local request = json.decode(io.read('*a'))
+local ok, result = pcall(open_backup, request)
+if not ok then
+    io.stderr:write(tostring(result))
+    os.exit(1)
+end
+io.stdout:write(json.encode(result))
+os.exit(0)
