@@ -1,30 +1,41 @@
-/** Something that a command cannot go on without. */
-export interface Wait {
-  /** For the operator, after "Waiting for". Waits with equal texts are one wait. */
+/** Something that a command waits for, such as a leader. */
+export interface CommandWait {
+  /** Completes the message "Waiting for …", and identifies the wait. */
   readonly text: string;
   readonly timeoutMs: number;
 }
 
-/** Shorter waits are usual, such as for an election or for the next poll of a gateway. */
+/** Shorter waits are not reported: they are usual for an election, or for the next poll of a gateway. */
 const reportAfterMs = 3_000;
 
 /** Measures how long each wait has lasted without a break, and reports a long wait once. */
 export class Waits {
   readonly #report: (text: string) => void;
+  /** The waits in progress, by their texts. */
   #current = new Map<string, { readonly since: number; isReported: boolean }>();
 
   constructor(report: (text: string) => void) {
     this.#report = report;
   }
 
-  /** Takes all that is awaited at the monotonic time `now`; other waits have ended. Returns the waits that have timed out. */
-  update(waits: readonly Wait[], now: number): readonly Wait[] {
+  /** Forgets all waits, so that their timeouts start again. */
+  reset(): void {
+    this.#current.clear();
+  }
+
+  /**
+   * Records what the command waits for at the monotonic time `now`. An earlier wait that is not in the list has ended.
+   * Returns the waits that have timed out.
+   */
+  update(waits: readonly CommandWait[], now: number): readonly CommandWait[] {
     const previous = this.#current;
     this.#current = new Map();
-    const expired: Wait[] = [];
+
+    const expired: CommandWait[] = [];
     for (const wait of waits) {
       const state = previous.get(wait.text) ?? { since: now, isReported: false };
       this.#current.set(wait.text, state);
+
       const elapsedMs = now - state.since;
       if (elapsedMs >= wait.timeoutMs) {
         expired.push(wait);

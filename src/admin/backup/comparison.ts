@@ -1,69 +1,84 @@
 import { z } from 'zod';
 
-const loss = z.object({
+/* A backup can be restored under a config.yaml with other spaces than it was made with. A comparison says what that does to its data. */
+
+const lossSchema = z.object({
+  /** Hidden values stay stored, but are no longer served. Erased values are deleted. */
   kind: z.enum(['hide', 'erase']),
-  /** For a field, the name that its space has in the new file. */
+  /** The name of the lost space; or for a lost field, the name that its space has in the new file. */
   space: z.string(),
-  /** Absent for a whole space. */
+  /** The name of the lost field. Absent if the whole space is lost. */
   field: z.string().optional(),
   /** The number of rows that have a value. */
   rows: z.number(),
-  /** The entry of the field in the declaration of the backup. */
+  /** The entry of the field in the config.yaml with which the backup was made. */
   given: z.record(z.string(), z.unknown()).optional(),
-  /** The spaces or fields that the backup lacks. One of them can be the lost one under a new name. */
+  /** The spaces or fields that only the new file has: the candidates for a rename that was not declared. */
   new_names: z.array(z.string()),
 });
 
 /** The result of backup/comparison.lua: what the nodes will do with one shard of a backup under a config.yaml. */
-export const comparison = z.object({
+export const backupComparisonSchema = z.object({
   steps: z.array(z.object({ subject: z.string(), text: z.string(), stage: z.number() })),
   obstacles: z.array(z.string()),
   warnings: z.array(z.string()),
-  losses: z.array(loss),
+  losses: z.array(lossSchema),
 });
 
-export type Comparison = z.infer<typeof comparison>;
+export type BackupComparison = z.infer<typeof backupComparisonSchema>;
 
 /** Stored values that a config.yaml would hide or erase. */
-export type Loss = z.infer<typeof loss>;
+export type RestoreLoss = z.infer<typeof lossSchema>;
 
-/** What the operator has allowed by options. The lists have results of {@link nameLoss}. */
-export interface Consent {
+/** What the operator has allowed with `--hide`, `--erase` and `--ignore-obstacles`. The lists have results of {@link nameLoss}. */
+export interface RestoreConsent {
   readonly hide: readonly string[];
   readonly erase: readonly string[];
   readonly ignoresObstacles: boolean;
 }
 
-/** The name by which `--hide` and `--erase` allow a loss: `accounts`, or `accounts.credit`. */
-export const nameLoss = ({ space, field }: Loss): string =>
+/** Returns the name by which `--hide` and `--erase` allow a loss: `accounts`, or `accounts.credit`. */
+export const nameLoss = ({ space, field }: RestoreLoss): string =>
   field === undefined ? space : `${space}.${field}`;
 
-/** The losses that stop a restore. */
-export function findRefusedLosses(losses: readonly Loss[], consent: Consent): readonly Loss[] {
-  return losses.filter((each) => !consent[each.kind].includes(nameLoss(each)));
+/** Returns the losses that the operator has not allowed, and that therefore stop a restore. */
+export function findRefusedLosses(
+  losses: readonly RestoreLoss[],
+  consent: RestoreConsent,
+): readonly RestoreLoss[] {
+  return losses.filter((loss) => !consent[loss.kind].includes(nameLoss(loss)));
 }
 
-const distinct = (texts: readonly string[]): string[] => [...new Set(texts)].toSorted();
+const sortDistinct = (texts: readonly string[]): string[] => [...new Set(texts)].toSorted();
 
-/** Combines the comparisons of several shards. */
-export function mergeComparisons(shards: readonly Comparison[]): Comparison {
+/** Combines the comparisons of several shards, without duplicates. */
+export function mergeComparisons(shards: readonly BackupComparison[]): BackupComparison {
   const allSteps = shards.flatMap(({ steps }) => steps);
-  const steps = new Map(allSteps.map((step) => [`${step.subject} ${step.text}`, step]));
+  const stepsByText = new Map(allSteps.map((step) => [`${step.subject} ${step.text}`, step]));
   return {
-    steps: [...steps.values()].toSorted((a, b) => a.stage - b.stage || a.subject.localeCompare(b.subject)),
-    obstacles: distinct(shards.flatMap(({ obstacles }) => obstacles)),
-    warnings: distinct(shards.flatMap(({ warnings }) => warnings)),
+    steps: [...stepsByText.values()].toSorted(
+      (a, b) => a.stage - b.stage || a.subject.localeCompare(b.subject),
+    ),
+    obstacles: sortDistinct(shards.flatMap(({ obstacles }) => obstacles)),
+    warnings: sortDistinct(shards.flatMap(({ warnings }) => warnings)),
     losses: mergeLosses(shards.flatMap(({ losses }) => losses)),
   };
 }
 
-function mergeLosses(all: readonly Loss[]): Loss[] {
-  const byName = new Map<string, Loss>();
-  for (const each of all) {
-    const other = byName.get(nameLoss(each)) ?? { rows: 0, new_names: each.new_names };
-    // A space without a sharding key is missing on all shards but one, without being new.
-    const newNames = each.new_names.filter((name) => other.new_names.includes(name));
-    byName.set(nameLoss(each), { ...each, rows: each.rows + other.rows, new_names: newNames });
+/** Returns one loss for each space or field, with the rows of all shards added up. */
+function mergeLosses(losses: readonly RestoreLoss[]): RestoreLoss[] {
+  const byName = new Map<string, RestoreLoss>();
+  for (const loss of losses) {
+    const name = nameLoss(loss);
+    const earlier = byName.get(name);
+    if (earlier === undefined) {
+      byName.set(name, loss);
+      continue;
+    }
+
+    // A name is new only if all shards say so: a space without a sharding key is stored on one shard, and missing on the others.
+    const newNames = loss.new_names.filter((newName) => earlier.new_names.includes(newName));
+    byName.set(name, { ...loss, rows: loss.rows + earlier.rows, new_names: newNames });
   }
   return [...byName.values()].toSorted((a, b) => nameLoss(a).localeCompare(nameLoss(b)));
 }

@@ -1,33 +1,38 @@
 import { Document, isScalar, type Pair, parse, stringify, visit } from 'yaml';
 
-/** Lua has lost the order of the keys. These come first, as in the docs, and the others follow by name. */
+/* Prints the spaces that are recorded in a backup as YAML, which an operator can paste into config.yaml. */
+
+/** The keys that are printed first, as in the docs. Other keys follow by name, because Lua tables have lost the original order. */
 const firstKeys: readonly unknown[] = ['name', 'type'];
 
-function rank({ key }: Pair): number {
+function rankKey({ key }: Pair): number {
   const position = firstKeys.indexOf(isScalar(key) ? key.value : key);
   return position === -1 ? firstKeys.length : position;
 }
 
 function compareKeys(a: Pair, b: Pair): number {
-  return rank(a) - rank(b) || String(a.key).localeCompare(String(b.key));
+  return rankKey(a) - rankKey(b) || String(a.key).localeCompare(String(b.key));
 }
 
-const options = { sortMapEntries: compareKeys, lineWidth: 0, singleQuote: true, version: '1.1' } as const;
+const yamlOptions = { sortMapEntries: compareKeys, lineWidth: 0, singleQuote: true, version: '1.1' } as const;
 
-/** The entry of a field as one line of config.yaml. */
+/** Formats the entry of a field as one line of config.yaml, such as `- { name: id, type: unsigned }`. */
 export function formatField(given: object): string {
-  return `- ${stringify(given, { ...options, collectionStyle: 'flow' }).trim()}`;
+  return `- ${stringify(given, { ...yamlOptions, collectionStyle: 'flow' }).trim()}`;
 }
 
-/** The key `spaces` of a config.yaml, from its value as JSON. */
+/** Formats the key `spaces` of a config.yaml, given its value as JSON. */
 export function formatDeclaration(json: string): string {
+  // Unlike JSON.parse, the YAML parser keeps large integers exact.
   const spaces: unknown = parse(json, { intAsBigInt: true });
-  const document = new Document({ spaces }, options);
+  const document = new Document({ spaces }, yamlOptions);
+
+  // Each map in a list, such as a field, is printed on one line.
   visit(document, {
     Map: (key, map) => {
       const isListItem = typeof key === 'number';
       if (isListItem) map.flow = true;
     },
   });
-  return document.toString(options).trimEnd();
+  return document.toString(yamlOptions).trimEnd();
 }

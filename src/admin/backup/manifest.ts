@@ -7,41 +7,51 @@ import { messageOf, OperatorError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 
-/** A file of Tarantool, relative to a data directory. */
-export const fileName = z.string().regex(/^(\d+\/\d+\/)?\d+\.(snap|vylog|run|index)$/);
+/* A backup is a folder with the data files of each shard in a subfolder, and a manifest, backup.json, that describes them. */
+
+/** The path of a Tarantool data file, relative to a data directory. The files of vinyl are in the folders SPACE_ID/INDEX_ID. */
+export const dataFileNamePattern = /^(\d+\/\d+\/)?\d+\.(snap|vylog|run|index)$/;
 
 /**
- * Leaves out the files of `box.backup.start()` that a snapshot does not need. Since 3.5 it can list `.sortdata`, which only
- * speeds up loading. Since 3.8 it lists the logs after the snapshot, whose writes would undo the check of the buckets.
+ * Leaves out the files of `box.backup.start()` that a snapshot does not need. Since Tarantool 3.5 it can list `.sortdata`, which only
+ * speeds up loading. Since 3.8 it lists the logs after the snapshot, in which buckets can have moved between shards.
  */
 export const selectSnapshotFiles = (names: readonly string[]): string[] =>
   names.filter((name) => !/\.(xlog|sortdata)$/.test(name));
 
-const shard = z.object({
-  /** Also that of its folder. */
+const shardSchema = z.object({
+  /** The name of the shard, and of its subfolder. The pattern excludes paths. */
   name: z.string().regex(/^\w[\w.-]*$/),
+  /** The leader that has written the snapshot. */
   node: z.string(),
-  /** By the clock of that node. */
+  /** The time of the snapshot, by the clock of the leader. */
   time: z.string(),
-  /** The hash of the declaration that the node served; absent from backups of version 0.5.0. */
+  /** The hash of the declared spaces that the node served; absent from backups of version 0.5.0. */
   declaration: z.string().optional(),
+  /** The buckets of the shard, as ranges such as `1-1500,1502`. Empty without sharding. */
   buckets: z.string().regex(/^[\d,-]*$/),
+  /** The number of rows, by the name of the space. */
   rows: z.record(z.string(), z.number()),
-  files: z.array(z.object({ name: fileName, bytes: z.number(), sha256: z.string() })).min(1),
+  files: z
+    .array(z.object({ name: z.string().regex(dataFileNamePattern), bytes: z.number(), sha256: z.string() }))
+    .min(1),
 });
 
-const manifest = z.object({
+const manifestSchema = z.object({
   format: z.literal(1),
   id: z.string(),
+  /** The version of Tarantool that has written the files. */
   tarantool: z.string(),
+  /** The number of buckets in the cluster. Null without sharding. */
   bucketCount: z.number().nullable(),
-  shards: z.array(shard).min(1),
+  shards: z.array(shardSchema).min(1),
 });
 
-/** backup.json, which is written last. */
-export type Manifest = z.infer<typeof manifest>;
-export type ShardBackup = z.infer<typeof shard>;
+/** The content of backup.json. That file is written last, so a folder that has it is a complete backup. */
+export type Manifest = z.infer<typeof manifestSchema>;
+export type ShardBackup = z.infer<typeof shardSchema>;
 
+/** Writes backup.json, and flushes both the file and its directory entry to the disk. */
 export async function writeManifest(folder: string, content: Manifest): Promise<void> {
   await writeFile(join(folder, 'backup.json'), `${JSON.stringify(content, null, 2)}\n`, { flush: true });
   const directory = await open(folder);
@@ -52,13 +62,14 @@ export async function writeManifest(folder: string, content: Manifest): Promise<
   }
 }
 
-/** Rejects with OperatorError. */
+/** Reads backup.json. Rejects with OperatorError if the file is missing or invalid. */
 export async function readManifest(folder: string): Promise<Manifest> {
   const path = join(folder, 'backup.json');
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
     throw new OperatorError(`${folder} is not the folder of a complete backup`, [messageOf(error)]);
   });
-  const { data } = manifest.safeParse(parseJson(text));
+
+  const { data } = manifestSchema.safeParse(parseJson(text));
   if (data !== undefined) return data;
   throw new OperatorError(`${path} is damaged, or from a later version`, [
     'use another backup, or that version',
@@ -66,25 +77,29 @@ export async function readManifest(folder: string): Promise<Manifest> {
 }
 
 export async function measureFile(path: string): Promise<{ bytes: number; sha256: string }> {
-  const [hash, stream] = [createHash('sha256'), createReadStream(path)];
+  const hash = createHash('sha256');
+  const stream = createReadStream(path);
   for await (const chunk of stream) hash.update(chunk);
   return { bytes: stream.bytesRead, sha256: hash.digest('hex') };
 }
 
-/** Empty if each bucket is in exactly one snapshot. */
+/** Reports the buckets that are in several snapshots, or in no snapshot. */
 export function findBucketProblems({ bucketCount, shards }: Manifest): readonly string[] {
   if (bucketCount === null) return [];
+
+  // The buckets that no shard has had so far.
   let missing = BucketSet.range(1, bucketCount);
   const problems: string[] = [];
   for (const { name, buckets } of shards) {
-    const own = BucketSet.parse(buckets);
-    const repeated = own.difference(missing);
+    const shardBuckets = BucketSet.parse(buckets);
+    const repeated = shardBuckets.difference(missing);
     if (!repeated.isEmpty)
       problems.push(
         `Buckets ${String(repeated)} of ${name} are also in another shard: see BucketsDuplicated in docs/runbook.md`,
       );
-    missing = missing.difference(own);
+    missing = missing.difference(shardBuckets);
   }
+
   if (!missing.isEmpty)
     problems.push(`Buckets ${String(missing)} are in no shard: see BucketsMissing in docs/runbook.md`);
   return problems;

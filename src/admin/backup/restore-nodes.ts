@@ -3,9 +3,14 @@ import { basename, join } from 'node:path';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
 import { describeBackup } from './backup-text.js';
-import { type Comparison, type Consent, findRefusedLosses, mergeComparisons } from './comparison.js';
+import {
+  type BackupComparison,
+  type RestoreConsent,
+  findRefusedLosses,
+  mergeComparisons,
+} from './comparison.js';
 import { type Manifest, measureFile, readManifest } from './manifest.js';
-import { describeComparison, describeNextIds, explainLoss, type NextId } from './restore-text.js';
+import { describeComparison, describeNextIds, explainLoss } from './restore-text.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { matchSpaces } from '../release/access/matches.js';
 import { findWidenings } from '../release/access/widenings.js';
@@ -17,123 +22,159 @@ import {
   copyDataFile,
   explainFileError,
   isBareSnapshot,
+  type OpenedShard,
   type Opening,
   openShard,
   withScratch,
 } from './scratch-copy.js';
-import { findTargets } from './targets.js';
+import { findRestoreTargets, type ShardWithTarget } from './targets.js';
 
-/** What the options of `restore` and `start --from` say. */
+/*
+ * Restores a backup into the data directories of stopped nodes. Each shard is first loaded in a temporary (scratch) directory, and
+ * rewritten there for its target, a replica set of config.yaml. Each node then gets a copy of the resulting files.
+ */
+
+/** The options of `restore` and `start --from`. */
 export interface RestoreChoices {
-  readonly consent: Consent;
+  readonly consent: RestoreConsent;
   /** The number of generated ids to skip. */
   readonly idGap: number;
 }
 
-interface Restoration extends Opening, RestoreChoices {
+interface RestoreOptions extends Opening, RestoreChoices {
   readonly cluster: ClusterDefinition;
   readonly dataDir: string;
   readonly terminal: Terminal;
 }
 
-/** A shard in the scratch directory, as the nodes of its target need it. */
-interface PreparedShard {
-  readonly copies: readonly { readonly from: string; readonly to: string; readonly uuid: string }[];
-  readonly comparison: Comparison | undefined;
-  readonly nextIds: readonly NextId[];
-  /** `spaces` of the backup, as JSON. */
-  readonly declaration: string | undefined;
-  readonly layouts: Parameters<typeof matchSpaces>[2] | undefined;
+interface RestoreJob extends RestoreOptions {
+  readonly manifest: Manifest;
+  readonly targets: readonly ShardWithTarget[];
+  /** The requested nodes that get data. */
+  readonly restoredNodes: readonly string[];
+  /** The requested nodes that get no data, because they are anonymous replicas. */
+  readonly skippedNodes: readonly string[];
 }
 
-/** Reads the manifest of a backup, or makes one for a bare snapshot. Rejects with OperatorError. */
-export const readBackup = (path: string): Promise<Manifest> =>
-  isBareSnapshot(path) ? manifestOf(path).catch(explainFileError) : readManifest(path);
+/** A file to copy from the scratch directory to the node with this `uuid`. */
+interface FileCopy {
+  readonly from: string;
+  readonly to: string;
+  readonly uuid: string;
+}
+
+/** A shard that has been rewritten in the scratch directory. */
+interface PreparedShard extends OpenedShard {
+  readonly copies: readonly FileCopy[];
+}
+
+/** Reads the manifest of a backup, or builds one if the path is a single snapshot file. Rejects with OperatorError. */
+export function readBackup(path: string): Promise<Manifest> {
+  if (isBareSnapshot(path)) return buildSnapshotManifest(path).catch(explainFileError);
+  return readManifest(path);
+}
 
 /**
- * Checks that these nodes can be restored, and changes nothing. Resolves to a function that writes their data, for which the
- * caller locks `dataDir`, and that resolves to the names without those of anonymous replicas.
- * That function first prints the plan from the backup to config.yaml, and writes nothing if the plan needs
- * a consent that is missing. Both reject with OperatorError.
+ * Checks that the nodes can be restored, and changes nothing. Resolves to a function that runs `restoreNodes`; the caller must lock
+ * `dataDir` before calling that function. Rejects with OperatorError.
  */
 export async function planRestoration(
-  wanted: readonly string[],
-  restoration: Restoration,
+  nodeNames: readonly string[],
+  options: RestoreOptions,
 ): Promise<() => Promise<readonly string[]>> {
-  const { folder, cluster, dataDir, tarantool, terminal, idGap } = restoration;
-  const manifest = await readBackup(folder);
-  checkEngine(tarantool, manifest.tarantool);
-  const targets = await findTargets(manifest, restoration);
-  const members = new Set(targets.flatMap(({ target }) => target.members.map(({ name }) => name)));
-  const names = wanted.filter((name) => members.has(name));
-  // An anonymous replica with the data of the former cluster could not follow the restored one.
-  for (const name of wanted) await checkEmpty(nodeDirectory(dataDir, name));
+  const manifest = await readBackup(options.folder);
+  checkEngine(options.tarantool, manifest.tarantool);
 
-  const prepare = async (scratch: string): Promise<readonly PreparedShard[]> => {
-    const prepared = [];
-    for (const { shard, target } of targets) {
-      const restored = target.members.filter(({ name }) => names.includes(name));
-      if (restored.length === 0) continue;
-      const { files, buckets, comparison, nextIds, declaration, layouts } = await openShard(shard, {
-        ...restoration,
-        scratch,
-        target,
-      });
-      if (buckets.length > 0 && manifest.bucketCount === null)
-        throw new OperatorError(`${folder} has only one shard of a cluster`, [
-          'see "By hand" in docs/backup.md',
-        ]);
-      const copies = restored.flatMap(({ name, uuid }) =>
-        files.map((file) => ({
-          from: join(scratch, shard.name, file),
-          to: join(nodeDirectory(dataDir, name), file),
-          uuid,
-        })),
-      );
-      prepared.push({ copies, comparison, nextIds, declaration, layouts });
-    }
-    return prepared;
-  };
-  const write = async (copies: PreparedShard['copies']): Promise<void> => {
-    // Again, because loading takes time.
-    for (const name of names) await checkEmpty(nodeDirectory(dataDir, name));
-    // No node must start with a part of its files. Tarantool lists the snapshot first.
-    for (const { from, to, uuid } of copies) await copyDataFile(from, { to: `${to}.inprogress`, uuid });
-    for (const { to } of copies.toReversed()) await rename(`${to}.inprogress`, to);
-  };
-  return () =>
-    withScratch(async (scratch) => {
-      for (const name of wanted.filter((each) => !members.has(each)))
-        terminal.say(`Skipped ${name}: it has replication.anon, and copies the data when it starts`);
-      if (names.length === 0) return names;
-      if (!isBareSnapshot(folder)) terminal.say(describeBackup(manifest));
-      const prepared = await terminal.during('Loading the backup', prepare(scratch));
-      const comparison = mergeComparisons(prepared.flatMap((shard) => shard.comparison ?? []));
-      terminal.say(
-        describeComparison({ ...comparison, widenings: listWidenings(prepared, cluster) }, cluster.path),
-      );
-      checkConsent(comparison, restoration);
-      await terminal.during('Restoring', write(prepared.flatMap(({ copies }) => copies)));
-      terminal.say(
-        describeNextIds(
-          prepared.flatMap(({ nextIds }) => nextIds),
-          idGap,
-        ),
-      );
-      return names;
-    });
+  const targets = await findRestoreTargets(manifest, options);
+  const members = new Set(targets.flatMap(({ target }) => target.members.map(({ name }) => name)));
+  const restoredNodes = nodeNames.filter((name) => members.has(name));
+  const skippedNodes = nodeNames.filter((name) => !members.has(name));
+
+  // Skipped nodes must be empty, too: with the data of the former cluster, they could not follow the restored cluster.
+  for (const name of nodeNames) await assertNoData(nodeDirectory(options.dataDir, name));
+
+  const job = { ...options, manifest, targets, restoredNodes, skippedNodes };
+  return () => withScratch((scratch) => restoreNodes(job, scratch));
 }
 
-/** What more users can read or write than under the declaration of the backup. Backups from before version 0.5.0 have none. */
-function listWidenings(prepared: readonly PreparedShard[], { spaces }: ClusterDefinition): readonly string[] {
-  const declaration = prepared[0]?.declaration;
-  if (declaration === undefined || prepared.some((shard) => shard.layouts === undefined)) return [];
-  const layouts = prepared.flatMap((shard) => shard.layouts ?? []);
-  return findWidenings(matchSpaces(parseDeclaration(JSON.parse(declaration)).spaces, spaces, layouts));
+/**
+ * Prints what config.yaml does to the data of the backup, and writes the files of the nodes. Resolves to the names of the restored
+ * nodes. Rejects with OperatorError, before writing anything, if data would be lost without the consent of the operator.
+ */
+async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly string[]> {
+  const { cluster, terminal, restoredNodes } = job;
+  for (const name of job.skippedNodes)
+    terminal.say(`Skipped ${name}: it has replication.anon, and copies the data when it starts`);
+  if (restoredNodes.length === 0) return restoredNodes;
+
+  if (!isBareSnapshot(job.folder)) terminal.say(describeBackup(job.manifest));
+  const shards = await terminal.during('Loading the backup', prepareShards(job, scratch));
+
+  const comparison = mergeComparisons(shards.flatMap((shard) => shard.comparison ?? []));
+  const widenings = listWidenings(shards, cluster);
+  terminal.say(describeComparison({ ...comparison, widenings }, cluster.path));
+  checkConsent(comparison, job);
+
+  const copies = shards.flatMap((shard) => shard.copies);
+  await terminal.during('Restoring', writeNodeFiles(job, copies));
+
+  const nextIds = shards.flatMap((shard) => shard.nextIds);
+  terminal.say(describeNextIds(nextIds, job.idGap));
+  return restoredNodes;
+}
+
+/** Rewrites each shard that has a node to restore, and lists the files to copy. */
+async function prepareShards(job: RestoreJob, scratch: string): Promise<readonly PreparedShard[]> {
+  const prepared: PreparedShard[] = [];
+  for (const { shard, target } of job.targets) {
+    const members = target.members.filter(({ name }) => job.restoredNodes.includes(name));
+    if (members.length === 0) continue;
+
+    const opened = await openShard(shard, { ...job, scratch, target });
+    if (opened.buckets.length > 0 && job.manifest.bucketCount === null)
+      throw new OperatorError(`${job.folder} has only one shard of a cluster`, [
+        'see "By hand" in docs/backup.md',
+      ]);
+
+    const copies = members.flatMap(({ name, uuid }) =>
+      opened.files.map((file) => ({
+        from: join(scratch, shard.name, file),
+        to: join(nodeDirectory(job.dataDir, name), file),
+        uuid,
+      })),
+    );
+    prepared.push({ ...opened, copies });
+  }
+  return prepared;
+}
+
+async function writeNodeFiles(
+  { restoredNodes, dataDir }: RestoreJob,
+  copies: readonly FileCopy[],
+): Promise<void> {
+  // A node can have been started while the backup was loading.
+  for (const name of restoredNodes) await assertNoData(nodeDirectory(dataDir, name));
+
+  // A node must not start with only some of its files. Its snapshot is first in the list, so it gets its final name last.
+  for (const { from, to, uuid } of copies) await copyDataFile(from, { to: `${to}.inprogress`, uuid });
+  for (const { to } of copies.toReversed()) await rename(`${to}.inprogress`, to);
+}
+
+/**
+ * Lists what more users can read or write under config.yaml than when the backup was made. Empty if that is unknown: data from before
+ * version 0.5.0 does not record its declared spaces.
+ */
+function listWidenings(shards: readonly PreparedShard[], { spaces }: ClusterDefinition): readonly string[] {
+  const declaration = shards[0]?.declaration;
+  if (declaration === undefined || shards.some((shard) => shard.layouts === undefined)) return [];
+
+  const layouts = shards.flatMap((shard) => shard.layouts ?? []);
+  const backupSpaces = parseDeclaration(JSON.parse(declaration)).spaces;
+  return findWidenings(matchSpaces(backupSpaces, spaces, layouts));
 }
 
 /** @throws OperatorError if the nodes would hide, erase or refuse data without an option that allows it */
-function checkConsent({ losses, obstacles }: Comparison, { consent, folder }: Restoration): void {
+function checkConsent({ losses, obstacles }: BackupComparison, { consent, folder }: RestoreOptions): void {
   const problems = findRefusedLosses(losses, consent).map(explainLoss);
   if (obstacles.length > 0 && !consent.ignoresObstacles)
     problems.push(
@@ -146,17 +187,23 @@ function checkConsent({ losses, obstacles }: Comparison, { consent, folder }: Re
   ]);
 }
 
-async function manifestOf(snapshot: string): Promise<Manifest> {
+/** Describes a single snapshot file as a backup with one shard. What the header of the file does not tell stays empty. */
+async function buildSnapshotManifest(snapshot: string): Promise<Manifest> {
   const tarantool = await readWriter(snapshot);
   if (tarantool === null) throw new OperatorError(`${snapshot} is not a snapshot`, ['use another copy']);
-  const file = { name: basename(snapshot), ...(await measureFile(snapshot)) };
+
+  const { bytes, sha256 } = await measureFile(snapshot);
+  const file = { name: basename(snapshot), bytes, sha256 };
   const shard = { name: file.name, node: '', time: '', buckets: '', rows: {}, files: [file] };
   return { format: 1, id: file.sha256, tarantool, bucketCount: null, shards: [shard] };
 }
 
-async function checkEmpty(directory: string): Promise<void> {
+/** Matches the files in which a node keeps its state: snapshots, logs, and the election state of Tarantool 2.6. */
+const nodeStateFile = /\.(snap|xlog|vylog)$|^election\.json$/;
+
+async function assertNoData(directory: string): Promise<void> {
   const files = await readdir(directory).catch(() => []);
-  if (files.some((name) => /\.(snap|xlog|vylog)$|^election\.json$/.test(name)))
+  if (files.some((name) => nodeStateFile.test(name)))
     throw new OperatorError(`${directory} has data, which a backup never replaces`, [
       'set DATA_DIR to another directory, or stop the nodes and move theirs away',
     ]);

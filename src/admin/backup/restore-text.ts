@@ -1,71 +1,79 @@
 import { alignColumns } from '../../base/terminal.js';
-import { type Comparison, type Loss, nameLoss } from './comparison.js';
+import { type BackupComparison, nameLoss, type RestoreLoss } from './comparison.js';
 import { formatField } from './declaration-text.js';
 
-/** An entry of the result of backup/id_gap.lua. */
-export interface NextId {
+/* The messages of `employee-gateway restore`. A loss is a space or field of the backup that the new config.yaml would hide or erase. */
+
+/** The first id that a space generates after a restore. */
+export interface NextGeneratedId {
   readonly space: string;
-  /** Absent if the sequence has no room for the gap. */
+  /** Absent if the sequence has no room to skip the requested number of ids. */
   readonly id?: string | undefined;
 }
 
-const countRows = (rows: number): string => `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
+const formatRowCount = (rows: number): string =>
+  `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
 
-const section = (title: string, lines: readonly string[]): readonly string[] =>
-  lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
+/** Returns the title and the indented lines; or nothing if there are no lines. */
+function renderSection(title: string, lines: readonly string[]): readonly string[] {
+  if (lines.length === 0) return [];
+  return [title, ...lines.map((line) => `  ${line}`)];
+}
 
-/** What the nodes will do with the data of the backup when they start with the file at `path`. */
+function renderLosses(losses: readonly RestoreLoss[], kind: RestoreLoss['kind']): readonly string[] {
+  const matching = losses.filter((loss) => loss.kind === kind);
+  return alignColumns(matching.map((loss) => [nameLoss(loss), formatRowCount(loss.rows)]));
+}
+
+/** Describes what the nodes will do with the data of the backup when they start with the config.yaml at `path`. */
 export function describeComparison(
-  plan: Comparison & { readonly widenings: readonly string[] },
+  plan: BackupComparison & { readonly widenings: readonly string[] },
   path: string,
 ): string {
   const { steps, obstacles, warnings, losses, widenings } = plan;
-  const stepLines = alignColumns(steps.map(({ subject, text }) => [subject, text]));
-  const listLosses = (kind: Loss['kind']) =>
-    alignColumns(
-      losses.filter((loss) => loss.kind === kind).map((loss) => [nameLoss(loss), countRows(loss.rows)]),
-    );
+  const stepTable = steps.map(({ subject, text }) => [subject, text]);
+  const stepLines = steps.length > 0 ? alignColumns(stepTable) : ['Nothing that is stored changes.'];
   return [
-    ...section(
-      `Plan from the backup to ${path}`,
-      steps.length > 0 ? stepLines : ['Nothing that is stored changes.'],
-    ),
-    ...section('More users can read or write', widenings),
-    ...section('Warnings', warnings),
-    ...section('In the way', obstacles),
-    ...section('Hides', listLosses('hide')),
-    ...section('ERASES', listLosses('erase')),
+    ...renderSection(`Plan from the backup to ${path}`, stepLines),
+    ...renderSection('More users can read or write', widenings),
+    ...renderSection('Warnings', warnings),
+    ...renderSection('In the way', obstacles),
+    ...renderSection('Hides', renderLosses(losses, 'hide')),
+    ...renderSection('ERASES', renderLosses(losses, 'erase')),
   ].join('\n');
 }
 
-/** What to write into config.yaml to avoid a loss, and the option that allows it. */
-export function explainLoss(loss: Loss): string {
+/** Explains what to write into config.yaml to avoid a loss, and which option allows the loss. */
+export function explainLoss(loss: RestoreLoss): string {
   const name = nameLoss(loss);
-  const rows = countRows(loss.rows);
+  const rows = formatRowCount(loss.rows);
   if (loss.kind === 'erase')
     return `${name} would be erased in ${rows}. To keep the values, take it out of \`removed\`, and ${adviseDeclaring(loss)}. To erase them, give --erase ${name}`;
   return `${name} would be hidden in ${rows}. ${adviseRenaming(loss)}To show it as before, ${adviseDeclaring(loss)}. To hide it, give --hide ${name}`;
 }
 
-function adviseRenaming({ space, field, new_names: newNames }: Loss): string {
+/** Suggests `renamed_from` if config.yaml has names that the backup lacks. Otherwise returns an empty string. */
+function adviseRenaming({ space, field, new_names: newNames }: RestoreLoss): string {
   if (newNames.length === 0) return '';
   const kind = field === undefined ? 'space' : 'field';
   return `If it is now ${newNames.join(' or ')}, write \`renamed_from: ${field ?? space}\` in that ${kind}. `;
 }
 
-function adviseDeclaring({ field, given }: Loss): string {
+/** Suggests declaring the lost space or field again, with the former entry of the field (`given`) if the backup has it. */
+function adviseDeclaring({ field, given }: RestoreLoss): string {
   if (field === undefined) return 'declare the space';
   return given === undefined ? 'declare the field' : `add \`${formatField(given)}\` to the fields`;
 }
 
-export function describeNextIds(nextIds: readonly NextId[], gap: number): string {
+/** Lists the next id of each space. A restore skips `gap` ids, which the original cluster may have generated after the backup. */
+export function describeNextIds(nextIds: readonly NextGeneratedId[], gap: number): string {
   if (gap === 0) return 'No gap in the generated ids: those from after the backup will be generated again';
-  const lines = nextIds
-    .toSorted((a, b) => a.space.localeCompare(b.space))
-    .map(({ space, id }) => [
-      `  ${space}`,
-      id === undefined ? 'NO GAP: its sequence would end; use a smaller one' : `next id ${id}`,
-    ]);
+
+  const sortedIds = nextIds.toSorted((a, b) => a.space.localeCompare(b.space));
+  const table = sortedIds.map(({ space, id }) => {
+    const text = id === undefined ? 'NO GAP: its sequence would end; use a smaller one' : `next id ${id}`;
+    return [`  ${space}`, text];
+  });
   const title = `Generated ids go on after a gap of ${gap.toLocaleString('en')} (--id-gap)`;
-  return [title, ...alignColumns(lines)].join('\n');
+  return [title, ...alignColumns(table)].join('\n');
 }

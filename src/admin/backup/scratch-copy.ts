@@ -7,42 +7,64 @@ import { promisify } from 'node:util';
 import { z } from 'zod';
 import { messageOf, OperatorError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
-import { comparison } from './comparison.js';
+import { backupComparisonSchema } from './comparison.js';
 import { measureFile, selectSnapshotFiles, type ShardBackup } from './manifest.js';
-import { layout } from '../release/plan.js';
+import { spaceLayoutSchema } from '../steps/step-results.js';
 import { forNodes, ownApplication } from '../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
-import type { Target } from './targets.js';
+import type { RestoreTarget } from './targets.js';
+
+/*
+ * Opens one shard of a backup in a temporary (scratch) directory, with a Tarantool process that runs backup/open.lua. This verifies a
+ * backup, or prepares its restore, without changing the original files.
+ */
 
 export interface Opening {
-  /** Of the backup. */
+  /** The folder of the backup, or the path of a single snapshot file. */
   readonly folder: string;
   readonly tarantool: TarantoolBinary;
   readonly signal: AbortSignal;
 }
 
-/** Enough to load all rows that fit into the memory of a machine. */
-const timeoutMs = 3_600_000;
+interface OpenShardOptions extends Opening {
+  readonly scratch: string;
+  /** The replica set to rewrite the data for. Absent if the backup is only read. */
+  readonly target?: RestoreTarget;
+}
 
-const content = z.object({
+type ShardToOpen = Pick<ShardBackup, 'name' | 'files' | 'time' | 'declaration'> & {
+  shardIndex?: string | number;
+};
+
+/** An hour is enough to load all rows that fit into the memory of a machine. */
+const loadTimeoutMs = 3_600_000;
+const maxOutputBytes = 2 ** 26;
+/** The share of this machine's memory that Tarantool may use. Tarantool reserves it, but uses only what the rows need. */
+const memoryShare = 0.9;
+/** The number of lines from the end of Tarantool's output that an error shows. */
+const shownErrorLines = 5;
+
+/** The output of backup/open.lua. `comparison`, `layouts` and `nextIds` are filled only with a target. */
+const openedShardSchema = z.object({
+  /** The number of rows, by the name of the space. */
   rows: z.record(z.string(), z.number()),
   buckets: z.array(z.number()),
   files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
-  /** `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
+  /** The key `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
   declaration: z.string().optional(),
-  /** Only with a target, like `layouts` and `nextIds`. */
-  comparison: comparison.optional(),
-  layouts: z.array(layout).optional(),
+  comparison: backupComparisonSchema.optional(),
+  layouts: z.array(spaceLayoutSchema).optional(),
   nextIds: z.array(z.object({ space: z.string(), id: z.string().optional() })).default([]),
 });
+export type OpenedShard = z.infer<typeof openedShardSchema>;
 
-/** A backup that was made by hand is one file, without a manifest. */
+/** True for a backup that was made by hand: a single snapshot file, whose name has 20 digits, without a manifest. */
 export const isBareSnapshot = (path: string): boolean => /(^|\/)\d{20}\.snap$/.test(path);
 
-/** @throws OperatorError unless this Tarantool can open the files of that version */
-export function checkEngine({ path, version }: TarantoolBinary, writer: string): void {
-  if (parseInt(version) === parseInt(writer)) return;
-  throw new OperatorError(`The data is of Tarantool ${writer}, but ${path} is ${version}`, [
+/** @throws OperatorError unless the binary has the same major version as the Tarantool that has written the files */
+export function checkEngine({ path, version }: TarantoolBinary, writerVersion: string): void {
+  if (parseInt(version) === parseInt(writerVersion)) return;
+  throw new OperatorError(`The data is of Tarantool ${writerVersion}, but ${path} is ${version}`, [
     'install that version on this machine, and set TARANTOOL to its path',
   ]);
 }
@@ -57,6 +79,7 @@ export async function withScratch<T>(use: (scratch: string) => Promise<T>): Prom
   }
 }
 
+/** Throws an error of the file system as an OperatorError, and any other error unchanged. */
 export function explainFileError(cause: unknown): never {
   if (asObject(cause)['syscall'] === undefined) throw cause;
   throw new OperatorError('Cannot read or write a file', [messageOf(cause)], { cause });
@@ -66,62 +89,94 @@ export function explainFileError(cause: unknown): never {
  * Checks the files of a shard, copies them to `scratch`/SHARD, and has Tarantool read all of their rows. With a target, the
  * resulting `files` belong to that replica set. Rejects with OperatorError.
  */
-export async function openShard(
-  shard: Pick<ShardBackup, 'name' | 'files' | 'time' | 'declaration'> & { shardIndex?: string | number },
-  { folder, tarantool, signal, scratch, target }: Opening & { scratch: string; target?: Target },
-): Promise<z.infer<typeof content>> {
-  const cwd = join(scratch, shard.name);
-  let source: string | undefined;
+export async function openShard(shard: ShardToOpen, options: OpenShardOptions): Promise<OpenedShard> {
+  const { target } = options;
+  const writerUuid = await copyToScratch(shard, options);
+
+  const request = {
+    memory: Math.floor(totalmem() * memoryShare),
+    shardIndex: shard.shardIndex,
+    // The time of a single snapshot file is unknown.
+    time: shard.time === '' ? undefined : Date.parse(shard.time) / 1000,
+    // The data can record several versions of the declared spaces. These hashes select the version that was in use.
+    likelyHashes: [shard.declaration, target?.declarationHash].filter((hash) => hash !== undefined),
+    target: target && { ...target, source: writerUuid },
+  };
+  const output = await runOpenScript(shard.name, request, options);
+  return openedShardSchema.parse(JSON.parse(output));
+}
+
+/**
+ * Verifies the checksums and copies the files; with a target, the copies get the UUID of its first member. Resolves to the UUID of the
+ * node that has written the snapshot.
+ */
+async function copyToScratch(
+  shard: ShardToOpen,
+  { folder, scratch, target }: OpenShardOptions,
+): Promise<string | undefined> {
+  let writerUuid: string | undefined;
   for (const { name, sha256 } of shard.files) {
     const path = isBareSnapshot(folder) ? folder : join(folder, shard.name, name);
-    if ((await measureFile(path)).sha256 !== sha256)
+    const actual = await measureFile(path);
+    if (actual.sha256 !== sha256)
       throw new OperatorError(`${path} is damaged`, [
         'its checksum has changed. Use another copy, or another backup',
       ]);
-    const writer = await copyDataFile(path, { to: join(cwd, name), uuid: target?.members[0]?.uuid });
-    if (name.endsWith('.snap')) source = writer;
+
+    const to = join(scratch, shard.name, name);
+    const originalUuid = await copyDataFile(path, { to, uuid: target?.members[0]?.uuid });
+    if (name.endsWith('.snap')) writerUuid = originalUuid;
   }
-  const options = {
-    cwd,
-    env: forNodes(process.env),
-    signal,
-    timeout: timeoutMs,
-    killSignal: 9,
-    maxBuffer: 2 ** 26,
-  };
-  const running = promisify(execFile)(
-    resolve(tarantool.path),
-    [join(ownApplication, 'backup/open.lua')],
-    options,
-  );
-  // Tarantool only reserves this memory.
-  const request = {
-    memory: Math.floor(totalmem() * 0.9),
-    shardIndex: shard.shardIndex,
-    time: shard.time === '' ? undefined : Date.parse(shard.time) / 1000,
-    likelyHashes: [shard.declaration, target?.declarationHash].filter((hash) => hash !== undefined),
-    target: target && { ...target, source },
-  };
-  running.child.stdin?.on('error', () => {}).end(JSON.stringify(request));
-  const { stdout } = await running.catch((cause: Error & { stderr?: string }) => {
-    signal.throwIfAborted();
-    const lines = (cause.stderr || cause.message).trim().split('\n').slice(-5);
-    throw new OperatorError(`Tarantool cannot open the backup of ${shard.name}`, lines, { cause });
-  });
-  return content.parse(JSON.parse(stdout));
+  return writerUuid;
 }
 
-/** A node takes its UUID from the headers of its files, which have no checksum. Resolves to the UUID in the original. */
+/** Runs backup/open.lua in the copy of a shard, with the request as its input. Resolves to its output. */
+async function runOpenScript(
+  shardName: string,
+  request: object,
+  { tarantool, scratch, signal }: OpenShardOptions,
+): Promise<string> {
+  const script = join(ownApplication, 'backup/open.lua');
+  const running = promisify(execFile)(resolve(tarantool.path), [script], {
+    cwd: join(scratch, shardName),
+    env: forNodes(process.env),
+    signal,
+    timeout: loadTimeoutMs,
+    killSignal: 'SIGKILL',
+    maxBuffer: maxOutputBytes,
+  });
+  // The write fails if the process exits early. The exit is reported below.
+  running.child.stdin?.on('error', () => {});
+  running.child.stdin?.end(JSON.stringify(request));
+
+  const { stdout } = await running.catch((cause: Error & { stderr?: string }) => {
+    signal.throwIfAborted();
+    const errorText = cause.stderr || cause.message;
+    const lastLines = errorText.trim().split('\n').slice(-shownErrorLines);
+    throw new OperatorError(`Tarantool cannot open the backup of ${shardName}`, lastLines, { cause });
+  });
+  return stdout;
+}
+
+/** A data file begins with a text header, which has the line `Instance: UUID` within this many bytes. */
+const headerBytes = 512;
+const uuidInHeader = /(?<=^Instance: )[\da-f-]{36}$/m;
+
+/**
+ * Copies a data file, and writes `uuid`, if given, into the header of the copy. A node takes its UUID from that header, which has no
+ * checksum. Resolves to the UUID in the original, or undefined if the header has none.
+ */
 export async function copyDataFile(
   from: string,
   { to, uuid }: { to: string; uuid: string | undefined },
 ): Promise<string | undefined> {
   await mkdir(dirname(to), { recursive: true });
   await writeFile(to, createReadStream(from), { mode: 0o600 });
+
   const file = await open(to, 'r+');
   try {
-    const { buffer } = await file.read(Buffer.alloc(512), 0, 512, 0);
-    const found = /(?<=^Instance: )[\da-f-]{36}$/m.exec(buffer.toString('latin1'));
+    const { buffer } = await file.read(Buffer.alloc(headerBytes), 0, headerBytes, 0);
+    const found = uuidInHeader.exec(buffer.toString('latin1'));
     if (found !== null && uuid !== undefined) await file.write(uuid, found.index);
     await file.sync();
     return found?.[0];

@@ -9,91 +9,155 @@ import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import { OperatorError } from '../../base/errors.js';
 import type { Manifest, ShardBackup } from './manifest.js';
 
-/** The replica set that a shard of a backup becomes. */
-export interface Target {
+/** The replica set of config.yaml that one shard of a backup is restored into. backup/open.lua receives it as JSON. */
+export interface RestoreTarget {
   readonly name: string;
   readonly uuid: string;
   readonly members: readonly { readonly name: string; readonly uuid: string }[];
-  readonly logins: ReturnType<typeof loginsOf>;
-  /** The new name of each shard of the backup. */
+  readonly logins: ReturnType<typeof collectLogins>;
+  /** The new name of each shard, by its name in the backup. */
   readonly shards: Readonly<Record<string, string>>;
+  /** Undefined without sharding. `index` is the option `sharding.shard_index`. */
   readonly sharding: { readonly bucketCount: number; readonly index: unknown } | undefined;
-  /** As config.yaml has them. */
+  /** The key `spaces` of config.yaml, not parsed. */
   readonly spaces: unknown;
+  /** The hash of `spaces`. */
   readonly declarationHash: string;
   /** The number of generated ids to skip. */
   readonly idGap: number;
 }
 
-/** Pairs equal names, and the others in their order. Rejects with OperatorError if the sharding differs. */
-export async function findTargets(
-  manifest: Manifest,
-  { cluster, idGap }: { cluster: ClusterDefinition; idGap: number },
-): Promise<readonly { shard: ShardBackup; target: Target }[]> {
-  const given = describeSharding(manifest.shards.length, manifest.bucketCount);
-  const wanted = describeSharding(cluster.replicaSets.length, cluster.bucketCount);
-  if (given !== wanted)
-    throw new OperatorError(`The backup has ${given}, but ${cluster.path} has ${wanted}`, [
-      `give it a replica set for each of ${namesOf(manifest.shards)}, and the same sharding. One node each is enough`,
-    ]);
-  const sets = await readReplicaSets(cluster);
-  const unpaired = sets.filter((set) => !manifest.shards.some(({ name }) => name === set.name));
-  const pairs = manifest.shards.flatMap((shard) => {
-    const set = sets.find(({ name }) => name === shard.name) ?? unpaired.shift();
-    return set === undefined ? [] : { shard, ...set };
-  });
-  const shards = Object.fromEntries(pairs.map(({ shard, name }) => [shard.name, name]));
-  const { given: spaces, hash: declarationHash } = cluster.declaration;
-  return pairs.map(({ shard, name, instances: all }) => {
-    const instances = all.filter((instance) => !isAnonymous(instance));
-    const options = instances[0]?.options ?? {};
-    const logins = loginsOf(options);
-    // Hosts that restore different things must not form a replica set. On 2.6, tarantool2/config.lua expects UUIDs of names only.
-    const content = [manifest.id, shard.name, declarationHash, String(idGap)];
-    const seed = [...content, namesOf(instances), ...Object.keys(logins.users)];
-    const uuidOf = (configured: unknown, ...names: string[]) =>
-      manifest.tarantool.startsWith('2.')
-        ? deriveUuid(names)
-        : asText(configured) || deriveUuid([...seed, ...names]);
-    const members = instances.map((node) => ({
-      name: node.name,
-      uuid: uuidOf(valueAt(node.options, 'database', 'instance_uuid'), name, node.name),
-    }));
-    const uuid = uuidOf(valueAt(options, 'database', 'replicaset_uuid'), name);
-    const { bucketCount } = cluster;
-    const index = valueAt(options, 'sharding', 'shard_index');
-    const sharding = bucketCount === null ? undefined : { bucketCount, index };
-    return {
-      shard,
-      target: { name, uuid, members, logins, shards, sharding, spaces, declarationHash, idGap },
-    };
-  });
+export interface ShardWithTarget {
+  readonly shard: ShardBackup;
+  readonly target: RestoreTarget;
 }
 
-/** An anonymous replica is no member: it must not count for the quorum, and copies the data when it starts. */
+interface ConfiguredReplicaSet {
+  readonly name: string;
+  readonly instances: readonly Instance[];
+}
+
+interface ShardPair {
+  readonly shard: ShardBackup;
+  readonly replicaSet: ConfiguredReplicaSet;
+}
+
+interface TargetContext {
+  readonly manifest: Manifest;
+  readonly cluster: ClusterDefinition;
+  readonly idGap: number;
+  readonly newShardNames: RestoreTarget['shards'];
+}
+
+/** Finds the target for each shard of a backup. Rejects with OperatorError if config.yaml has another sharding than the backup. */
+export async function findRestoreTargets(
+  manifest: Manifest,
+  { cluster, idGap }: { cluster: ClusterDefinition; idGap: number },
+): Promise<readonly ShardWithTarget[]> {
+  const backupSharding = describeSharding(manifest.shards.length, manifest.bucketCount);
+  const clusterSharding = describeSharding(cluster.replicaSets.length, cluster.bucketCount);
+  if (backupSharding !== clusterSharding)
+    throw new OperatorError(`The backup has ${backupSharding}, but ${cluster.path} has ${clusterSharding}`, [
+      `give it a replica set for each of ${namesOf(manifest.shards)}, and the same sharding. One node each is enough`,
+    ]);
+
+  const pairs = pairShards(manifest.shards, await readReplicaSets(cluster));
+  const newShardNames = Object.fromEntries(
+    pairs.map(({ shard, replicaSet }) => [shard.name, replicaSet.name]),
+  );
+  const context = { manifest, cluster, idGap, newShardNames };
+  return pairs.map((pair) => ({ shard: pair.shard, target: buildTarget(pair, context) }));
+}
+
+/** Pairs each shard with the replica set of the same name, and the remaining shards with the remaining replica sets in order. */
+function pairShards(
+  shards: readonly ShardBackup[],
+  replicaSets: readonly ConfiguredReplicaSet[],
+): readonly ShardPair[] {
+  const shardNames = new Set(shards.map(({ name }) => name));
+  const unpairedSets = replicaSets.filter(({ name }) => !shardNames.has(name));
+  const pairs: ShardPair[] = [];
+  for (const shard of shards) {
+    const replicaSet = replicaSets.find(({ name }) => name === shard.name) ?? unpairedSets.shift();
+    if (replicaSet !== undefined) pairs.push({ shard, replicaSet });
+  }
+  return pairs;
+}
+
+function buildTarget(
+  { shard, replicaSet }: ShardPair,
+  { manifest, cluster, idGap, newShardNames }: TargetContext,
+): RestoreTarget {
+  const { bucketCount, declaration } = cluster;
+  const instances = replicaSet.instances.filter((instance) => !isAnonymous(instance));
+  const options = instances[0]?.options ?? {};
+  const logins = collectLogins(options);
+
+  // Each host restores by itself. The UUIDs depend on all inputs, so hosts that restore different data cannot form a replica set.
+  const inputs = [
+    manifest.id,
+    shard.name,
+    declaration.hash,
+    String(idGap),
+    namesOf(instances),
+    ...Object.keys(logins.users),
+  ];
+  function chooseUuid(configuredUuid: unknown, names: readonly string[]): string {
+    // On Tarantool 2.6, tarantool2/config.lua expects UUIDs that are derived from the names alone.
+    if (manifest.tarantool.startsWith('2.')) return deriveUuid(names);
+    return asText(configuredUuid) || deriveUuid([...inputs, ...names]);
+  }
+
+  const members = instances.map((node) => ({
+    name: node.name,
+    uuid: chooseUuid(valueAt(node.options, 'database', 'instance_uuid'), [replicaSet.name, node.name]),
+  }));
+  const shardIndex = valueAt(options, 'sharding', 'shard_index');
+  return {
+    name: replicaSet.name,
+    uuid: chooseUuid(valueAt(options, 'database', 'replicaset_uuid'), [replicaSet.name]),
+    members,
+    logins,
+    shards: newShardNames,
+    sharding: bucketCount === null ? undefined : { bucketCount, index: shardIndex },
+    spaces: declaration.given,
+    declarationHash: declaration.hash,
+    idGap,
+  };
+}
+
+/** True for an anonymous replica, which is not a member: it must not count for the quorum, and copies the data when it starts. */
 const isAnonymous = ({ options }: Instance): boolean => valueAt(options, 'replication', 'anon') === true;
 
-const describeSharding = (shards: number, bucketCount: number | null): string =>
-  bucketCount === null
-    ? 'no sharding'
-    : `${bucketCount} buckets in ${shards} shard${shards === 1 ? '' : 's'}`;
+function describeSharding(shardCount: number, bucketCount: number | null): string {
+  if (bucketCount === null) return 'no sharding';
+  return `${bucketCount} buckets in ${shardCount} ${shardCount === 1 ? 'shard' : 'shards'}`;
+}
 
-const readReplicaSets = async ({ path, replicaSets }: ClusterDefinition) =>
-  findReplicaSets(asMap(parseTarantoolYaml(await readConfigText(path)).value)).filter((set) =>
-    replicaSets.some(({ name }) => name === set.name),
-  );
+/** Reads the replica sets of the cluster from config.yaml, with all Tarantool options of their instances. */
+async function readReplicaSets(cluster: ClusterDefinition): Promise<readonly ConfiguredReplicaSet[]> {
+  const text = await readConfigText(cluster.path);
+  const config = asMap(parseTarantoolYaml(text).value);
+  const usedNames = new Set(cluster.replicaSets.map(({ name }) => name));
+  return findReplicaSets(config).filter(({ name }) => usedNames.has(name));
+}
 
-const deriveUuid = (words: readonly string[]): string =>
-  createHash('md5')
-    .update(words.join('/'))
-    .digest('hex')
-    .replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-');
+/** Returns a UUID that depends only on `parts`. */
+function deriveUuid(parts: readonly string[]): string {
+  const hex = createHash('md5').update(parts.join('/')).digest('hex');
+  // Groups the digits as 8-4-4-4-12, and overwrites the digit of the version with 4, and that of the variant with a.
+  return hex.replace(/(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-a$4-');
+}
 
-/** Lua fills in the passwords of `config.context`, in another working directory. */
-function loginsOf(options: ConfigMap) {
-  const sources = Object.entries(asMap(valueAt(options, 'config', 'context'))).map(
-    ([name, source]) => [name, { ...asMap(source), file: resolve(asText(asMap(source)['file'])) }] as const,
-  );
+/** Returns the users of Tarantool, the name of the user that replicates, and the sources of passwords in `config.context`. */
+function collectLogins(options: ConfigMap) {
+  const context = asMap(valueAt(options, 'config', 'context'));
+  const sources = Object.entries(context).map(([name, value]) => {
+    const source = asMap(value);
+    // The path must be absolute, because Lua reads the file from another working directory.
+    const file = resolve(asText(source['file']));
+    return [name, { ...source, file }] as const;
+  });
   return {
     config: { context: Object.fromEntries(sources) },
     users: asMap(valueAt(options, 'credentials', 'users')),
@@ -101,24 +165,37 @@ function loginsOf(options: ConfigMap) {
   };
 }
 
-/** A backup has no addresses, so only config.yaml could lead to production. Rejects with OperatorError if it can. */
+/** The options that have an address, or a list of addresses, to which nodes or clients connect. */
+const addressOptions = [
+  'iproto.advertise.client',
+  'iproto.advertise.peer.uri',
+  'iproto.advertise.sharding.uri',
+  'replication.peers',
+];
+
+/**
+ * Rejects with OperatorError if a local copy of a cluster could contact other nodes, such as those of production. A backup has no
+ * addresses, so only config.yaml is checked.
+ */
 export async function checkIsolation(cluster: ClusterDefinition): Promise<void> {
-  // Another port of this machine can be a tunnel.
-  const ports = new Set(cluster.nodes.flatMap(({ listen }) => listen.map(({ port }) => port)));
-  const isOwn = (uri: unknown): boolean => {
+  // A loopback address is not enough: any other port of this machine can be a tunnel.
+  const ownPorts = new Set(cluster.nodes.flatMap(({ listen }) => listen.map(({ port }) => port)));
+  function isOwnAddress(uri: unknown): boolean {
     const address = parseAddress(asText(uri));
-    return typeof address !== 'string' && isLoopbackHost(address.host) && ports.has(address.port);
-  };
-  const problemsOf = ({ name, options }: Instance) =>
-    [
-      'iproto.advertise.client',
-      'iproto.advertise.peer.uri',
-      'iproto.advertise.sharding.uri',
-      'replication.peers',
-    ]
-      .filter((option) => ![valueAt(options, ...option.split('.')) ?? []].flat().every(isOwn))
-      .map((option) => `remove ${option} of ${name}`);
-  const problems = (await readReplicaSets(cluster)).flatMap(({ instances }) => instances.flatMap(problemsOf));
+    const isValid = typeof address !== 'string';
+    return isValid && isLoopbackHost(address.host) && ownPorts.has(address.port);
+  }
+
+  const replicaSets = await readReplicaSets(cluster);
+  const problems: string[] = [];
+  for (const { name, options } of replicaSets.flatMap(({ instances }) => instances)) {
+    for (const option of addressOptions) {
+      const uriOrList = valueAt(options, ...option.split('.')) ?? [];
+      const uris = [uriOrList].flat();
+      if (!uris.every(isOwnAddress)) problems.push(`remove ${option} of ${name}`);
+    }
+  }
+
   if (problems.length > 0)
     throw new OperatorError(
       `With ${cluster.path}, the copy could contact the nodes of another cluster`,

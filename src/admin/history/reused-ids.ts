@@ -4,13 +4,16 @@ import type { Space, SpaceField } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
 import { isSameRow, isUndo } from './selection.js';
 
-/* A reference goes by an id, and an id can be reused. An undo must not give a row another parent than the one that it had. */
+/*
+ * Keeps `employee-gateway undo` from attaching a row (the child) to the wrong referenced row (the parent). For example, customer 7 and
+ * its order are removed, and a new customer gets the id 7. Restoring only the order would give it to the new customer.
+ */
 
-/** The changes of one id since the first selected transaction. */
+/** The logged changes of one id, since the oldest transaction that is undone. */
 export interface RowLog {
   readonly space: Space;
   readonly id: string;
-  /** The newest first. */
+  /** The changes, the newest first. */
   readonly changes: readonly PastChange[];
   /** The oldest change that the undo takes back. Undefined if the row stays as it is. */
   readonly undoneFrom: PastChange | undefined;
@@ -23,64 +26,92 @@ export interface Confusion {
   readonly parent: RowLog;
 }
 
-/** Returns the rows that the undo must leave alone, each with the reference that it would confuse. */
-export function findConfusions(logs: readonly RowLog[]): ReadonlyMap<RowLog, Confusion> {
-  const reused = new Map<string, RowLog>();
-  for (const log of logs) if (isReused(log)) reused.set(`${log.space.name} ${log.id}`, log);
-  const staying = new Map<RowLog, Confusion>();
-  if (reused.size === 0) return staying;
-
-  const findUndone = (log: RowLog) => (staying.has(log) ? undefined : log.undoneFrom);
-  function findConfusion(child: RowLog): Confusion | undefined {
-    const undone = findUndone(child);
-    const row = undone === undefined ? child.changes[0]?.row : undone.previous;
-    if (row == null) return undefined;
-    for (const field of child.space.fields) {
-      const id = field.references === null ? null : Row.idPart(row, field);
-      const parent = id === null ? undefined : reused.get(`${field.references} ${formatId(id)}`);
-      if (parent === undefined) continue;
-      const meant = findOwner(parent, undone);
-      const coming = findOwner(parent, findUndone(parent));
-      if (meant !== null && coming !== null && meant !== coming) return { child, field, parent };
-    }
-    return undefined;
-  }
-
-  // A row that stays can confuse further references.
-  let knownCount: number;
-  do {
-    knownCount = staying.size;
-    for (const child of logs) {
-      const confusion = findConfusion(child);
-      if (confusion === undefined) continue;
-      staying.set(findUndone(child) === undefined ? confusion.parent : child, confusion);
-    }
-  } while (staying.size > knownCount);
-  return staying;
+interface ConflictSearch {
+  /** The logs of the ids that can have belonged to several rows, by `SPACE ID`. */
+  readonly reusedIds: ReadonlyMap<string, RowLog>;
+  /** The rows that are excluded from the undo so far. */
+  readonly excluded: ReadonlyMap<RowLog, Confusion>;
 }
 
-const isReused = ({ changes }: RowLog): boolean =>
+/** Returns the rows that must be excluded from the undo, each with the reference that would otherwise lead to the wrong parent. */
+export function findReusedIdConflicts(logs: readonly RowLog[]): ReadonlyMap<RowLog, Confusion> {
+  const reusedIds = new Map<string, RowLog>();
+  for (const log of logs.filter(wasAddedAndRemoved)) reusedIds.set(`${log.space.name} ${log.id}`, log);
+
+  const excluded = new Map<RowLog, Confusion>();
+  if (reusedIds.size === 0) return excluded;
+
+  // Excluding a row can cause further conflicts, so the search repeats until it excludes no more rows.
+  const search = { reusedIds, excluded };
+  let previousCount: number;
+  do {
+    previousCount = excluded.size;
+    for (const child of logs) {
+      const conflict = findConflict(child, search);
+      if (conflict === undefined) continue;
+
+      // If the child stays as it is, the cause is the undo of its parent.
+      const isChildUndone = findOldestUndoneChange(child, search) !== undefined;
+      excluded.set(isChildUndone ? child : conflict.parent, conflict);
+    }
+  } while (excluded.size > previousCount);
+  return excluded;
+}
+
+const wasAddedAndRemoved = ({ changes }: RowLog): boolean =>
   changes.some(({ kind }) => kind === 'ADDED') && changes.some(({ kind }) => kind === 'REMOVED');
 
+/** Returns undefined if the row stays as it is. */
+function findOldestUndoneChange(log: RowLog, { excluded }: ConflictSearch): PastChange | undefined {
+  return excluded.has(log) ? undefined : log.undoneFrom;
+}
+
+/** Returns the first reference of a row that would lead to the wrong parent after the undo, if there is such a reference. */
+function findConflict(child: RowLog, search: ConflictSearch): Confusion | undefined {
+  const undoneChange = findOldestUndoneChange(child, search);
+  const currentRow = child.changes[0]?.row;
+  const rowAfterUndo = undoneChange === undefined ? currentRow : undoneChange.previous;
+  if (rowAfterUndo == null) return undefined;
+
+  for (const field of child.space.fields) {
+    if (field.references === null) continue;
+    const parentId = Row.idPart(rowAfterUndo, field);
+    if (parentId === null) continue;
+    const parent = search.reusedIds.get(`${field.references} ${formatId(parentId)}`);
+    if (parent === undefined) continue;
+
+    const intendedOwner = findIdOwner(parent, undoneChange);
+    const ownerAfterUndo = findIdOwner(parent, findOldestUndoneChange(parent, search));
+    if (intendedOwner === null || ownerAfterUndo === null) continue;
+    if (intendedOwner !== ownerAfterUndo) return { child, field, parent };
+  }
+  return undefined;
+}
+
 /**
- * Numbers the rows that have had an id, and returns the number of its owner just before the transaction of a change, or else now.
- * Null if no row has the id then. A row that an undo has brought back keeps its number.
+ * Tells which row owned an id just before the transaction of the change `before`, or owns it now if `before` is undefined. Returns a
+ * number that identifies the row, or null if no row had the id. The row from before the log has the number 0, each added row gets a
+ * new number, and a row that an earlier undo has restored gets its former number again.
  */
-function findOwner({ space, changes }: RowLog, before: PastChange | undefined): number | null {
-  const removed: { readonly row: Row | null; readonly owner: number | null }[] = [];
-  let owner = changes.at(-1)?.kind === 'ADDED' ? null : 0;
-  for (const [place, change] of changes.toReversed().entries()) {
+function findIdOwner({ space, changes }: RowLog, before: PastChange | undefined): number | null {
+  const oldestFirst = changes.toReversed();
+  const removedRows: { readonly row: Row | null; readonly owner: number | null }[] = [];
+  let owner = oldestFirst[0]?.kind === 'ADDED' ? null : 0;
+
+  for (const [index, change] of oldestFirst.entries()) {
+    // The ids of transactions sort by time.
     if (before !== undefined && change.transaction >= before.transaction) break;
     if (change.kind === 'REMOVED') {
-      removed.push({ row: change.previous, owner });
+      removedRows.push({ row: change.previous, owner });
       owner = null;
       continue;
     }
+
     const restored = isUndo(change)
-      ? removed.findLast(({ row }) => isSameRow(space, row, change.row))
+      ? removedRows.findLast(({ row }) => isSameRow(space, row, change.row))
       : undefined;
     if (restored !== undefined) owner = restored.owner;
-    else if (change.kind === 'ADDED') owner = place + 1;
+    else if (change.kind === 'ADDED') owner = index + 1;
   }
   return owner;
 }

@@ -1,118 +1,161 @@
 import { OperatorError } from '../../base/errors.js';
 import type { Transfer } from '../../import-export/file-job.js';
-import type { Row } from '../../records/model/row.js';
 import { declaredOf, type Space } from '../../records/model/space.js';
 import type { PastChange } from '../../records/store/changes/history.js';
-import { findConfusions, type Confusion, type RowLog } from './reused-ids.js';
+import { findReusedIdConflicts, type Confusion, type RowLog } from './reused-ids.js';
 import { isSameRow, isUndo, readChanges, unlessUnrecorded, type Selection } from './selection.js';
 
-/** Takes one row from what `last` has left back to what `first` has found. */
+/*
+ * Plans `employee-gateway undo` from the change logs. The operator selects changes of one space, and the plan takes back their whole
+ * transactions, in all spaces. A logged change has the row before it (`previous`) and after it (`row`). A log drops its oldest changes:
+ * unless `reach.isWhole`, it is complete only after the time `reach.at`.
+ */
+
+/** Takes one row from its current values, `last.row`, back to `first.previous`. */
 export interface Reversal {
   readonly space: Space;
+  /** The oldest change that is undone. */
   readonly first: PastChange;
+  /** The newest change of the row. */
   readonly last: PastChange;
 }
 
-/** A row whose selected change stays, because of a `later` one. */
-export interface Overtaken {
+/** A row whose selected change is not undone, because another transaction has made a `later` change. */
+export interface OvertakenRow {
   readonly space: Space;
   readonly later: PastChange;
 }
 
 export interface UndoPlan {
-  /** The newest first. */
+  /** The changes that the operator has selected, the newest first. */
   readonly selected: readonly PastChange[];
   readonly reversals: readonly Reversal[];
-  readonly overtaken: readonly Overtaken[];
+  readonly overtaken: readonly OvertakenRow[];
   /** The rows that stay because an id was reused. */
   readonly confusions: ReadonlyMap<RowLog, Confusion>;
-  /** Spaces whose logs begin after a selected transaction. */
+  /** The spaces whose logs begin after a selected transaction, so that the plan can miss some of their rows. */
   readonly unknown: readonly Space[];
 }
 
 export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-from-a-backup';
-/** Of one space, in memory: five times a log of the default size. */
+/** The most changes of one space that are held in memory: five times a log of the default size. */
 const maxChanges = 1_000_000;
 
-/** Changes nothing. Rejects with OperatorError if the log lacks a part, and like `readChanges`. */
+/** Plans an undo, and changes nothing. Rejects with OperatorError if a log has dropped needed changes, and like `readChanges`. */
 export async function planUndo(source: Transfer, selection: Selection): Promise<UndoPlan> {
-  const { changes, reach } = await readAll(source, selection);
-  if (!reach.isWhole && (selection.filter.since ?? reach.at) <= reach.at)
-    throw expired(selection.space, reach.at);
-  // Otherwise a repetition would undo the first run.
-  const takesUndo = selection.transaction !== undefined || selection.filter.operation !== undefined;
-  const selected = changes.filter((change) => takesUndo || !isUndo(change));
-  const [since, transactions] = [
-    selected.at(-1)?.at,
-    new Set(selected.map(({ transaction }) => transaction)),
-  ];
-  const overtaken: Overtaken[] = [];
-  const unknown: Space[] = [];
-  if (since === undefined) return { selected, reversals: [], overtaken, confusions: new Map(), unknown };
-  const decided = new Map<RowLog, Reversal | undefined>();
+  const selected = await readSelectedChanges(source, selection);
+  const since = selected.at(-1)?.at;
+  if (since === undefined)
+    return { selected, reversals: [], overtaken: [], confusions: new Map(), unknown: [] };
+
+  const transactions = new Set(selected.map(({ transaction }) => transaction));
+  const overtaken: OvertakenRow[] = [];
+  const spacesWithShortLogs: Space[] = [];
+  const reversalsByRow = new Map<RowLog, Reversal | undefined>();
+
   for (const space of declaredOf(source.context.spaces)) {
-    const log = await readAll(source, { space, filter: { since } }).catch(unlessUnrecorded);
+    const log = await readAllChanges(source, { space, filter: { since } }).catch(unlessUnrecorded);
     if (log === null) continue;
+
     if (!log.reach.isWhole && log.reach.at >= since) {
-      if (selected.some(({ at }) => at.getTime() === log.reach.at.getTime()))
-        throw expired(space, log.reach.at);
-      unknown.push(space);
+      const isCutAtSelectedTransaction = selected.some(({ at }) => at.getTime() === log.reach.at.getTime());
+      if (isCutAtSelectedTransaction) throw createExpiredError(space, log.reach.at);
+      spacesWithShortLogs.push(space);
     }
-    for (const [id, ofRow] of byRow(log.changes)) {
-      const { reversal, later } = decideRow(space, ofRow, transactions);
-      decided.set({ space, id, changes: ofRow, undoneFrom: reversal?.first }, reversal);
+
+    for (const [id, changes] of groupByRowId(log.changes)) {
+      const { reversal, later } = decideRow(space, changes, transactions);
+      reversalsByRow.set({ space, id, changes, undoneFrom: reversal?.first }, reversal);
       if (later !== undefined) overtaken.push({ space, later });
     }
   }
-  const confusions = findConfusions([...decided.keys()]);
-  for (const staying of confusions.keys()) decided.delete(staying);
-  const reversals = [...decided.values()].filter((reversal) => reversal !== undefined);
-  return { selected, reversals: reversals.toSorted(newestFirst), overtaken, confusions, unknown };
+
+  const conflicts = findReusedIdConflicts([...reversalsByRow.keys()]);
+  for (const excludedRow of conflicts.keys()) reversalsByRow.delete(excludedRow);
+
+  const reversals = [...reversalsByRow.values()]
+    .filter((reversal) => reversal !== undefined)
+    .toSorted(compareNewestFirst);
+  return { selected, reversals, overtaken, confusions: conflicts, unknown: spacesWithShortLogs };
 }
 
-/** `changes` are those of one row, the newest first. Undoes those of `transactions`, back to the first `later` change of another. */
+/** Resolves to the changes to undo, the newest first. Rejects if the selection reaches further back than the log. */
+async function readSelectedChanges(source: Transfer, selection: Selection): Promise<readonly PastChange[]> {
+  const { changes, reach } = await readAllChanges(source, selection);
+  const { since, operation } = selection.filter;
+  const startsBeforeLog = since == null || since <= reach.at;
+  if (!reach.isWhole && startsBeforeLog) throw createExpiredError(selection.space, reach.at);
+
+  // The changes of an earlier undo must be selected explicitly. Otherwise, repeating the command would undo its first run.
+  const includesUndos = selection.transaction !== undefined || operation !== undefined;
+  return includesUndos ? changes : changes.filter((change) => !isUndo(change));
+}
+
+interface RowDecision {
+  /** Absent if the row stays as it is. */
+  readonly reversal?: Reversal | undefined;
+  /** The change of another transaction that keeps older selected changes from being undone. Absent if there is no such change. */
+  readonly later?: PastChange | undefined;
+}
+
+/**
+ * Decides how far one row is taken back. Walks its `changes` from the newest to the oldest, undoes those of `transactions`, and stops
+ * at a change of any other transaction. An earlier undo and the changes that it has taken back cancel out, and are skipped.
+ */
 export function decideRow(
   space: Space,
   changes: readonly PastChange[],
   transactions: ReadonlySet<string>,
-): { readonly reversal?: Reversal | undefined; readonly later?: PastChange | undefined } {
-  const isSame = (a: Row | null, b: Row | null) => isSameRow(space, a, b);
-  const [newest, own] = [changes[0], changes.filter(({ transaction }) => transactions.has(transaction))];
-  if (newest === undefined || own.length === 0 || isSame(newest.row, own.at(-1)?.previous ?? null)) return {};
-  let [reversal, state, later]: [Reversal | undefined, Row | null, PastChange | undefined] = [
-    undefined,
-    newest.row,
-    undefined,
-  ];
-  // An undo hides the changes below it, down to the one that has left the same row.
-  let isUndone = false;
-  for (const change of changes.slice(0, changes.findLastIndex((each) => each === own.at(-1)) + 1)) {
-    const isOwn = transactions.has(change.transaction);
-    later = isOwn ? later : change;
-    if (isUndone && !isSame(change.row, state)) continue;
-    if (!isOwn && !isUndo(change)) return { reversal, later };
-    isUndone = !isOwn;
-    if (isUndone) continue;
-    state = change.previous;
-    reversal = isSame(state, newest.row) ? undefined : { space, first: change, last: newest };
+): RowDecision {
+  const isSelected = (change: PastChange) => transactions.has(change.transaction);
+  const newest = changes[0];
+  const oldestSelected = changes.findLast(isSelected);
+  if (newest === undefined || oldestSelected === undefined) return {};
+
+  const isAlreadyRestored = isSameRow(space, newest.row, oldestSelected.previous);
+  if (isAlreadyRestored) return {};
+
+  const relevantChanges = changes.slice(0, changes.lastIndexOf(oldestSelected) + 1);
+  let reversal: Reversal | undefined;
+  let restoredRow = newest.row;
+  let isSkippingUndoneChanges = false;
+
+  for (const change of relevantChanges) {
+    // The skipping ends at the change that had produced the row which the earlier undo has restored.
+    if (isSkippingUndoneChanges && !isSameRow(space, change.row, restoredRow)) continue;
+
+    if (isSelected(change)) {
+      isSkippingUndoneChanges = false;
+      restoredRow = change.previous;
+      const isUnchanged = isSameRow(space, restoredRow, newest.row);
+      reversal = isUnchanged ? undefined : { space, first: change, last: newest };
+    } else if (isUndo(change)) {
+      isSkippingUndoneChanges = true;
+    } else {
+      return { reversal, later: change };
+    }
   }
   return { reversal };
 }
 
-function byRow(changes: readonly PastChange[]): ReadonlyMap<string, readonly PastChange[]> {
-  const rows = new Map<string, PastChange[]>();
+function groupByRowId(changes: readonly PastChange[]): ReadonlyMap<string, readonly PastChange[]> {
+  const groups = new Map<string, PastChange[]>();
   for (const change of changes) {
-    if (!rows.has(change.id)) rows.set(change.id, []);
-    rows.get(change.id)?.push(change);
+    const group = groups.get(change.id) ?? [];
+    group.push(change);
+    groups.set(change.id, group);
   }
-  return rows;
+  return groups;
 }
 
-/** Keeps the rows of a transaction together: its id begins with its time. */
-const newestFirst = ({ first: a }: Reversal, { first: b }: Reversal): number =>
-  Number(a.transaction < b.transaction) - Number(a.transaction > b.transaction);
+/** Orders by the id of the transaction, which begins with its time. The rows of one transaction thus stay together. */
+function compareNewestFirst(a: Reversal, b: Reversal): number {
+  if (a.first.transaction === b.first.transaction) return 0;
+  return a.first.transaction > b.first.transaction ? -1 : 1;
+}
 
-async function readAll(source: Transfer, selection: Selection) {
+/** Reads all changes of a selection. Rejects with OperatorError if there are more than `maxChanges`. */
+async function readAllChanges(source: Transfer, selection: Selection) {
   const log = await readChanges(source, selection, maxChanges + 1);
   if (log.changes.length <= maxChanges) return log;
   throw new OperatorError(`${selection.space.name} has more than ${maxChanges} changes since then`, [
@@ -120,7 +163,9 @@ async function readAll(source: Transfer, selection: Selection) {
   ]);
 }
 
-const expired = ({ name }: Space, at: Date): OperatorError =>
-  new OperatorError(`Nothing was undone: the log of ${name} has only the changes after ${at.toISOString()}`, [
-    `give a later --since, or ${backupAdvice}`,
-  ]);
+function createExpiredError({ name }: Space, logStart: Date): OperatorError {
+  return new OperatorError(
+    `Nothing was undone: the log of ${name} has only the changes after ${logStart.toISOString()}`,
+    [`give a later --since, or ${backupAdvice}`],
+  );
+}

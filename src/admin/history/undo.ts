@@ -1,104 +1,126 @@
-import { z } from 'zod';
 import type { Transfer } from '../../import-export/file-job.js';
 import { idOf, Row } from '../../records/model/row.js';
 import type { Step } from '../../records/query/write.js';
 import { readFindings } from '../../records/store/sharded/findings.js';
 import { firstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
+import type { UndoRejection } from '../steps/step-results.js';
 import { backupAdvice, type Reversal } from './undo-plan.js';
 
-/** A transaction of the undo ends with a former one after `rows`, and within one at the maximums. */
-const batchSize = { rows: 200, maxRows: 1000, maxBytes: 2 * 2 ** 20 };
+/*
+ * Executes the plan of `employee-gateway undo`. A reversal takes one row back to its values before the logged change `first`; `last` is
+ * the newest change of that row. The reversals are sent to the leaders in batches, and each batch is one transaction.
+ */
 
-/** The result of operator/undo.lua. */
-const rejections = z.array(
-  z
-    .object({
-      code: z.string(),
-      /** A unique key can have several fields. */
-      field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
-      message: z.string().optional(),
-      referrer: z.string().optional(),
-    })
-    .nullable(),
-);
-type Rejection = NonNullable<z.output<typeof rejections>[number]>;
+/** A batch ends after this many rows, unless that would split one of the transactions that are undone. */
+const preferredBatchRows = 200;
+/** At this many rows, or at `maxBatchBytes`, a batch ends in any case. */
+const maxBatchRows = 1000;
+const maxBatchBytes = 2 * 2 ** 20;
 
-interface Cluster {
+interface ClusterAccess {
   readonly nodes: NodeSteps;
+  /** Provides the declared spaces, and a store for reading rows. */
   readonly source: Transfer;
 }
 
-/** Resolves to the rows that stay as they are, with the reasons. Rejects like `NodeSteps`, and like a read. */
+/** Resolves to the reversals that the leaders have refused, with the reasons. Rejects if a call to a leader or a read fails. */
 export async function applyUndo(
   reversals: readonly Reversal[],
-  cluster: Cluster,
+  cluster: ClusterAccess,
 ): Promise<ReadonlyMap<Reversal, string>> {
   const refused = new Map<Reversal, string>();
-  for (const batch of batchesOf(reversals)) {
-    const results = await send(batch, cluster);
-    for (const [place, reversal] of batch.entries()) {
-      const rejection = results[place];
-      if (rejection != null) refused.set(reversal, reasonOf(rejection));
+  for (const batch of splitIntoBatches(reversals)) {
+    const rejections = await sendBatch(batch, cluster);
+    for (const [index, reversal] of batch.entries()) {
+      const rejection = rejections[index];
+      if (rejection != null) refused.set(reversal, explainRejection(rejection));
     }
   }
-  // A row can need one of a later batch: its parent, or the one that has its unique value.
-  return refused.size < reversals.length ? applyUndo([...refused.keys()], cluster) : refused;
+
+  // A refused row can succeed in another round: a later batch can have restored its parent, or freed its unique value.
+  const hasMadeProgress = refused.size < reversals.length;
+  return hasMadeProgress ? applyUndo([...refused.keys()], cluster) : refused;
 }
 
-/** Each has the rows of one shard. */
-function* batchesOf(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
-  for (const shard of new Set(reversals.map(({ last }) => last.shard))) {
-    let [batch, bytes]: [Reversal[], number] = [[], 0];
-    for (const reversal of reversals.filter(({ last }) => last.shard === shard)) {
-      const isWithin = reversal.first.transaction === batch.at(-1)?.first.transaction;
-      if (batch.length >= (isWithin ? batchSize.maxRows : batchSize.rows) || bytes >= batchSize.maxBytes) {
-        yield batch;
-        [batch, bytes] = [[], 0];
-      }
-      batch.push(reversal);
-      bytes += reversal.first.bytes;
+/** Yields batches that each have rows of only one shard. */
+function* splitIntoBatches(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
+  const shardNames = new Set(reversals.map(({ last }) => last.shard));
+  for (const shardName of shardNames)
+    yield* splitBySize(reversals.filter(({ last }) => last.shard === shardName));
+}
+
+function* splitBySize(reversals: readonly Reversal[]): Iterable<readonly Reversal[]> {
+  let batch: Reversal[] = [];
+  let bytes = 0;
+  for (const reversal of reversals) {
+    const continuesTransaction = reversal.first.transaction === batch.at(-1)?.first.transaction;
+    const rowLimit = continuesTransaction ? maxBatchRows : preferredBatchRows;
+    if (batch.length >= rowLimit || bytes >= maxBatchBytes) {
+      yield batch;
+      batch = [];
+      bytes = 0;
     }
-    yield batch;
+    batch.push(reversal);
+    bytes += reversal.first.bytes;
   }
+  yield batch;
 }
 
-async function send(batch: readonly Reversal[], { nodes, source }: Cluster) {
-  const [{ all, bucketCount }, { spaces }] = [nodes.shards, source.context];
-  const search = { spaces, store: await source.nextBatch(), visible: {} };
+/** Applies a batch on the leader of its shard. Resolves to an entry for each row: null if the row is restored. */
+async function sendBatch(
+  batch: readonly Reversal[],
+  { nodes, source }: ClusterAccess,
+): Promise<readonly (UndoRejection | null)[]> {
+  const { all: shards, bucketCount } = nodes.shards;
+  const { spaces } = source.context;
+  const store = await source.nextBatch();
+
+  // A leader cannot check keys and references on other shards. With sharding, they are read here and sent along as findings.
   const findings =
-    bucketCount === null ? [] : await readFindings(batch.map(stepOf), { ...search, bucketCount });
-  const rows = batch.map(({ space, first, last }, place) => ({
+    bucketCount === null
+      ? []
+      : await readFindings(batch.map(toEquivalentWrite), { spaces, store, visible: {}, bucketCount });
+  const rows = batch.map(({ space, first, last }, index) => ({
     space: space.name,
+    // The number of a change is valid only in the log of its own shard.
     first: first.shard === last.shard ? first.number : null,
     last: last.number,
-    finding: findings[place],
+    finding: findings[index],
   }));
-  const shard = all.find(({ name }) => name === batch[0]?.last.shard) ?? firstShard(nodes.shards);
+
+  const shardName = batch[0]?.last.shard;
+  const shard = shards.find(({ name }) => name === shardName) ?? firstShard(nodes.shards);
   const { result } = await nodes.onLeader(shard, 'undo.apply', { hash: source.space.declarationHash, rows });
-  return rejections.parse(result);
+  return result;
 }
 
-/** A write with the same keys and references. */
-function stepOf({ space, first: { previous, row } }: Reversal): Step {
+/** Returns a write with the same keys and references as a reversal. The write is only passed to `readFindings`, and never applied. */
+function toEquivalentWrite({ space, first }: Reversal): Step {
+  const { previous, row } = first;
+  // The change has added the row, so its reversal removes the row.
   if (previous === null)
     return { kind: 'remove', space, path: '', id: row && idOf(space, row), expected: {} };
-  const values = space.fields.map((field) =>
-    field.isKey || field.references !== null || space.shardingKey?.includes(field)
-      ? Row.idPart(previous, field)
-      : null,
-  );
+
+  const values = space.fields.map((field) => {
+    const isKeyOrReference = field.isKey || field.references !== null || space.shardingKey?.includes(field);
+    return isKeyOrReference ? Row.idPart(previous, field) : null;
+  });
   return { kind: 'add', space, path: '', values };
 }
 
-function reasonOf({ code, field, message, referrer }: Rejection): string {
-  const reasons = {
-    CHANGED: 'it has just been changed',
-    EXPIRED: `its change has just left the log; ${backupAdvice}`,
-    MOVED: `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`,
-    _EXISTS: `another row has the same ${field.join(' and ') || 'unique value'}`,
-    _NOT_FOUND: `its ${field.join(' and ')} would refer to no row`,
-    _IN_USE: `other rows refer to it${referrer === undefined ? '' : `: see ${referrer}`}`,
-  };
-  return Object.entries(reasons).find(([end]) => code.endsWith(end))?.[1] ?? message ?? code;
+/** Tells the operator why a row stays as it is. A code can begin with the name of the row type, as in `EMPLOYEE_EXISTS`. */
+function explainRejection({ code, field, message, referrer }: UndoRejection): string {
+  const fieldNames = field.join(' and ');
+  if (code.endsWith('CHANGED')) return 'it has just been changed';
+  if (code.endsWith('EXPIRED')) return `its change has just left the log; ${backupAdvice}`;
+  if (code.endsWith('MOVED'))
+    return `its bucket has moved to another shard; write the values that history shows, or ${backupAdvice}`;
+  if (code.endsWith('_EXISTS')) return `another row has the same ${fieldNames || 'unique value'}`;
+  if (code.endsWith('_NOT_FOUND')) return `its ${fieldNames} would refer to no row`;
+  if (code.endsWith('_IN_USE')) {
+    const hint = referrer === undefined ? '' : `: see ${referrer}`;
+    return `other rows refer to it${hint}`;
+  }
+  return message ?? code;
 }

@@ -1,83 +1,112 @@
-import { z } from 'zod';
 import { OperatorError } from '../../base/errors.js';
+import type { NodeView } from '../../replicaset/view.js';
 import { nodesOf, type ObservedShards } from '../../shards/observed-shards.js';
-import { parseAs } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
+import type { RegisteredMember } from '../steps/step-results.js';
 import { waitForReplication } from './wait.js';
 
 type Shard = ObservedShards['all'][number];
 
-const memberList = z.array(
-  z.object({ id: z.number(), uuid: z.string(), name: z.string().nullish(), is_running: z.boolean() }),
-);
-type Member = z.output<typeof memberList>[number];
-
 interface Expulsion {
-  /** A name or an id. */
+  /** The name or the replica id of the node to remove. */
   readonly node: string;
-  /** Of the declaration in the config.yaml of the command. */
+  /** The hash of the spaces that are declared in the config.yaml which the command has read. */
   readonly hash: string;
   readonly timeoutMs: number;
 }
 
-/** Removes a stopped node that config.yaml no longer has. Resolves to false if the shard does not know it. Rejects like `NodeSteps`. */
+/**
+ * Removes a stopped node that config.yaml no longer has: all nodes reload the file, and the leader deletes the node from the members
+ * of the replica set. Resolves to false if the shard does not know the node. Rejects with OperatorError.
+ */
 export async function expelFrom(steps: NodeSteps, shard: Shard, expulsion: Expulsion): Promise<boolean> {
-  const { node, timeoutMs } = expulsion;
+  const { node, hash, timeoutMs } = expulsion;
   const nodes = steps.withTimeout(timeoutMs);
-  const found = (await listMembers(nodes, shard)).filter(({ id, name }) => [String(id), name].includes(node));
-  // A node that has never joined is only in the files that the others have loaded.
-  const isPeer = shard.replicaSet.view.nodes.some(
-    ({ name, status }) => name === node || status?.replication.some(({ peer }) => peer === node),
-  );
-  if (found.length === 0 && !isPeer) return false;
-  const obstacles = [...obstaclesIn(shard, node, found), ...obstaclesToReload(nodes.shards, expulsion.hash)];
+
+  const members = await listMembers(nodes, shard);
+  const registrations = members.filter(({ id, name }) => String(id) === node || name === node);
+  // A node that has never joined is not registered, but the other nodes can have it in their configuration.
+  if (registrations.length === 0 && !isConfiguredPeer(shard, node)) return false;
+
+  const obstacles = [
+    ...findObstaclesInShard(shard, node, registrations),
+    ...findObstaclesToReload(nodes.shards, hash),
+  ];
   if (obstacles.length > 0) throw new OperatorError(`Cannot expel ${node}`, obstacles);
-  // Without a leader, the nodes must not load a file with a smaller quorum.
+
+  // This call only waits for a leader. Without one, the nodes must not load a file with a smaller quorum.
   await nodes.onLeader(shard, 'members.list');
 
-  // The nodes of other shards connect to it, too.
+  // The nodes of other shards also connect to the expelled node, so all shards reload.
   for (const { name } of nodesOf(nodes.shards)) await nodes.whileReachable(name, 'release.reload');
   await waitForReplication({ all: [shard] }, { timeoutMs, signal: nodes.signal });
-  const [uuid, giveUpAt] = [found[0]?.uuid, performance.now() + timeoutMs];
-  // A leader of version 0.5 deletes the row asynchronously, so the next leader can still have it.
-  while ((await listMembers(nodes, shard)).some((member) => member.uuid === uuid)) {
-    if (performance.now() > giveUpAt)
-      throw new OperatorError(`Some nodes still count ${node}`, ['repeat the command']);
-    await nodes.onLeader(shard, 'members.expel', uuid);
-    await nodes.pause();
-  }
+
+  await unregister(nodes, shard, { ...expulsion, uuid: registrations[0]?.uuid });
   return true;
 }
 
-/** Each member once for each reachable node that knows it. */
-async function listMembers(nodes: NodeSteps, { name: shard, replicaSet }: Shard): Promise<readonly Member[]> {
-  const lists = await Promise.all(
-    replicaSet.view.nodes.map(({ name }) => nodes.onNode(name, 'members.list')),
-  );
-  if (lists.every((list) => list === undefined))
-    throw new OperatorError(`No node of ${shard} is reachable`, ['see NoLeader in docs/runbook.md']);
-  return lists.flatMap((list) => parseAs(memberList, list ?? [], 'a list of members'));
+/**
+ * Deletes a member until no node lists it. A leader of version 0.5 deletes it asynchronously, so the next leader can still have it.
+ * `uuid` is undefined for a node that has never joined.
+ */
+async function unregister(
+  nodes: NodeSteps,
+  shard: Shard,
+  { node, uuid, timeoutMs }: Expulsion & { uuid: string | undefined },
+): Promise<void> {
+  const giveUpAt = performance.now() + timeoutMs;
+  for (;;) {
+    const members = await listMembers(nodes, shard);
+    const remaining = members.find((member) => member.uuid === uuid);
+    if (remaining === undefined) return;
+    if (performance.now() > giveUpAt)
+      throw new OperatorError(`Some nodes still count ${node}`, ['repeat the command']);
+
+    await nodes.onLeader(shard, 'members.expel', remaining.uuid);
+    await nodes.pause();
+  }
 }
 
-function obstaclesIn(
-  { replicaSet: { view } }: Shard,
-  node: string,
-  found: readonly Member[],
-): readonly string[] {
-  const listed = view.nodes.find(
-    ({ name, status }) =>
-      name === node || found.some((each) => each.name === name || each.uuid === status?.instanceUuid),
+/** Concatenates the lists of members that the reachable nodes have, so a member usually appears several times. */
+async function listMembers(nodes: NodeSteps, shard: Shard): Promise<readonly RegisteredMember[]> {
+  const lists = await Promise.all(
+    shard.replicaSet.view.nodes.map(({ name }) => nodes.tryOnNode(name, 'members.list')),
   );
-  if (listed !== undefined)
-    return [`config.yaml has ${listed.name}: stop it, and remove it from the file on every host`];
-  if (found.some((each) => each.is_running)) return ['it still replicates: stop it first'];
-  return view.nodes
+  if (lists.every((list) => list === undefined))
+    throw new OperatorError(`No node of ${shard.name} is reachable`, ['see NoLeader in docs/runbook.md']);
+  return lists.flatMap((list) => list ?? []);
+}
+
+/** True if the node is in the config.yaml of the command, or in the file that a node of the shard has loaded. */
+function isConfiguredPeer(shard: Shard, node: string): boolean {
+  return shard.replicaSet.view.nodes.some(
+    ({ name, status }) => name === node || status?.replication.some(({ peer }) => peer === node),
+  );
+}
+
+/** Returns what the operator must do first: the node must be stopped and out of config.yaml, and all other nodes must be up. */
+function findObstaclesInShard(
+  shard: Shard,
+  node: string,
+  registrations: readonly RegisteredMember[],
+): readonly string[] {
+  const configuredNodes = shard.replicaSet.view.nodes;
+  const isExpelledNode = ({ name, status }: NodeView) =>
+    name === node ||
+    registrations.some((member) => member.name === name || member.uuid === status?.instanceUuid);
+
+  const stillConfigured = configuredNodes.find(isExpelledNode);
+  if (stillConfigured !== undefined)
+    return [`config.yaml has ${stillConfigured.name}: stop it, and remove it from the file on every host`];
+  if (registrations.some((member) => member.is_running)) return ['it still replicates: stop it first'];
+  return configuredNodes
     .filter(({ reach }) => reach !== 'reachable')
     .map(({ name }) => `${name} is unreachable: start it, or remove it from config.yaml, too`);
 }
 
-/** A reload would apply changed spaces without the checks of a release. */
-const obstaclesToReload = (shards: ObservedShards, hash: string): readonly string[] =>
-  nodesOf(shards)
+/** Reports the nodes whose spaces differ from config.yaml. A reload would change those spaces without the checks of a release. */
+function findObstaclesToReload(shards: ObservedShards, hash: string): readonly string[] {
+  return nodesOf(shards)
     .filter(({ status }) => status !== null && status.declaration?.hash !== hash)
     .map(({ name }) => `${name} has other spaces than config.yaml: first run employee-gateway release`);
+}

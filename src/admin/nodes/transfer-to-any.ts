@@ -5,45 +5,54 @@ import { findStayingLeader } from '../../leadership/health.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import { explainNotWritable, type ReplicaSetView } from '../../replicaset/view.js';
 import type { Shard } from '../../shards/shards.js';
-import type { Patience } from './wait.js';
+import type { WaitLimits } from './wait.js';
 
-/** An attempt can suspend writes for a heartbeat, so they need time in between. */
+/** The pause between two rounds. An attempt can suspend writes for a heartbeat, and this pause lets them continue. */
 const retryDelayMs = 1_000;
-/** Longer than the checks of the leader and an election. */
-const attemptMs = 5_000;
+/** The limit for one transfer, which is longer than the checks of the leader and an election. */
+const attemptTimeoutMs = 5_000;
 
 /**
- * Resolves to the leader, once it is one of `candidates`. Tries them in turn: the leader refuses one that lags, and all while it changes
- * the schema. Rejects with OperatorError.
+ * Transfers the leadership to one of `candidates`, and resolves to its name. Tries the candidates in rounds until the timeout: the leader
+ * refuses a candidate that lags, and refuses every transfer while it changes the schema. Rejects with OperatorError.
  */
 export async function transferToAny(
   { replicaSet }: Shard,
   candidates: readonly string[],
-  { timeoutMs, signal }: Patience,
+  { timeoutMs, signal }: WaitLimits,
 ): Promise<string> {
+  if (candidates.length === 0)
+    throw new OperatorError('Cannot transfer leadership', ['the replica set has no other node']);
+
   const giveUpAt = systemClock.now() + timeoutMs;
   for (;;) {
-    const problems = new Set(candidates.length === 0 ? ['the replica set has no other node'] : []);
+    const problems = new Set<string>();
     let canRetry = false;
-    for (const to of candidates) {
+    for (const candidate of candidates) {
       const { leader } = replicaSet.view;
       if (leader !== null && candidates.includes(leader)) return leader;
+
       try {
-        await replicaSet.transferLeadership(to, { deadlineAt: systemClock.now() + attemptMs });
-        return to;
+        await replicaSet.transferLeadership(candidate, { deadlineAt: systemClock.now() + attemptTimeoutMs });
+        return candidate;
       } catch (error) {
         refuseIfDiskHangs(replicaSet.view);
         problems.add(explainNotWritable(replicaSet.view) ?? messageOf(error));
-        canRetry = !(error instanceof NotAvailableError || error instanceof NodeOutdatedError);
+        const isUnsupported = error instanceof NotAvailableError || error instanceof NodeOutdatedError;
+        canRetry = !isUnsupported;
       }
     }
+
     if (!canRetry || systemClock.now() >= giveUpAt)
       throw new OperatorError('Cannot transfer leadership', [...problems]);
     await delay(retryDelayMs, undefined, { signal });
   }
 }
 
-/** A transfer needs all writes confirmed, so more attempts would only suspend the reads. @throws OperatorError */
+/**
+ * Throws OperatorError if the leader has a slow disk and has not resigned. A transfer needs all writes confirmed, so more attempts
+ * would only suspend the reads.
+ */
 function refuseIfDiskHangs(view: ReplicaSetView): void {
   const leader = findStayingLeader(view.nodes);
   if (leader?.sickness.reason !== 'slow-disk') return;

@@ -2,21 +2,35 @@ import { BreakingChangeType, findBreakingChanges, type BreakingChange } from 'gr
 import { buildGatewaySchema } from '../../graphql/build-schema.js';
 import type { Space } from '../../records/model/space.js';
 
-/** These follow from a change of a field that had them. */
-const implied = new Set([BreakingChangeType.TYPE_REMOVED, BreakingChangeType.DIRECTIVE_REMOVED]);
+/** The kinds of changes that are not reported, because they follow from the change of a field that used the type or directive. */
+const impliedKinds = new Set([BreakingChangeType.TYPE_REMOVED, BreakingChangeType.DIRECTIVE_REMOVED]);
 
-const placeOf = ({ description }: BreakingChange) => /^(\w+)\.(\w+)/.exec(description)?.slice(1) ?? [];
+/** Reads `Type.field` from the start of the description. Both names are empty if the change is not about a field. */
+function parseChangedField({ description }: BreakingChange): { typeName: string; fieldName: string } {
+  const [, typeName = '', fieldName = ''] = /^(\w+)\.(\w+)/.exec(description) ?? [];
+  return { typeName, fieldName };
+}
+
+/** True if both changes do the same to a field of the same name, in any types. */
+function isSameFieldChange(a: BreakingChange, b: BreakingChange): boolean {
+  return a.type === b.type && parseChangedField(a).fieldName === parseChangedField(b).fieldName;
+}
 
 /**
- * What can break a client, without own operations: those of the running gateways are not known. The change of a field stands for
- * the same in its inputs and filters.
+ * Compares the GraphQL schemas that two lists of spaces generate, and describes the changes that can break a client. A changed field
+ * is reported once, for the type of its rows, and not again for inputs and filters. Custom operations are left out, because the
+ * command does not know which operations the running gateways have.
  */
 export function findBreaks(before: readonly Space[], after: readonly Space[]): readonly string[] {
-  const all = findBreakingChanges(buildGatewaySchema(before), buildGatewaySchema(after));
-  const rowTypes = new Set(before.map(({ names }) => names.type));
-  const ofRows = all.filter((change) => rowTypes.has(placeOf(change)[0] ?? ''));
-  const repeats = (change: BreakingChange) =>
-    !ofRows.includes(change) &&
-    ofRows.some((ofRow) => ofRow.type === change.type && placeOf(ofRow)[1] === placeOf(change)[1]);
-  return all.flatMap((change) => (implied.has(change.type) || repeats(change) ? [] : change.description));
+  const changes = findBreakingChanges(buildGatewaySchema(before), buildGatewaySchema(after));
+  const rowTypeNames = new Set(before.map(({ names }) => names.type));
+  const rowTypeChanges = changes.filter((change) => rowTypeNames.has(parseChangedField(change).typeName));
+
+  function isReported(change: BreakingChange): boolean {
+    if (impliedKinds.has(change.type)) return false;
+    if (rowTypeChanges.includes(change)) return true;
+    return !rowTypeChanges.some((rowTypeChange) => isSameFieldChange(rowTypeChange, change));
+  }
+
+  return changes.filter(isReported).map(({ description }) => description);
 }

@@ -7,68 +7,79 @@ import type { ConfigWatcher } from '../../config/config-watcher.js';
 
 interface ReleaseFollowerOptions {
   readonly watcher: Pick<ConfigWatcher, 'cluster' | 'checkNow'>;
-  /** Serves this declaration, with the operations and plugins as they are now. */
+  /** Makes the gateway serve this configuration, with the current files of the custom operations and plugins. */
   readonly reload: (cluster: ClusterDefinition) => Promise<void>;
   readonly log: Log;
 }
 
 /**
- * Serves the files of the project again when `employee-gateway release` has announced them in the cluster. If the config.yaml of this
- * host is another one, it waits for that.
+ * Reloads a running gateway when `employee-gateway release` announces a release in the status of the leader. An announcement has a
+ * unique id, and the hash of a declaration: the spaces of a config.yaml. If the file on this host has another hash, the gateway
+ * reloads only when the announced file has arrived.
  */
 export class ReleaseFollower {
   readonly #options: ReleaseFollowerOptions;
+  /** The hash of the declaration that this gateway serves. */
   #servedHash: string;
-  /** The id of the release that was announced before this gateway started; undefined before the first leader is known. */
-  #earlierId: string | null | undefined;
-  /** Of the last release that it has tried to serve, and of the last for which it has read the file. */
-  #handledId: string | null = null;
-  #readId: string | null = null;
-  #reloads: Promise<void> = Promise.resolve();
+  /** The id of the release that was announced before this gateway started. Null if there was none; undefined until a leader is seen. */
+  #idAtStart: string | null | undefined;
+  /** The id of the last release for which config.yaml was read again. */
+  #fileCheckedForId: string | null = null;
+  /** The id of the last release for which a reload was started. */
+  #reloadedForId: string | null = null;
+  /** The end of the queue of reloads, which run one at a time. */
+  #lastReload: Promise<void> = Promise.resolve();
 
   constructor(options: ReleaseFollowerOptions) {
     this.#options = options;
     this.#servedHash = options.watcher.cluster.declaration.hash;
   }
 
-  /** Call it with each view of one shard. */
+  /** Starts a reload if the leader announces a new release whose file this host has. Must be called with each view of one shard. */
   observe(view: ReplicaSetView): void {
-    const leader = statusOfLeader(view)?.declaration;
-    if (leader === undefined) return;
-    const { release } = leader;
-    if (this.#earlierId === undefined) this.#earlierId = release?.id ?? null;
-    if (release === null || release.id === this.#handledId) return;
-    // Of an earlier release, only the file can be late.
-    if (release.id === this.#earlierId && (release.hash === this.#servedHash || release.hash !== leader.hash))
-      return;
+    const leaderDeclaration = statusOfLeader(view)?.declaration;
+    if (leaderDeclaration === undefined) return;
+
+    const { release } = leaderDeclaration;
+    if (this.#idAtStart === undefined) this.#idAtStart = release?.id ?? null;
+    if (release === null || release.id === this.#reloadedForId) return;
+
+    // A release from before the start matters only if the gateway has started with an outdated file.
+    if (release.id === this.#idAtStart) {
+      const isServed = release.hash === this.#servedHash;
+      const isSuperseded = release.hash !== leaderDeclaration.hash;
+      if (isServed || isSuperseded) return;
+    }
+
     const { watcher } = this.#options;
-    if (release.id !== this.#readId) {
-      this.#readId = release.id;
+    if (release.id !== this.#fileCheckedForId) {
+      // The watcher may not have noticed the new file yet: read it, and then decide again.
+      this.#fileCheckedForId = release.id;
       void watcher.checkNow().then(() => this.observe(view));
     } else if (watcher.cluster.declaration.hash === release.hash) {
-      this.#handledId = release.id;
+      this.#reloadedForId = release.id;
       void this.reload();
     }
   }
 
-  /** Serves the files as they are now. Never rejects: after a mistake, the last version stays. */
+  /** Queues a reload of the project's files. Never rejects: a failure is logged, and the gateway keeps serving the last version. */
   reload(): Promise<void> {
-    const { watcher, reload, log } = this.#options;
-    const run = async (): Promise<void> => {
-      await watcher.checkNow();
-      const { cluster } = watcher;
-      // Without the role, the connections have the spaces.
-      if (cluster.isPlain) return;
-      await reload(cluster);
-      this.#servedHash = cluster.declaration.hash;
-      log.info(
-        { declaration: this.#servedHash },
-        `Serving ${cluster.path} and its operations as they are now`,
-      );
-    };
-    this.#reloads = this.#reloads
-      .then(run)
+    const { log } = this.#options;
+    this.#lastReload = this.#lastReload
+      .then(() => this.#serveCurrentFiles())
       .catch((error: unknown) => log.error({}, `${messageOf(error)}. The last version is still served`));
-    return this.#reloads;
+    return this.#lastReload;
+  }
+
+  async #serveCurrentFiles(): Promise<void> {
+    const { watcher, reload, log } = this.#options;
+    await watcher.checkNow();
+    const { cluster } = watcher;
+    // In select-only mode, the connections to the nodes were created with the spaces, so a reload cannot change them.
+    if (cluster.isPlain) return;
+
+    await reload(cluster);
+    this.#servedHash = cluster.declaration.hash;
+    log.info({ declaration: this.#servedHash }, `Serving ${cluster.path} and its operations as they are now`);
   }
 }

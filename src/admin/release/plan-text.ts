@@ -1,29 +1,33 @@
 import { alignColumns, type Paint } from '../../base/terminal.js';
-import { stages, type Plan, type PlannedStep } from './plan.js';
+import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
+import { stages, type Plan } from './plan.js';
 
-/** For each row, with the followers: docs/performance.md has the measurements. */
-const works = {
+/* Formats the plan of a release for the terminal: what a changed config.yaml would do to a running cluster. */
+
+/** The kinds of work of a step, each with its time per row, including replication. docs/performance.md has the measurements. */
+const workKinds = {
   scan: { microseconds: 10, text: 'reads all rows' },
   pause: { microseconds: 7, text: 'writes wait' },
   rewrite: { microseconds: 50, text: 'rewrites rows' },
   erase: { microseconds: 95, text: 'ERASES values' },
-  // With ten words in a row: docs/performance.md#search.
+  // Measured with ten words in a row: docs/performance.md#search.
   words: { microseconds: 100, text: 'indexes the words of all rows' },
 };
 
-const titles = {
+const stageTitles = {
   [stages.atOnce]: 'At once',
   [stages.nodesAgree]: 'When all nodes have the file',
   [stages.allAgree]: 'When all gateways have it, too',
 };
 
-/** Writes wait for the leader, and then as long for the followers. */
-const nodesInTurn = 2;
+/** An estimate is for one node. Writes wait twice as long: first for the leader, and then for the followers. */
+const replicationFactor = 2;
+const minShownSeconds = 0.1;
 
 const formatMegabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;
 
 function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): string {
-  const seconds = Math.max(0.1, nodesInTurn * estimate.seconds);
+  const seconds = Math.max(minShownSeconds, replicationFactor * estimate.seconds);
   const parts = [`about ${seconds.toFixed(1)} s`];
   if (estimate.index_bytes !== undefined)
     parts.push(`${formatMegabytes(estimate.index_bytes)} of memtx.memory`);
@@ -32,79 +36,86 @@ function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): strin
   return parts.join(', ');
 }
 
+/** Describes the cost of a step, by the leader's estimate or else by the typical time per row. Empty if the step touches no rows. */
 function describeWork({ work, rows, estimate }: PlannedStep): string {
   if (work === undefined || rows === 0) return '';
-  const seconds = Math.round((rows * works[work].microseconds) / 1e6);
-  const count = `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
-  if (estimate !== undefined) return `${works[work].text}: ${count}, ${describeEstimate(estimate)}`;
-  return `${works[work].text}: ${count}, ${seconds < 1 ? 'under 1' : `about ${seconds}`} s`;
+
+  const { text, microseconds } = workKinds[work];
+  const rowCount = `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
+  if (estimate !== undefined) return `${text}: ${rowCount}, ${describeEstimate(estimate)}`;
+
+  const seconds = Math.round((rows * microseconds) / 1e6);
+  const duration = seconds < 1 ? 'under 1 s' : `about ${seconds} s`;
+  return `${text}: ${rowCount}, ${duration}`;
 }
 
-const section = (title: string, lines: readonly string[]): readonly string[] =>
-  lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`), ''];
+/** Returns the title, the indented lines and a blank line; or nothing if there are no lines. */
+function renderSection(title: string, lines: readonly string[]): readonly string[] {
+  if (lines.length === 0) return [];
+  return [title, ...lines.map((line) => `  ${line}`), ''];
+}
 
+/** Warns of requests that can fail while nodes and gateways have different files. */
 function describeOrder({ steps, newlyRuled }: Plan): readonly string[] {
-  const strict = new Set(steps.flatMap((step) => (step.refuses_older_gateways ? step.subject : [])));
-  const lines = [...strict].map(
+  const restrictingSteps = steps.filter((step) => step.refuses_older_gateways);
+  const restrictedSubjects = new Set(restrictingSteps.map(({ subject }) => subject));
+  const lines = [...restrictedSubjects].map(
     (subject) =>
       `${subject}: until all gateways have the file, clients must write only what fits both files.`,
   );
   if (newlyRuled.length === 0) return lines;
-  const rules = `${newlyRuled.join(', ')}: nodes with the rules refuse gateways without them, so release switches the gateways first.`;
-  const isMixed = steps.some(({ stage }) => stage === stages.atOnce);
-  return [
-    ...lines,
-    isMixed
-      ? `${rules} Until the nodes follow, what is new fails: release that first, and then the rules.`
-      : rules,
-  ];
+
+  let rulesLine = `${newlyRuled.join(', ')}: nodes with the rules refuse gateways without them, so release switches the gateways first.`;
+  const hasImmediateSteps = steps.some(({ stage }) => stage === stages.atOnce);
+  if (hasImmediateSteps)
+    rulesLine += ' Until the nodes follow, what is new fails: release that first, and then the rules.';
+  return [...lines, rulesLine];
 }
 
-/** `breaks` are the changes of the GraphQL schema that can break a client. */
+/** Returns a section for each stage that has steps. */
+function renderSteps(steps: readonly PlannedStep[], paint: Paint): readonly string[] {
+  const lines = Object.entries(stageTitles).flatMap(([stage, title]) => {
+    const stageSteps = steps.filter((step) => step.stage === Number(stage));
+    const table = stageSteps.map((step) => [step.subject, step.text, describeWork(step)]);
+    return renderSection(paint('bold', title), alignColumns(table));
+  });
+  return lines.length > 0 ? lines : ['Nothing that is stored changes.', ''];
+}
+
+/** Returns the text of a plan. `breaks` are the changes of the GraphQL schema that can break a client. */
 export function renderPlan(
   plan: Plan,
   { breaks, paint }: { breaks: readonly string[]; paint: Paint },
 ): string {
-  const steps = Object.entries(titles).flatMap(([stage, title]) =>
-    section(
-      paint('bold', title),
-      alignColumns(
-        plan.steps.flatMap((step) =>
-          step.stage === Number(stage) ? [[step.subject, step.text, describeWork(step)]] : [],
-        ),
-      ),
-    ),
-  );
   return [
-    ...section(paint('red', 'In the way'), plan.obstacles),
-    ...(steps.length > 0 ? steps : ['Nothing that is stored changes.', '']),
-    ...section(paint('yellow', 'More users can read or write'), plan.widenings),
-    ...section(paint('yellow', 'Order'), describeOrder(plan)),
-    ...section(paint('yellow', 'Breaks in the GraphQL schema'), breaks),
-    ...section(paint('yellow', 'Warnings'), plan.warnings),
+    ...renderSection(paint('red', 'In the way'), plan.obstacles),
+    ...renderSteps(plan.steps, paint),
+    ...renderSection(paint('yellow', 'More users can read or write'), plan.widenings),
+    ...renderSection(paint('yellow', 'Order'), describeOrder(plan)),
+    ...renderSection(paint('yellow', 'Breaks in the GraphQL schema'), breaks),
+    ...renderSection(paint('yellow', 'Warnings'), plan.warnings),
   ].join('\n');
 }
 
-/** The positions of the fields, for programs that write tuples. */
-export const renderLayouts = ({ layouts }: Plan): string =>
-  layouts
-    .flatMap(({ name, stored_name: storedName, fields }) =>
-      section(
-        `${name}: box.space.${storedName}`,
-        alignColumns(
-          fields.map((field, at) => [
-            String(at + 1),
-            field.stored_name,
-            field.type,
-            field.is_new
-              ? 'new'
-              : field.name === field.stored_name
-                ? ''
-                : field.name === undefined
-                  ? 'not declared'
-                  : `declared as ${field.name}`,
-          ]),
-        ),
-      ),
-    )
-    .join('\n');
+/** Lists the stored position of each field, for programs that write tuples directly. */
+export function renderLayouts({ layouts }: Plan): string {
+  return layouts.flatMap(renderLayout).join('\n');
+}
+
+function renderLayout(layout: StoredSpaceLayout): readonly string[] {
+  const table = layout.fields.map((field, index) => [
+    String(index + 1),
+    field.stored_name,
+    field.type,
+    describeDifference(field),
+  ]);
+  return renderSection(`${layout.name}: box.space.${layout.stored_name}`, alignColumns(table));
+}
+
+/** Describes how the declared field differs from the stored field. Empty if they agree. */
+function describeDifference(field: StoredSpaceLayout['fields'][number]): string {
+  if (field.is_new) return 'new';
+  if (field.name === field.stored_name) return '';
+  if (field.name === undefined) return 'not declared';
+  return `declared as ${field.name}`;
+}

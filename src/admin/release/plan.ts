@@ -1,102 +1,94 @@
-import { z } from 'zod';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { declaredOf, type Space } from '../../records/model/space.js';
 import { nodesOf } from '../../shards/observed-shards.js';
-import { parseAs } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
+import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
 
-/** When a step may run: schema/agreement.lua. */
+/**
+ * When a change to the stored spaces may run: at once, when all nodes have the new config.yaml, or when all gateways have it too.
+ * schema/agreement.lua has the same numbers.
+ */
 export const stages = { atOnce: 1, nodesAgree: 2, allAgree: 3 } as const;
 
-const plannedStep = z.object({
-  /** Such as `employees.email`. */
-  subject: z.string(),
-  text: z.string(),
-  stage: z.number(),
-  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words']).optional(),
-  rows: z.number(),
-  refuses_older_gateways: z.boolean().default(false),
-  /** Measured on the leader, for a pause in a space that is not small: operator/estimates.lua. */
-  estimate: z
-    .object({ seconds: z.number(), temporary_bytes: z.number(), index_bytes: z.number().optional() })
-    .optional(),
-});
-
-/** How a declaration maps to one stored space. */
-export const layout = z.object({
-  name: z.string(),
-  stored_name: z.string(),
-  /** In their stored order. One that is not declared has no `name`. */
-  fields: z.array(
-    z.object({ name: z.string().optional(), stored_name: z.string(), type: z.string(), is_new: z.boolean() }),
-  ),
-});
-
-/** The reply of operator/plan.lua. */
-const shardPlan = z.object({
-  steps: z.array(plannedStep),
-  obstacles: z.array(z.string()),
-  warnings: z.array(z.string()),
-  layouts: z.array(layout),
-  current: z.unknown(),
-});
-
-export type PlannedStep = z.output<typeof plannedStep>;
-
-/** What a release of a config.yaml would do. */
-export interface Plan extends Omit<z.output<typeof shardPlan>, 'current'> {
-  /** Those that the leader has now. */
+/** What a release would do. A release applies the spaces of a changed config.yaml to a running cluster. */
+export interface Plan {
+  readonly steps: readonly PlannedStep[];
+  /** The problems that prevent the release. */
+  readonly obstacles: readonly string[];
+  readonly warnings: readonly string[];
+  readonly layouts: readonly StoredSpaceLayout[];
+  /** The spaces that the leader serves before the release. */
   readonly currentSpaces: readonly Space[];
-  /** The names of the spaces that get their first rule. A node that has it refuses the gateways that lack it. */
+  /** The names of the spaces that get their first row-level rule. A node with the rule refuses gateways without the rule. */
   readonly newlyRuled: readonly string[];
-  /** What more users can read or write afterwards. */
+  /** A message for each space or field that more users can read or write after the release. */
   readonly widenings: readonly string[];
 }
 
-const distinct = (texts: readonly string[]) => [...new Set(texts)].toSorted();
-
-/** Asks each leader, and changes nothing. Rejects with OperatorError. */
+/** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function makePlan(nodes: NodeSteps, { declaration, spaces }: ClusterDefinition): Promise<Plan> {
-  const older = nodesOf(nodes.shards).filter(
-    ({ status }) => status !== null && status.declaration === undefined,
-  );
-  if (older.length > 0) {
-    const names = older.map(({ name }) => name).join(', ');
-    throw new OperatorError(`${names} cannot take a release`, [
-      'first restart them with this version of the package: docs/maintenance.md',
-    ]);
-  }
+  assertNodesSupportReleases(nodes);
+
   const replies = await Promise.all(
     nodes.shards.all.map((shard) => nodes.onLeader(shard, 'release.plan', declaration.given)),
   );
-  const plans = replies.map(({ result }) => parseAs(shardPlan, result, 'a plan'));
+  const plans = replies.map(({ result }) => result);
   const currentSpaces = parseDeclaration(plans[0]?.current).spaces;
-  const lacksRules = ({ name, renamedFrom }: Space) =>
-    currentSpaces.some((before) => [name, renamedFrom].includes(before.name) && !before.hasRules);
-  const layoutsByName = new Map(plans.flatMap((each) => each.layouts).map((each) => [each.name, each]));
-  const layouts = [...layoutsByName.values()].toSorted((a, b) => a.name.localeCompare(b.name));
+  const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
+  const newlyRuledSpaces = declaredOf(spaces).filter((space) => getsFirstRule(space, currentSpaces));
+
   return {
     steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
-    obstacles: distinct(plans.flatMap(({ obstacles }) => obstacles)),
-    warnings: distinct(plans.flatMap(({ warnings }) => warnings)),
+    obstacles: sortDistinct(plans.flatMap(({ obstacles }) => obstacles)),
+    warnings: sortDistinct(plans.flatMap(({ warnings }) => warnings)),
     layouts,
     currentSpaces,
     widenings: findWidenings(matchSpaces(currentSpaces, spaces, layouts)),
-    newlyRuled: declaredOf(spaces).flatMap((space) =>
-      space.hasRules && lacksRules(space) ? space.name : [],
-    ),
+    newlyRuled: newlyRuledSpaces.map(({ name }) => name),
   };
 }
 
-/** Shards work at the same time, so the one with the most rows counts. */
-function mergeSteps(all: readonly PlannedStep[]): PlannedStep[] {
-  const byText = new Map(
-    all.toSorted((a, b) => a.rows - b.rows).map((step) => [`${step.subject} ${step.text}`, step]),
+/** Refuses nodes before version 0.5, whose status has no `declaration`. */
+function assertNodesSupportReleases(nodes: NodeSteps): void {
+  const oldNodes = nodesOf(nodes.shards).filter(
+    ({ status }) => status !== null && status.declaration === undefined,
   );
-  const spaceOf = ({ subject }: PlannedStep) => subject.split('.')[0] ?? '';
-  return [...byText.values()].toSorted((a, b) => a.stage - b.stage || spaceOf(a).localeCompare(spaceOf(b)));
+  if (oldNodes.length === 0) return;
+
+  const names = oldNodes.map(({ name }) => name).join(', ');
+  throw new OperatorError(`${names} cannot take a release`, [
+    'first restart them with this version of the package: docs/maintenance.md',
+  ]);
 }
+
+/** True if the space has row-level rules, and is served without rules now, possibly under its former name. */
+function getsFirstRule(space: Space, currentSpaces: readonly Space[]): boolean {
+  if (!space.hasRules) return false;
+  const names = [space.name, space.renamedFrom];
+  return currentSpaces.some((current) => names.includes(current.name) && !current.hasRules);
+}
+
+const sortDistinct = (texts: readonly string[]) => [...new Set(texts)].toSorted();
+
+/** Keeps one layout for each space, sorted by name. */
+function mergeLayouts(layouts: readonly StoredSpaceLayout[]): readonly StoredSpaceLayout[] {
+  const byName = new Map(layouts.map((layout) => [layout.name, layout]));
+  return [...byName.values()].toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+/** Keeps each step once, as planned by the shard with the most rows: shards work in parallel, so that shard decides the duration. */
+function mergeSteps(steps: readonly PlannedStep[]): readonly PlannedStep[] {
+  const smallestFirst = steps.toSorted((a, b) => a.rows - b.rows);
+  // A later entry replaces an earlier entry with the same key.
+  const largestByText = new Map(smallestFirst.map((step) => [`${step.subject} ${step.text}`, step]));
+  return [...largestByText.values()].toSorted(
+    (a, b) => a.stage - b.stage || getSpaceName(a).localeCompare(getSpaceName(b)),
+  );
+}
+
+/** Returns the space of a step, whose subject is `space` or `space.field`. */
+const getSpaceName = ({ subject }: PlannedStep): string => subject.split('.')[0] ?? '';

@@ -1,56 +1,40 @@
 import { randomUUID } from 'node:crypto';
-import { z } from 'zod';
 import { OperatorError } from '../../base/errors.js';
 import { nodesOf } from '../../shards/observed-shards.js';
-import { parseAs } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
-import type { Wait, Waits } from '../waits.js';
+import type { NodeStepResult } from '../steps/step-table.js';
+import type { CommandWait, Waits } from '../waits.js';
+import { ConfigRollout } from './config-rollout.js';
 import { stages, type Plan } from './plan.js';
 
-const progressFields = z.object({
-  hash: z.string(),
-  /** True if the leader has added what it can. */
-  is_ensured: z.boolean(),
-  is_changing: z.boolean(),
-  stage: z.number(),
-  remaining: z.array(
-    z.object({ stage: z.number(), text: z.string(), has_failed: z.boolean().default(false) }),
-  ),
-  problems: z.array(z.string()),
-  /** The problems that keep a space from being served completely. */
-  obstacles: z.array(z.string()),
-  position: z.unknown(),
-});
-type Progress = z.output<typeof progressFields> & { readonly leader: string };
+/*
+ * A release applies a changed config.yaml to a running cluster. The leader of each shard changes its spaces by itself, in three stages:
+ * some steps run at once, some when all nodes have the file (`nodesAgree`), and the rest when all gateways have it too (`allAgree`).
+ * The code here makes nodes and gateways read the file, and polls the progress of the leaders.
+ */
+
 type Shard = NodeSteps['shards']['all'][number];
 
-/** A reload takes milliseconds, unless it stores a user on a leader that has lost its quorum. */
-const reloadTimeoutMs = 10_000;
-/** Two polls: until then, the status of a node can be older than its reload. */
-const statusDelayMs = 2_000;
-/** After this time, a node that lacks a position is asked again: the leader can have changed. */
+/** How far the leader of a shard has applied its file. */
+type Progress = NodeStepResult<'release.progress'> & { readonly shard: Shard; readonly leader: string };
+
+/** After this time, a follower that has not caught up is asked again, because the leader can have changed. */
 const positionTimeoutMs = 3_000;
-/** For all steps of one stage. They take seconds for a million rows. */
+/** The limit for all steps of one stage. A step takes seconds for a million rows. */
 const stageTimeoutMs = 3_600_000;
 
-/** True for a step that the new gateways need. */
-const isDue = ({ stage }: { readonly stage: number }) => stage <= stages.nodesAgree;
-const hasFailed = ({ remaining }: Progress) => remaining.some((step) => isDue(step) && step.has_failed);
-
-const describeReload = (node: string) => `${node} to read its file`;
-
-/** The limits of single waits. */
 interface ReleaseTimeouts {
-  /** For a node that is unreachable. */
+  /** How long to wait for a node that is unreachable. */
   readonly absenceMs: number;
-  /** For nodes to read the file, for gateways to serve it, and for a leader to see that all have it. */
+  /** How long to wait for nodes to read the file, for gateways to serve it, and for a leader to see that all have it. */
   readonly agreementMs: number;
-  /** For a follower to have the changes of its leader. */
+  /** How long to wait for a follower to have the changes of its leader. */
   readonly replicationMs: number;
 }
 
 interface ReleaseOptions {
   readonly nodes: NodeSteps;
+  /** The hash of the spaces that the new file declares. */
   readonly hash: string;
   readonly plan: Plan;
   readonly timeouts: ReleaseTimeouts;
@@ -58,170 +42,168 @@ interface ReleaseOptions {
   readonly beforeReload?: () => Promise<void>;
 }
 
+/** What is not done at the end of a release. */
+interface ReleaseRemainder {
+  /** The descriptions of the steps that have not run. */
+  readonly waiting: readonly string[];
+  readonly problems: readonly string[];
+  /** The hashes of the other files that gateways still serve. */
+  readonly gateways: readonly string[];
+}
+
 /**
- * Brings a config.yaml that is on the hosts to the nodes and the gateways: call `begin`, `switchGateways` and `finish`, in this order.
- * They reject with OperatorError; the release can then be repeated, or that of another file.
+ * Releases a config.yaml that is already on all hosts: call `begin`, `switchGateways` and `finish`, in this order. These methods reject
+ * with OperatorError. The operator can then release the same file again, or another file.
  */
 export class Release {
   readonly #options: ReleaseOptions;
-  /** By the name of a node: when it has read the file. */
-  readonly #reloadedAt = new Map<string, number>();
+  readonly #rollout: ConfigRollout;
   readonly #waits: Waits;
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
-    this.#waits = options.nodes.createWaits();
+    this.#rollout = new ConfigRollout(options.nodes, options.hash);
+    this.#waits = options.nodes.createWaitTracker();
   }
 
-  /** The nodes that have not read the file. */
+  /** The names of the nodes that have not read the file. */
   get outdated(): readonly string[] {
-    return nodesOf(this.#options.nodes.shards).flatMap(({ name }) =>
-      this.#reloadedAt.has(name) ? [] : name,
-    );
+    return this.#rollout.listOutdatedNodes();
   }
 
-  /** Resolves when gateways can have the new declaration. */
+  /** True if a space gets its first row-level rule. Nodes with that rule would refuse the gateways that still have the former file. */
+  get #mustSwitchGatewaysFirst(): boolean {
+    return this.#options.plan.newlyRuled.length > 0;
+  }
+
+  /** Resolves when the gateways can switch to the new file. */
   async begin(): Promise<void> {
-    const { obstacles, newlyRuled } = this.#options.plan;
+    const { obstacles } = this.#options.plan;
     if (obstacles.length > 0) throw new OperatorError('This declaration cannot be released', obstacles);
-    if (newlyRuled.length === 0) await this.#prepareNodes();
+    if (!this.#mustSwitchGatewaysFirst) await this.#prepareNodes();
   }
 
+  /** Announces the release on the leaders. Gateways see the announcement there, and reload. */
   async switchGateways(): Promise<void> {
-    const { nodes, hash, plan } = this.#options;
-    const release = { id: randomUUID(), hash };
-    for (const shard of nodes.shards.all) await nodes.onLeader(shard, 'release.announce', release);
-    if (plan.newlyRuled.length === 0) return;
-    await this.#waitForGateways();
-    await this.#prepareNodes();
+    const { nodes, hash } = this.#options;
+    const announcement = { id: randomUUID(), hash };
+    for (const shard of nodes.shards.all) await nodes.onLeader(shard, 'release.announce', announcement);
+
+    if (this.#mustSwitchGatewaysFirst) {
+      await this.#waitForGateways();
+      await this.#prepareNodes();
+    }
   }
 
-  /** Waits for the steps that need all gateways. Resolves to what is not done, and why. */
-  async finish(): Promise<{
-    readonly waiting: readonly string[];
-    readonly problems: readonly string[];
-    readonly gateways: readonly string[];
-  }> {
-    const all = await this.#waitForStage(stages.allAgree, ({ is_changing: isChanging }) => !isChanging);
+  /** Waits for the steps of the last stage. Resolves to what is not done, and why. */
+  async finish(): Promise<ReleaseRemainder> {
+    const leaders = await this.#waitForStage(stages.allAgree, (progress) => !progress.is_changing);
     await this.#waitForStragglers();
-    const distinct = (of: (progress: Progress) => readonly string[]) => [...new Set(all.flatMap(of))];
+
+    const remainingSteps = leaders.flatMap(({ remaining }) => remaining);
     return {
-      waiting: distinct(({ remaining }) => remaining.map(({ text }) => text)),
-      problems: distinct(({ problems }) => problems),
-      gateways: this.#otherGateways(),
+      waiting: removeDuplicates(remainingSteps.map(({ text }) => text)),
+      problems: removeDuplicates(leaders.flatMap(({ problems }) => problems)),
+      gateways: this.#rollout.listOutdatedGatewayHashes(),
     };
   }
 
+  /** Reloads the nodes, and waits until leaders and followers have the changes that gateways with the new file need. */
   async #prepareNodes(): Promise<void> {
     const { nodes, beforeReload } = this.#options;
     await beforeReload?.();
-    const waitsForFollowers = nodes.createWaits();
-    // The next leader can lack the last rows of a deposed one, and then no node ever reaches that position.
-    for (let isReplicated = false; !isReplicated;) {
-      const all = await this.#waitForStage(stages.nodesAgree, ({ remaining }) => !remaining.some(isDue));
-      const obstacles = all.flatMap((progress) =>
-        hasFailed(progress) ? progress.problems : progress.obstacles,
-      );
+
+    const followerWaits = nodes.createWaitTracker();
+    // A failover starts the loop again: the next leader can lack the last writes of the deposed leader, so no follower would get them.
+    let isReplicated = false;
+    while (!isReplicated) {
+      const leaders = await this.#waitForStage(stages.nodesAgree, isReadyForGateways);
+      const obstacles = leaders.flatMap(listObstacles);
       if (obstacles.length > 0)
         throw new OperatorError(
           'The nodes have the file, but cannot apply it; correct this, or release the former file',
-          [...new Set(obstacles)],
+          removeDuplicates(obstacles),
         );
-      isReplicated = await this.#waitForFollowers(all, waitsForFollowers);
+      isReplicated = await this.#waitForFollowers(leaders, followerWaits);
     }
   }
 
-  /** A gateway can read from any follower. Resolves to false if a leader has changed before they had its position. */
-  async #waitForFollowers(all: readonly Progress[], waits: Waits): Promise<boolean> {
+  /**
+   * Resolves to true when all reachable followers have the writes of their leaders, because a gateway can read from any follower.
+   * Resolves to false if a leader changes before that.
+   */
+  async #waitForFollowers(leaders: readonly Progress[], waits: Waits): Promise<boolean> {
     const { nodes, timeouts } = this.#options;
-    const shards = nodes.shards.all;
-    const terms = shards.map(({ replicaSet }) => replicaSet.view.term);
-    const hasSameLeader = ({ replicaSet: { view } }: Shard, at: number) =>
-      view.term === terms[at] && view.leader === all[at]?.leader;
+    const initialTerms = new Map(leaders.map(({ shard }) => [shard, shard.replicaSet.view.term]));
+    const isStillLeading = ({ shard, leader }: Progress) => {
+      const { view } = shard.replicaSet;
+      return view.term === initialTerms.get(shard) && view.leader === leader;
+    };
+
     for (;;) {
-      const lagging = await Promise.all(
-        shards.map((shard, at) => this.#findLagging(shard, all[at]?.position)),
-      );
-      const names = lagging.flat();
-      if (names.length === 0) return true;
-      const awaited = names.map((name) => ({
+      const laggingByShard = await Promise.all(leaders.map((progress) => this.#findLaggingNodes(progress)));
+      const lagging = laggingByShard.flat();
+      if (lagging.length === 0) return true;
+
+      const currentWaits = lagging.map((name) => ({
         text: `${name} to catch up`,
         timeoutMs: timeouts.replicationMs,
       }));
-      if (waits.update(awaited, performance.now()).length > 0)
-        throw new OperatorError(`The changes of the leader have not reached ${names.join(', ')}`, [
+      const timedOut = waits.update(currentWaits, performance.now());
+      if (timedOut.length > 0)
+        throw new OperatorError(`The changes of the leader have not reached ${lagging.join(', ')}`, [
           'employee-gateway topology shows the replication; then release again',
         ]);
+
       await nodes.pause();
-      if (!shards.every(hasSameLeader)) return false;
+      if (!leaders.every(isStillLeading)) return false;
     }
   }
 
-  /** Resolves to the reachable nodes that lack the position. */
-  async #findLagging({ replicaSet }: Shard, position: unknown): Promise<readonly string[]> {
+  /** Resolves to the reachable nodes of a shard that have not replicated up to the position of its leader. */
+  async #findLaggingNodes({ shard, position }: Progress): Promise<readonly string[]> {
     const { nodes } = this.#options;
-    const call = {
-      step: 'release.wait_for_position',
-      argument: position,
-      withinMs: positionTimeoutMs,
-    } as const;
     const lagging: string[] = [];
-    for (const { name } of replicaSet.view.nodes) {
-      const result = await nodes.briefly(name, call);
-      if (result === undefined && nodes.isReachable(name)) lagging.push(name);
+    for (const { name } of shard.replicaSet.view.nodes) {
+      const result = await nodes.tryWithTimeout(
+        { node: name, timeoutMs: positionTimeoutMs },
+        'release.wait_for_position',
+        position,
+      );
+      const hasCaughtUp = result !== undefined;
+      if (!hasCaughtUp && nodes.isReachable(name)) lagging.push(name);
     }
     return lagging;
   }
 
-  /** Reloads the reachable nodes that have not read the file, or have restarted with another one. */
-  async #reloadNodes(): Promise<void> {
-    const { nodes, hash } = this.#options;
-    for (const { name, reach, status } of nodesOf(nodes.shards)) {
-      const isStatusNewer = performance.now() > (this.#reloadedAt.get(name) ?? 0) + statusDelayMs;
-      if (reach === 'reachable' && isStatusNewer && status?.declaration?.hash !== hash)
-        this.#reloadedAt.delete(name);
-    }
-    const leaders = nodes.shards.all.map(({ replicaSet }) => replicaSet.view.leader);
-    // The leaders last: nothing changes unless the other hosts have the file.
-    const isLeader = (name: string) => Number(leaders.includes(name));
-    for (const name of this.outdated.toSorted((a, b) => isLeader(a) - isLeader(b))) await this.#reload(name);
-  }
-
-  async #reload(name: string): Promise<void> {
-    const { nodes, hash } = this.#options;
-    const loaded = await nodes.briefly(name, { step: 'release.reload', withinMs: reloadTimeoutMs });
-    if (loaded === hash) this.#reloadedAt.set(name, performance.now());
-    else if (typeof loaded === 'string')
-      throw new OperatorError(`${name} has read the declaration ${loaded}, not ${hash}`, [
-        'put this config.yaml on its host, and release it again',
-      ]);
-  }
-
   async #readProgress(shard: Shard): Promise<Progress> {
     const { node, result } = await this.#options.nodes.onLeader(shard, 'release.progress');
-    return { ...parseAs(progressFields, result, 'the progress of a release'), leader: node };
+    return { ...result, shard, leader: node };
   }
 
-  /** Resolves when each leader is done, or has failed, or cannot reach the stage in time. */
+  /**
+   * Reloads outdated nodes and polls the leaders, until each leader is done, has a failed step, or has waited too long for the nodes
+   * and gateways that the stage needs. Resolves to the last progress of each leader.
+   */
   async #waitForStage(stage: number, isDone: (progress: Progress) => boolean): Promise<readonly Progress[]> {
     const { nodes, hash } = this.#options;
     const giveUpAt = performance.now() + stageTimeoutMs;
-    const isEnsured = (progress: Progress) => progress.hash === hash && progress.is_ensured;
+    const hasMadeAdditions = (progress: Progress) => progress.hash === hash && progress.is_ensured;
     const hasEnded = (progress: Progress) =>
-      isEnsured(progress) && (isDone(progress) || progress.remaining.some((step) => step.has_failed));
+      hasMadeAdditions(progress) && (isDone(progress) || hasFailedStep(progress));
+
     for (;;) {
-      await this.#reloadNodes();
-      const all = await Promise.all(nodes.shards.all.map((shard) => this.#readProgress(shard)));
-      const unfinished = all.filter((progress) => !hasEnded(progress));
-      if (unfinished.length === 0) return all;
-      const held = unfinished.filter((progress) => isEnsured(progress) && progress.stage < stage);
-      const expired = this.#waits.update(this.#describeWaits(stage, held), performance.now());
-      if (expired.length > 0 && held.length === unfinished.length) return all;
-      const outdated = unfinished.find((progress) => progress.hash !== hash);
-      if (outdated !== undefined && expired.some(({ text }) => text === describeReload(outdated.leader)))
-        throw new OperatorError(`${outdated.leader} leads, but does not read its file`, [
-          'see its log, and release again',
-        ]);
+      await this.#rollout.reloadOutdatedNodes();
+      const leaders = await Promise.all(nodes.shards.all.map((shard) => this.#readProgress(shard)));
+      const unfinished = leaders.filter((progress) => !hasEnded(progress));
+      if (unfinished.length === 0) return leaders;
+
+      // A blocked leader may not begin the stage, because it has not seen the file on all nodes or gateways.
+      const blocked = unfinished.filter((progress) => hasMadeAdditions(progress) && progress.stage < stage);
+      const timedOut = this.#waits.update(this.#listStageWaits(stage, blocked), performance.now());
+      if (timedOut.length > 0 && blocked.length === unfinished.length) return leaders;
+
+      this.#failIfLeaderDoesNotReload(unfinished, timedOut);
       if (performance.now() > giveUpAt)
         throw new OperatorError(`${unfinished[0]?.leader} is still changing its spaces`, [
           'employee-gateway check shows its problems',
@@ -230,64 +212,85 @@ export class Release {
     }
   }
 
-  /** What keeps the leaders `held` from a stage. */
-  #describeWaits(stage: number, held: readonly Progress[]): readonly Wait[] {
+  #failIfLeaderDoesNotReload(leaders: readonly Progress[], timedOut: readonly CommandWait[]): void {
+    const outdated = leaders.find(({ hash }) => hash !== this.#options.hash);
+    if (outdated === undefined) return;
+
+    if (timedOut.some(({ text }) => text === describeReloadWait(outdated.leader)))
+      throw new OperatorError(`${outdated.leader} leads, but does not read its file`, [
+        'see its log, and release again',
+      ]);
+  }
+
+  /** Returns what a stage waits for: the nodes and gateways without the file, or else the leaders that have yet to notice it. */
+  #listStageWaits(stage: number, blockedLeaders: readonly Progress[]): readonly CommandWait[] {
     const names = nodesOf(this.#options.nodes.shards).map(({ name }) => name);
-    const causes = [
-      ...this.#waitsForNodes(names),
-      ...(stage === stages.allAgree ? this.#waitsForGateways() : []),
-    ];
-    if (causes.length > 0) return causes;
-    const timeoutMs = this.#options.timeouts.agreementMs;
-    return held.map(({ leader }) => ({ text: `${leader} to see that all nodes have the file`, timeoutMs }));
-  }
+    const waits = this.#listNodeWaits(names);
+    if (stage === stages.allAgree) waits.push(...this.#listGatewayWaits());
+    if (waits.length > 0) return waits;
 
-  #waitsForNodes(names: readonly string[]): readonly Wait[] {
-    const { nodes, timeouts } = this.#options;
-    return names.flatMap((name) => {
-      if (!nodes.isReachable(name))
-        return { text: `${name}, which is unreachable`, timeoutMs: timeouts.absenceMs };
-      return this.#reloadedAt.has(name)
-        ? []
-        : { text: describeReload(name), timeoutMs: timeouts.agreementMs };
-    });
-  }
-
-  #waitsForGateways(): readonly Wait[] {
     const timeoutMs = this.#options.timeouts.agreementMs;
-    return this.#otherGateways().map((other) => ({
-      text: `the gateways that have the declaration ${other}`,
+    return blockedLeaders.map(({ leader }) => ({
+      text: `${leader} to see that all nodes have the file`,
       timeoutMs,
     }));
   }
 
-  /** The hashes of the other declarations that gateways still serve. */
-  #otherGateways(): readonly string[] {
-    const { nodes, hash } = this.#options;
-    const statuses = nodesOf(nodes.shards).flatMap(
-      ({ reach, status }) => (reach === 'reachable' && status?.declaration) || [],
-    );
-    const served = statuses.flatMap((status) =>
-      status.hasGateways === true ? [status.hash, ...status.ofGateways] : status.ofGateways,
-    );
-    return [...new Set(served)].filter((other) => other !== hash);
+  /** Returns a wait for each named node that is unreachable or has not read the file. */
+  #listNodeWaits(names: readonly string[]): CommandWait[] {
+    const { nodes, timeouts } = this.#options;
+    const waits: CommandWait[] = [];
+    for (const name of names) {
+      if (!nodes.isReachable(name)) {
+        waits.push({ text: `${name}, which is unreachable`, timeoutMs: timeouts.absenceMs });
+      } else if (!this.#rollout.hasReloaded(name)) {
+        waits.push({ text: describeReloadWait(name), timeoutMs: timeouts.agreementMs });
+      }
+    }
+    return waits;
   }
 
+  #listGatewayWaits(): readonly CommandWait[] {
+    const timeoutMs = this.#options.timeouts.agreementMs;
+    const hashes = this.#rollout.listOutdatedGatewayHashes();
+    return hashes.map((hash) => ({ text: `the gateways that have the declaration ${hash}`, timeoutMs }));
+  }
+
+  /** Resolves when all gateways serve the file, or when their time is up. */
   async #waitForGateways(): Promise<void> {
-    while (this.#isWaiting(this.#waitsForGateways())) await this.#options.nodes.pause();
+    while (this.#trackWaits(this.#listGatewayWaits()).isPending) await this.#options.nodes.pause();
   }
 
-  /** No step needs these nodes and gateways any more, but they have yet to read the file. */
+  /** Gives the remaining nodes and gateways time to read the file, although no step depends on them any more. */
   async #waitForStragglers(): Promise<void> {
     for (;;) {
-      await this.#reloadNodes();
-      if (!this.#isWaiting([...this.#waitsForNodes(this.outdated), ...this.#waitsForGateways()])) return;
+      await this.#rollout.reloadOutdatedNodes();
+      const waits = [...this.#listNodeWaits(this.outdated), ...this.#listGatewayWaits()];
+      if (!this.#trackWaits(waits).isPending) return;
       await this.#options.nodes.pause();
     }
   }
 
-  /** True until all waits have ended or timed out. */
-  #isWaiting(waits: readonly Wait[]): boolean {
-    return this.#waits.update(waits, performance.now()).length < waits.length;
+  /** Records the current waits. `isPending` is true if at least one wait has not timed out. */
+  #trackWaits(waits: readonly CommandWait[]): { isPending: boolean } {
+    const timedOut = this.#waits.update(waits, performance.now());
+    return { isPending: timedOut.length < waits.length };
   }
 }
+
+/** True for a step that must be done before gateways serve the new file. */
+const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= stages.nodesAgree;
+
+const isReadyForGateways = ({ remaining }: Progress) => !remaining.some(isNeededByGateways);
+
+const hasFailedStep = ({ remaining }: Progress) => remaining.some((step) => step.has_failed);
+
+/** Returns what keeps gateways from serving the new file. After a failed step, any problem of the leader can be the reason. */
+function listObstacles({ remaining, problems, obstacles }: Progress): readonly string[] {
+  const hasNeededStepFailed = remaining.some((step) => isNeededByGateways(step) && step.has_failed);
+  return hasNeededStepFailed ? problems : obstacles;
+}
+
+const describeReloadWait = (node: string) => `${node} to read its file`;
+
+const removeDuplicates = (texts: readonly string[]) => [...new Set(texts)];

@@ -10,6 +10,7 @@ import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 
 const hash = 'new';
+const announcement = { id: 'first', hash };
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('hex');
 const reply = (content: object) => `reply_${encode(content)}`;
 
@@ -45,27 +46,49 @@ function failOnce(fail: () => Promise<string>): Evaluate {
 
 test.for([
   ['a lost connection that no poll has noticed', () => Promise.reject(failedCall('CONNECTION_LOST'))],
-  ['a rollback', async () => reply({ refusal: 'A rollback is received', is_transient: true })],
+  ['a rollback', async () => reply({ refusal: 'A rollback is received', code: 'INTERRUPTED' })],
+  [
+    'a refusal of a follower, in any words',
+    async () => reply({ refusal: 'Ask another node', code: 'NOT_LEADER' }),
+  ],
+  ['a reload in progress', async () => reply({ refusal: 'Busy', code: 'RELOADING' })],
   ['a refusal of a deposed leader of version 0.5', async () => reply({ refusal: 'Not the leader' })],
 ] as const)('a step is repeated after %s', async ([, fail]) => {
   const { nodes, shard } = setUp(failOnce(fail));
-  expect(await nodes.onLeader(shard, 'release.announce')).toEqual({ node: 'instance001', result: true });
+  expect(await nodes.onLeader(shard, 'release.announce', announcement)).toEqual({
+    node: 'instance001',
+    result: true,
+  });
 });
 
 test.for([
   ['a wrong password', () => Promise.reject(failedCall('ACCESS_DENIED')), /ACCESS_DENIED/],
-  ['a mistake', async () => reply({ refusal: 'no such space', is_transient: false }), /no such space/],
+  [
+    'a mistake that reads like a failover',
+    async () => reply({ refusal: 'Not the leader', code: 'FAILED' }),
+    /refuses: Not the leader/,
+  ],
+  ['a mistake on a node of version 0.5', async () => reply({ refusal: 'no such space' }), /no such space/],
+  [
+    'a code of a later version',
+    async () => reply({ refusal: 'no such space', code: 'LATER' }),
+    /no such space/,
+  ],
+  ['a result of another type', async () => reply({ result: 'yes' }), /Not a result of release.announce/],
+  ['a mistake', async () => reply({ refusal: 'no such space', code: 'FAILED' }), /no such space/],
 ] as const)('a step is not repeated after %s', async ([, fail, message]) => {
   const { nodes, shard } = setUp(failOnce(fail));
-  await expect(nodes.onLeader(shard, 'release.announce')).rejects.toThrow(message);
+  await expect(nodes.onLeader(shard, 'release.announce', announcement)).rejects.toThrow(message);
 });
 
 test('a step that stays interrupted fails with the last reason', async () => {
   const { nodes, shard } = setUp(async () =>
-    reply({ refusal: 'Failed to write to disk', is_transient: true }),
+    reply({ refusal: 'Failed to write to disk', code: 'INTERRUPTED' }),
   );
   const impatient = nodes.withTimeout(0);
-  await expect(impatient.onLeader(shard, 'release.announce')).rejects.toThrow(/Failed to write to disk/);
+  await expect(impatient.onLeader(shard, 'release.announce', announcement)).rejects.toThrow(
+    /Failed to write to disk/,
+  );
   await expect(impatient.whileReachable('instance002', 'release.reload')).rejects.toThrow(/Failed to write/);
 });
 
@@ -73,10 +96,12 @@ test('a step moves to the next leader while the deposed one is reachable, and do
   const { nodes, shard, replicaSet } = setUp(async (node, _, signal) =>
     node === 'instance001' ? neverReply(signal) : reply({ result: true }),
   );
-  const step = nodes.onLeader(shard, 'release.announce');
+  const step = nodes.onLeader(shard, 'release.announce', announcement);
   replicaSet.elect('instance002');
   expect(await step).toEqual({ node: 'instance002', result: true });
 });
+
+const getPosition = (node: string) => ({ id: Number(node.at(-1)), lsn: 10 });
 
 test('a release does not wait for the rows that only a deposed leader had', async () => {
   const progress = {
@@ -91,13 +116,14 @@ test('a release does not wait for the rows that only a deposed leader had', asyn
   const caughtUp: string[] = [];
   const { nodes, replicaSet } = setUp(async (node, expression) => {
     if (expression.includes('release.reload')) return reply({ result: hash });
-    if (expression.includes('release.progress')) return reply({ result: { ...progress, position: node } });
-    if (expression.includes(encode('instance002'))) {
+    if (expression.includes('release.progress'))
+      return reply({ result: { ...progress, position: getPosition(node) } });
+    if (expression.includes(encode(getPosition('instance002')))) {
       caughtUp.push(node);
       return reply({ result: null });
     }
     if (replicaSet.view.leader === 'instance001') replicaSet.elect('instance002');
-    return reply({ refusal: 'replication takes more than 20 s', is_transient: true });
+    return reply({ refusal: 'replication takes more than 20 s', code: 'INTERRUPTED' });
   });
   const plan = {
     steps: [],

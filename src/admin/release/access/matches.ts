@@ -1,83 +1,88 @@
 import { declaredOf, type Space, type SpaceField } from '../../../records/model/space.js';
+import type { StoredSpaceLayout } from '../../steps/step-results.js';
 
-/* Pairs the spaces and fields of a new declaration with those of the running one, across renames. */
-
-/** How the leader stores a space of this project. A field that is not declared has no `name`. */
-interface StoredSpace {
-  readonly name: string;
-  readonly stored_name: string;
-  readonly fields: readonly {
-    readonly name?: string | undefined;
-    readonly stored_name: string;
-    readonly is_new: boolean;
-  }[];
-}
+/*
+ * Pairs the spaces and fields of a new declaration (the spaces of a config.yaml) with those of the running declaration, across renames.
+ * A rename changes only the declared name: Tarantool keeps the first name, the stored name.
+ */
 
 export interface FieldMatch {
   readonly field: SpaceField;
-  /** Null if the running declaration lacks the field. */
+  /** The field in the running declaration, or null if that declaration lacks it. */
   readonly before: SpaceField | null;
-  /** True if rows can have values of it already. */
+  /** True if rows can already have values in the field. */
   readonly isStored: boolean;
 }
 
 export interface SpaceMatch {
   readonly space: Space;
-  /** Null if the running declaration lacks the space. */
+  /** The space in the running declaration, or null if that declaration lacks it. */
   readonly before: Space | null;
-  /** True if it can have rows already. */
+  /** True if the space can already have rows. */
   readonly isStored: boolean;
   readonly fields: readonly FieldMatch[];
 }
 
-export interface Matches {
+export interface DeclarationMatches {
   /** All spaces of the running declaration. */
   readonly before: readonly Space[];
+  /** A match for each space of the new declaration. */
   readonly spaces: readonly SpaceMatch[];
 }
 
-type Named = Pick<Space, 'name' | 'renamedFrom'>;
+type SpaceOrField = Pick<Space, 'name' | 'renamedFrom'>;
 
-/** `renamed_from` comes first: a namesake gives way to it. The last two tests find what a rollback renames. */
-function findEarlier<T extends Named>(
-  earlier: readonly T[],
-  { name, renamedFrom }: Named,
+/** Returns the running space or field that has the same stored data as a newly declared one, or null. */
+function findPredecessor<T extends SpaceOrField>(
+  running: readonly T[],
+  { name, renamedFrom }: SpaceOrField,
   storedName?: string,
 ): T | null {
-  const ownName = storedName === name ? undefined : storedName;
-  const byFormerName = earlier.find((each) => each.name === renamedFrom);
-  // The former name leads to stored data that is not declared now.
-  if (byFormerName === undefined && ownName !== undefined && ownName === renamedFrom)
-    return earlier.find((each) => each.renamedFrom === renamedFrom) ?? null;
-  return (
-    byFormerName ??
-    earlier.find((each) => each.name === name) ??
-    earlier.find((each) => each.renamedFrom === name) ??
-    earlier.find((each) => each.name === storedName) ??
-    null
-  );
+  // `renamed_from` takes precedence, even if a running entry already has the new name.
+  const byFormerName = running.find((entry) => entry.name === renamedFrom);
+  if (byFormerName !== undefined) return byFormerName;
+
+  // No running entry has the former name. If the data is stored under it, only an entry with the same rename serves that data.
+  const isStoredUnderFormerName = storedName === renamedFrom && storedName !== name;
+  if (isStoredUnderFormerName) return running.find((entry) => entry.renamedFrom === renamedFrom) ?? null;
+
+  const bySameName = running.find((entry) => entry.name === name);
+  if (bySameName !== undefined) return bySameName;
+
+  // A rollback to an earlier file renames without `renamed_from`.
+  const byRevertedRename = running.find((entry) => entry.renamedFrom === name);
+  const byStoredName = running.find((entry) => entry.name === storedName);
+  return byRevertedRename ?? byStoredName ?? null;
 }
 
-function matchField(field: SpaceField, before: Space | null, stored: StoredSpace | undefined): FieldMatch {
-  // The fields of an existing space are known by position.
-  if (stored === undefined) return { field, before: before?.fields[field.index] ?? null, isStored: true };
-  const entry = stored.fields.find(({ name }) => name === field.name);
-  if (entry === undefined || entry.is_new) return { field, before: null, isStored: false };
-  return { field, before: findEarlier(before?.fields ?? [], field, entry.stored_name), isStored: true };
+function matchField(
+  field: SpaceField,
+  runningSpace: Space | null,
+  layout: StoredSpaceLayout | undefined,
+): FieldMatch {
+  // A space without a layout belongs to another program, and its fields are identified by position.
+  if (layout === undefined)
+    return { field, before: runningSpace?.fields[field.index] ?? null, isStored: true };
+
+  const storedField = layout.fields.find(({ name }) => name === field.name);
+  if (storedField === undefined || storedField.is_new) return { field, before: null, isStored: false };
+
+  const before = findPredecessor(runningSpace?.fields ?? [], field, storedField.stored_name);
+  return { field, before, isStored: true };
 }
 
-/** `layouts` has no existing spaces. */
+/** Matches each space of `next` with `running`. `layouts` has the stored names for `next`, except for the spaces of other programs. */
 export function matchSpaces(
   running: readonly Space[],
   next: readonly Space[],
-  layouts: readonly StoredSpace[],
-): Matches {
-  const earlier = declaredOf(running);
+  layouts: readonly StoredSpaceLayout[],
+): DeclarationMatches {
+  const runningSpaces = declaredOf(running);
   const spaces = declaredOf(next).map((space): SpaceMatch => {
-    const stored = layouts.find(({ name }) => name === space.name);
-    const before = findEarlier(earlier, space, stored?.stored_name);
-    const fields = space.fields.map((field) => matchField(field, before, stored));
+    const layout = layouts.find(({ name }) => name === space.name);
+    const before = findPredecessor(runningSpaces, space, layout?.stored_name);
+    const fields = space.fields.map((field) => matchField(field, before, layout));
     return { space, before, fields, isStored: fields.some(({ isStored }) => isStored) };
   });
-  return { before: earlier, spaces };
+  return { before: runningSpaces, spaces };
 }

@@ -1,29 +1,42 @@
 import type { Rule } from '../../../records/model/rule.js';
 import type { Space, SpaceField } from '../../../records/model/space.js';
-import type { Matches } from './matches.js';
+import type { DeclarationMatches } from './matches.js';
 
-/** A rule in a form that two declarations share: renamed fields and spaces have one identity. */
-export type Formula =
+/*
+ * Compares the row-level rules of two declarations: the spaces of the running config.yaml, and those of a new file. Each rule is first
+ * converted to a formula, in which a renamed field or space has the same identity on both sides.
+ */
+
+export type RuleFormula =
   | boolean
-  | { readonly kind: 'and' | 'or'; readonly parts: readonly Formula[] }
-  | { readonly kind: 'not'; readonly part: Formula }
-  | { readonly kind: 'relation'; readonly key: string; readonly part: Formula }
-  /** Matches if what `key` names has one of the values. */
+  | { readonly kind: 'and' | 'or'; readonly parts: readonly RuleFormula[] }
+  | { readonly kind: 'not'; readonly part: RuleFormula }
+  /** Matches if a related row matches `part`. `key` identifies the relation. */
+  | { readonly kind: 'relation'; readonly key: string; readonly part: RuleFormula }
+  /** Matches if a test holds for any of the values. `key` identifies the test, such as an operator with a field. */
   | { readonly kind: 'test'; readonly key: string; readonly values: readonly string[] };
 
 /**
- * True if each caller and row that match `narrow` also match `wide`. Decides by the form alone, so false means only that this is not
- * certain.
+ * True if each caller and row that match `narrow` also match `wide`. Compares only the structure of the formulas, so false means
+ * "not proven".
  */
-export function implies(narrow: Formula, wide: Formula): boolean {
+export function implies(narrow: RuleFormula, wide: RuleFormula): boolean {
   if (narrow === false || wide === true) return true;
+
+  // "A or B" implies C if both A and B do. A implies "B and C" if it implies both.
   if (narrow !== true && narrow.kind === 'or') return narrow.parts.every((part) => implies(part, wide));
   if (wide !== false && wide.kind === 'and') return wide.parts.every((part) => implies(narrow, part));
-  if (narrow !== true && narrow.kind === 'and' && narrow.parts.some((part) => implies(part, wide)))
-    return true;
+
+  // "A and B" implies C if either A or B does. A implies "B or C" if it implies either.
+  if (narrow !== true && narrow.kind === 'and') {
+    const isOnePartEnough = narrow.parts.some((part) => implies(part, wide));
+    if (isOnePartEnough) return true;
+  }
   if (wide === false) return false;
   if (wide.kind === 'or') return wide.parts.some((part) => implies(narrow, part));
   if (narrow === true) return false;
+
+  // The remaining formulas are comparable only with their own kind. A negation reverses the direction.
   if (narrow.kind === 'not' && wide.kind === 'not') return implies(wide.part, narrow.part);
   if (narrow.kind === 'relation' && wide.kind === 'relation')
     return narrow.key === wide.key && implies(narrow.part, wide.part);
@@ -32,24 +45,24 @@ export function implies(narrow: Formula, wide: Formula): boolean {
   return false;
 }
 
-export const needsPermission = (permission: string): Formula => ({
-  kind: 'test',
-  key: 'permission',
-  values: [permission],
-});
+/** Returns the formula that matches the callers with a permission. */
+export function buildPermissionFormula(permission: string): RuleFormula {
+  return { kind: 'test', key: 'permission', values: [permission] };
+}
 
-/** Converts the rules of both declarations. */
-export class Formulas {
-  readonly #matches: Matches;
-  /** A field or space of the new declaration has the identity of its match. */
+/** Converts the rules of both declarations to formulas. */
+export class RuleFormulas {
+  readonly #matches: DeclarationMatches;
+  /** The identity of each space and field of both declarations: its name in the running declaration, or else `new NAME`. */
   readonly #identities = new Map<Space | SpaceField, string>();
 
-  constructor(matches: Matches) {
+  constructor(matches: DeclarationMatches) {
     this.#matches = matches;
     for (const space of matches.before) {
       this.#identities.set(space, space.name);
       for (const field of space.fields) this.#identities.set(field, `${space.name}.${field.name}`);
     }
+
     for (const { space, before, fields } of matches.spaces) {
       this.#identities.set(space, this.#identify(before) ?? `new ${space.name}`);
       for (const match of fields) {
@@ -59,41 +72,51 @@ export class Formulas {
     }
   }
 
-  /** The rule of a space of either declaration that has this path; true without a path. */
-  find(space: Space, path: string | null): Formula {
+  /** Returns the formula of a rule, for a space of either declaration. `path` is a key of `space.rules`; null, for no rule, gives true. */
+  build(space: Space, path: string | null): RuleFormula {
     const { before, spaces } = this.#matches;
-    const all = before.includes(space) ? before : spaces.map((match) => match.space);
-    return this.#convert(space.rules.get(path ?? '') ?? true, space, all);
+    const declaration = before.includes(space) ? before : spaces.map((match) => match.space);
+    const rule = space.rules.get(path ?? '') ?? true;
+    return this.#convert(rule, space, declaration);
   }
 
-  #identify(named: Space | SpaceField | null | undefined): string | undefined {
-    return named == null ? undefined : this.#identities.get(named);
+  #identify(spaceOrField: Space | SpaceField | null | undefined): string | undefined {
+    return spaceOrField == null ? undefined : this.#identities.get(spaceOrField);
   }
 
-  /** A collation, a type and the target of a reference decide which rows a test of the field matches. */
-  #describeField(name: string, space: Space, all: readonly Space[]): string {
-    const field = space.fields.find((each) => each.name === name);
-    const target = all.find((each) => each.name === field?.references);
+  /** Returns a key with all that decides which rows a test of the field matches: identity, type, collation and referenced space. */
+  #buildFieldKey(fieldName: string, space: Space, declaration: readonly Space[]): string {
+    const field = space.fields.find(({ name }) => name === fieldName);
+    const target = declaration.find(({ name }) => name === field?.references);
     return JSON.stringify([this.#identify(field), field?.type, field?.collation, this.#identify(target)]);
   }
 
-  #convert(rule: Rule, space: Space, all: readonly Space[]): Formula {
+  #convert(rule: Rule, space: Space, declaration: readonly Space[]): RuleFormula {
     if (typeof rule === 'boolean') return rule;
-    if ('rules' in rule)
-      return { kind: rule.kind, parts: rule.rules.map((part) => this.#convert(part, space, all)) };
-    if (rule.kind === 'not') return { kind: 'not', part: this.#convert(rule.rule, space, all) };
-    if (rule.kind === 'permission') return needsPermission(rule.permission);
-    if (rule.kind === 'relation') {
-      // A rule can name the former API of a renamed space.
-      const other = all.find(({ name, renamedFrom }) => [name, renamedFrom].includes(rule.space)) ?? space;
-      const reference = this.#describeField(rule.by, rule.isList ? other : space, all);
-      const key = `${rule.isList ? 'list' : 'target'} ${reference}`;
-      return { kind: 'relation', key, part: this.#convert(rule.rule, other, all) };
+    if ('rules' in rule) {
+      const parts = rule.rules.map((part) => this.#convert(part, space, declaration));
+      return { kind: rule.kind, parts };
     }
-    const field = this.#describeField(rule.field, space, all);
-    if (rule.kind === 'claim') return { kind: 'test', key: `claim ${field}`, values: [rule.claim] };
+    if (rule.kind === 'not') return { kind: 'not', part: this.#convert(rule.rule, space, declaration) };
+    if (rule.kind === 'permission') return buildPermissionFormula(rule.permission);
+
+    if (rule.kind === 'relation') {
+      // A rule can use the former name of a renamed space.
+      const relatedSpace =
+        declaration.find(({ name, renamedFrom }) => name === rule.space || renamedFrom === rule.space) ??
+        space;
+      // In a relation to a list, the related rows have the referring field `by`.
+      const referringSpace = rule.isList ? relatedSpace : space;
+      const referenceKey = this.#buildFieldKey(rule.by, referringSpace, declaration);
+      const key = `${rule.isList ? 'list' : 'target'} ${referenceKey}`;
+      return { kind: 'relation', key, part: this.#convert(rule.rule, relatedSpace, declaration) };
+    }
+
+    const fieldKey = this.#buildFieldKey(rule.field, space, declaration);
+    if (rule.kind === 'claim') return { kind: 'test', key: `claim ${fieldKey}`, values: [rule.claim] };
+    // `eq` becomes `in` with one value, so that the two operators can be compared.
     if (rule.operator === 'eq' || rule.operator === 'in')
-      return { kind: 'test', key: `in ${field}`, values: [rule.operand].flat().map(String) };
-    return { kind: 'test', key: `${rule.operator} ${field}`, values: [JSON.stringify(rule.operand)] };
+      return { kind: 'test', key: `in ${fieldKey}`, values: [rule.operand].flat().map(String) };
+    return { kind: 'test', key: `${rule.operator} ${fieldKey}`, values: [JSON.stringify(rule.operand)] };
   }
 }

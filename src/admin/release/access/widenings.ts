@@ -1,49 +1,72 @@
 import { permissionsOfSpaces, readOf, writeOf } from '../../../records/model/permissions.js';
 import { rulePathOf, type RuleKind, type Space, type SpaceField } from '../../../records/model/space.js';
-import type { FieldMatch, Matches, SpaceMatch } from './matches.js';
-import { Formulas, implies, needsPermission, type Formula } from './rule-comparison.js';
+import type { DeclarationMatches, FieldMatch, SpaceMatch } from './matches.js';
+import { buildPermissionFormula, implies, RuleFormulas, type RuleFormula } from './rule-comparison.js';
 
-/** Lists what more users can read or write with the new declaration. Each line begins with a space or a field. */
-export function findWidenings(matches: Matches): readonly string[] {
-  const formulas = new Formulas(matches);
+/*
+ * A widening is a change of config.yaml that lets more users read or write something. Each `compare…` function yields a message for
+ * each widening that it finds. `space` and `field` are from the new file, and `before` is their counterpart in the running file.
+ */
+
+/** Lists the widenings. Each line begins with the name of a space or a field. */
+export function findWidenings(matches: DeclarationMatches): readonly string[] {
+  const formulas = new RuleFormulas(matches);
   const knownPermissions = new Set(permissionsOfSpaces(matches.before));
-  return matches.spaces.flatMap((match) => {
+  const lines: string[] = [];
+  function report(subject: string, messages: Iterable<string>): void {
+    for (const message of messages) lines.push(`${subject}: ${message}`);
+  }
+
+  for (const match of matches.spaces) {
     const { space, before } = match;
-    const ofSpace = [...compareNames(match, knownPermissions), ...compareSpace(match, formulas)];
-    const ofFields = match.fields.flatMap((fieldMatch) => {
-      const lines = before === null ? [] : [...compareField(fieldMatch, { space, before, formulas })];
-      if (match.isStored) lines.push(...compareOnRemove(fieldMatch, space));
-      return lines.map((line) => `${space.name}.${fieldMatch.field.name}: ${line}`);
-    });
-    return [...ofSpace.map((line) => `${space.name}: ${line}`), ...ofFields];
-  });
+    report(space.name, compareNames(match, knownPermissions));
+    report(space.name, compareSpace(match, formulas));
+
+    for (const fieldMatch of match.fields) {
+      const subject = `${space.name}.${fieldMatch.field.name}`;
+      if (before !== null) report(subject, compareField(fieldMatch, { space, before, formulas }));
+      if (match.isStored) report(subject, compareOnRemove(fieldMatch, space));
+    }
+  }
+  return lines;
 }
 
 const listNames = ({ name, renamedFrom }: Space): readonly string[] =>
   renamedFrom === null ? [name] : [name, renamedFrom];
 
-/** Each name of a space gives the permissions of the other. No token has a permission that no declaration has had. */
-function* compareNames({ space, before }: SpaceMatch, known: ReadonlySet<string>): Iterable<string> {
+/**
+ * Reports the tokens that gain access by a rename. Permissions are named after their space, and a renamed space accepts the permissions
+ * of both its names.
+ */
+function* compareNames(
+  { space, before }: SpaceMatch,
+  knownPermissions: ReadonlySet<string>,
+): Iterable<string> {
+  const names = listNames(space);
   const earlierNames = before === null ? [] : listNames(before);
-  for (const name of listNames(space).filter((each) => !earlierNames.includes(each))) {
-    const held = [readOf(name), writeOf(name)].filter(
-      (each) => name === space.renamedFrom || known.has(each),
+  const addedNames = names.filter((name) => !earlierNames.includes(name));
+
+  for (const addedName of addedNames) {
+    const otherName = names.find((name) => name !== addedName);
+    const isNewSpace = before === null && otherName === undefined;
+    if (isNewSpace) continue;
+
+    // A token can hold only permissions that have existed: those of a former name, or of the running file.
+    const isFormerName = addedName === space.renamedFrom;
+    const permissions = [readOf(addedName), writeOf(addedName)];
+    const issuedPermissions = permissions.filter(
+      (permission) => isFormerName || knownPermissions.has(permission),
     );
-    const other = listNames(space).find((each) => each !== name);
-    if (held.length === 0 || (before === null && other === undefined)) continue;
-    const reverse = other === undefined ? '' : `, and the permissions of ${other} count for ${name}`;
-    yield `tokens with ${held.join(' or ')} get access to it${reverse}`;
+    if (issuedPermissions.length === 0) continue;
+
+    const reverseEffect =
+      otherName === undefined ? '' : `, and the permissions of ${otherName} count for ${addedName}`;
+    yield `tokens with ${issuedPermissions.join(' or ')} get access to it${reverseEffect}`;
   }
 }
 
-const actions = [
-  { done: 'read', kinds: ['read'] },
-  { done: 'added', kinds: ['read', 'write', 'add'] },
-  { done: 'updated', kinds: ['read', 'write', 'update'] },
-  { done: 'removed', kinds: ['read', 'write', 'remove'] },
-] as const;
-
-function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: Formulas): Iterable<string> {
+/** Compares the access to a space as a whole: whether it is served, whether it is writable, and its row-level rules. */
+function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFormulas): Iterable<string> {
   if (before === null) {
     const permissions = space.hasMutations
       ? `${readOf(space.name)} and ${writeOf(space.name)}`
@@ -51,61 +74,82 @@ function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: Formul
     if (isStored) yield `its stored rows are not served now, and will be with ${permissions}`;
     return;
   }
+
+  // A space with invalid rules refuses all access.
   if (before.ruleMistakes.length > 0) {
     if (space.ruleMistakes.length === 0) yield 'a mistake in its rules no longer closes it';
     return;
   }
+
   if (space.hasMutations && !before.hasMutations) yield `it gets mutations, for ${writeOf(space.name)}`;
   else if (before.isReadOnly && !space.isReadOnly) yield 'own operations can write it';
-  const combine = (owner: Space, kinds: readonly RuleKind[]): Formula => ({
-    kind: 'and',
-    parts: kinds.map((kind) => formulas.find(owner, rulePathOf(owner, kind))),
-  });
-  const widened = actions
-    .filter(({ done }) => done === 'read' || !space.isReadOnly)
-    .filter(({ kinds }) => !implies(combine(space, kinds), combine(before, kinds)))
-    .map(({ done }) => done);
-  if (widened.length === 0) return;
-  const hasSpaceRules = actions.some(({ kinds }) => !implies(true, combine(space, kinds)));
-  yield hasSpaceRules
-    ? `its rules can let more rows be ${widened.join(', ')}`
-    : `it loses its rules, so all rows can be ${widened.join(', ')}`;
+  yield* compareRowRules({ space, before, formulas });
 }
 
-interface Spaces {
+interface SpacePair {
   readonly space: Space;
   readonly before: Space;
-  readonly formulas: Formulas;
+  readonly formulas: RuleFormulas;
 }
 
-function* compareField({ field, before, isStored }: FieldMatch, spaces: Spaces): Iterable<string> {
+/** What can be done to a row, each with the kinds of rules that must all allow it. */
+const actions = [
+  { label: 'read', kinds: ['read'] },
+  { label: 'added', kinds: ['read', 'write', 'add'] },
+  { label: 'updated', kinds: ['read', 'write', 'update'] },
+  { label: 'removed', kinds: ['read', 'write', 'remove'] },
+] as const;
+
+/** Reports the actions for which the new rules are not provably as strict as the running rules. */
+function* compareRowRules({ space, before, formulas }: SpacePair): Iterable<string> {
+  const combineRules = (owner: Space, kinds: readonly RuleKind[]): RuleFormula => ({
+    kind: 'and',
+    parts: kinds.map((kind) => formulas.build(owner, rulePathOf(owner, kind))),
+  });
+  const possibleActions = actions.filter(({ label }) => label === 'read' || !space.isReadOnly);
+  const widenedActions = possibleActions.filter(
+    ({ kinds }) => !implies(combineRules(space, kinds), combineRules(before, kinds)),
+  );
+  if (widenedActions.length === 0) return;
+
+  const labels = widenedActions.map(({ label }) => label).join(', ');
+  const allowsEverything = actions.every(({ kinds }) => implies(true, combineRules(space, kinds)));
+  yield allowsEverything
+    ? `it loses its rules, so all rows can be ${labels}`
+    : `its rules can let more rows be ${labels}`;
+}
+
+/** Compares who can read a field, and who can set it. */
+function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePair): Iterable<string> {
   if (before === null) {
-    if (isStored)
-      yield `its stored values are not served now, and will be with ${field.permission ?? readOf(spaces.space.name)}`;
+    const permission = field.permission ?? readOf(spaces.space.name);
+    if (isStored) yield `its stored values are not served now, and will be with ${permission}`;
     return;
   }
+
   const { formulas } = spaces;
-  if (
-    !implies(
-      combineReadRules(field, spaces.space, formulas),
-      combineReadRules(before, spaces.before, formulas),
-    )
-  )
-    yield describeReading(field, before);
+  const newReaders = combineReadRules(field, spaces.space, formulas);
+  const formerReaders = combineReadRules(before, spaces.before, formulas);
+  if (!implies(newReaders, formerReaders)) yield describeWiderReading(field, before);
   if (spaces.space.isReadOnly) return;
-  if (!implies(formulas.find(spaces.space, field.writeRule), formulas.find(spaces.before, before.writeRule)))
+
+  const newWriters = formulas.build(spaces.space, field.writeRule);
+  const formerWriters = formulas.build(spaces.before, before.writeRule);
+  if (!implies(newWriters, formerWriters))
     yield field.writeRule === null ? 'it loses its write rule' : 'its write rule can let more users set it';
+
   if (before.isUpdateTime && !field.isUpdateTime) yield 'clients can set it, without on_update';
   if (before.preset !== null && field.preset !== before.preset)
     yield `new rows no longer get the claim ${before.preset} in it`;
 }
 
-function combineReadRules(field: SpaceField, space: Space, formulas: Formulas): Formula {
-  const permission = field.permission === null ? true : needsPermission(field.permission);
-  return { kind: 'and', parts: [permission, formulas.find(space, field.readRule)] };
+/** Returns the condition for reading a field: both its permission and its read rule. */
+function combineReadRules(field: SpaceField, space: Space, formulas: RuleFormulas): RuleFormula {
+  const permission = field.permission === null ? true : buildPermissionFormula(field.permission);
+  return { kind: 'and', parts: [permission, formulas.build(space, field.readRule)] };
 }
 
-function describeReading(field: SpaceField, before: SpaceField): string {
+function describeWiderReading(field: SpaceField, before: SpaceField): string {
   const formerName = field.name === before.name ? '' : ` (it was ${before.name})`;
   if (before.permission !== null && field.permission !== before.permission) {
     const instead = field.permission === null ? '' : `, but ${field.permission}`;
@@ -116,10 +160,14 @@ function describeReading(field: SpaceField, before: SpaceField): string {
   return change + formerName;
 }
 
-/** No permission or rule of this space applies to what a removal takes with it. */
+/**
+ * Reports a reference whose `on_remove` now does more. Removing the referenced row then clears the field or removes its row, and no
+ * permission or rule of this space is checked for that.
+ */
 function* compareOnRemove({ field, before }: FieldMatch, space: Space): Iterable<string> {
   if (field.onRemove === 'restrict' || field.references === null) return;
   if (before?.onRemove === field.onRemove || before?.onRemove === 'cascade') return;
+
   const effect = field.onRemove === 'cascade' ? `removes rows of ${space.name}` : 'clears it';
   yield `removing a row of ${field.references} ${effect}, without ${writeOf(space.name)}`;
 }

@@ -1,5 +1,6 @@
 -- The steps of `employee-gateway backup` (src/admin/backup) on a leader. Each takes the `id` of the backup.
--- Buckets and files are held by a lease, so a command that crashes leaves nothing behind.
+-- While a backup has the lease of this node, no bucket starts to move to another shard, and the files of the snapshot are kept.
+-- The lease expires unless it is renewed, so a command that crashes leaves nothing behind.
 local digest = require('digest')
 local ffi = require('ffi')
 local fiber = require('fiber')
@@ -7,61 +8,87 @@ local fibers = require('replicaset.fibers')
 local fio = require('fio')
 local leadership = require('replicaset.leadership')
 local shard = require('records.sharding.shard')
+local steps = require('records.operator.steps')
 local vshard = require('records.catalog.vshard')
-local wait_until = require('records.operator.steps').wait_until
 
--- Seconds. The command renews the lease every second. A move takes milliseconds, and a snapshot can take minutes.
-local LEASE, MOVE_TIMEOUT, SNAPSHOT_TIMEOUT, MAJORITY_TIMEOUT = 10, 30, 300, 5
--- Bytes. Requests wait while a chunk is encoded.
-local CHUNK = 128 * 1024
+-- The command renews the lease every second.
+local LEASE_SECONDS = 10
+local EXPIRY_CHECK_SECONDS = 0.1
+-- The move of a bucket normally takes milliseconds.
+local MOVE_TIMEOUT_SECONDS = 30
+-- A snapshot can take minutes.
+local SNAPSHOT_TIMEOUT_SECONDS = 300
+local MAJORITY_TIMEOUT_SECONDS = 5
+-- A chunk is small, because all requests wait while it is encoded.
+local CHUNK_BYTES = 128 * 1024
 
-local steps = {}
+local backup = {}
 
--- {id, term, ends_at, paths = {name in the backup -> path}}
-local lease
+---@class Lease
+---@field id string The id of the backup.
+---@field term integer The election term in which the lease began.
+---@field ends_at number
+---@field paths table<string, string>? {name in the backup -> path}, once the files of a snapshot are kept.
 
-local function release()
-    if lease.paths ~= nil then
+-- Nil while no backup runs. The lease can end during any yield, so a step compares its own lease with this variable afterwards.
+---@type Lease?
+local current_lease
+
+local function end_lease()
+    if current_lease.paths ~= nil then
         box.backup.stop()
     end
-    lease = nil
+    current_lease = nil
     shard.release_buckets()
 end
 
--- Such a step returns nothing if the lease or the leadership was lost: the command begins again.
-local function leased(step)
-    return function(argument)
-        return lease ~= nil and lease.id == argument.id and step(lease, argument) or nil
-    end
-end
-
--- True if no other node has led since begin(), and a majority has all rows that are visible here.
-local function has_kept_leading(own)
-    return leadership.read_linearizable(leadership.term, MAJORITY_TIMEOUT) == own.term and lease == own
-end
-
-steps.finish = leased(release)
-
-steps.begin = require('records.operator.steps').on_leader(function(argument)
-    steps.finish(argument)
-    if lease ~= nil then
-        error(('another backup is running. One that has crashed ends within %d s'):format(LEASE), 0)
-    end
-    local own = {id = argument.id, term = leadership.term(), ends_at = fiber.clock() + LEASE}
-    lease = own
-    shard.hold_buckets()
-    fibers.loop('backup', function()
-        fiber.sleep(0.1)
-        if lease == own and fiber.clock() > own.ends_at then
-            release()
+-- Wraps step(lease, request) so that it runs only for the backup that has the lease. A result of nil or false tells the command that
+-- the lease or the leadership was lost, and the command begins again.
+local function with_lease(step)
+    return function(request)
+        if current_lease == nil or current_lease.id ~= request.id then
+            return nil
         end
-        return lease == own
+        return step(current_lease, request)
+    end
+end
+
+-- True if the lease still holds, no other node has led since it began, and a majority has all rows that are visible here. Yields.
+local function has_kept_leading(lease)
+    local confirmed_term = leadership.read_linearizable(leadership.term, MAJORITY_TIMEOUT_SECONDS)
+    return confirmed_term == lease.term and current_lease == lease
+end
+
+-- Starts a fiber that ends the lease when it expires. The fiber stops when the lease has ended.
+local function watch_expiry(lease)
+    fibers.loop('backup', function()
+        fiber.sleep(EXPIRY_CHECK_SECONDS)
+        if current_lease == lease and fiber.clock() > lease.ends_at then
+            end_lease()
+        end
+        return current_lease == lease
     end)
+end
+
+backup.finish = with_lease(end_lease)
+
+-- Grants the lease, unless another backup has it.
+backup.begin = steps.on_leader(function(request)
+    -- An earlier attempt of the same backup can still have the lease.
+    backup.finish(request)
+    if current_lease ~= nil then
+        error(('another backup is running. One that has crashed ends within %d s'):format(LEASE_SECONDS), 0)
+    end
+
+    local lease = {id = request.id, term = leadership.term(), ends_at = fiber.clock() + LEASE_SECONDS}
+    current_lease = lease
+    shard.hold_buckets()
+    watch_expiry(lease)
     return true
 end)
 
-steps.renew = leased(function(own)
-    own.ends_at = fiber.clock() + LEASE
+backup.renew = with_lease(function(lease)
+    lease.ends_at = fiber.clock() + LEASE_SECONDS
 end)
 
 local function has_no_moves()
@@ -69,66 +96,89 @@ local function has_no_moves()
     return status == nil or status.sending + status.receiving == 0
 end
 
-local function wait_for_moves(own)
-    local is_leading = has_kept_leading(own)
-    wait_until(has_no_moves, MOVE_TIMEOUT, 'a bucket is still moving after %d s: see BucketMoveStuck in docs/runbook.md')
+-- Waits until this shard neither sends nor receives a bucket. Returns false if the leadership had been lost before the wait.
+local function wait_for_moves(lease)
+    local is_leading = has_kept_leading(lease)
+    steps.wait_until(has_no_moves, MOVE_TIMEOUT_SECONDS, 'a bucket is still moving after %d s: see BucketMoveStuck in docs/runbook.md')
     return is_leading
 end
 
-steps.wait_for_moves = leased(wait_for_moves)
+backup.wait_for_moves = with_lease(wait_for_moves)
 
--- Since Tarantool 3.8, box.backup.start() waits for a majority: it can fail by a failover, or outlast the lease.
-local function hold_files(own)
-    local done, paths = pcall(box.backup.start)
-    if done and lease == own then
-        return paths
-    elseif done then
-        box.backup.stop()
-    elseif has_kept_leading(own) then
-        error(paths, 0)
+-- Makes Tarantool keep the files of the last snapshot, and returns their paths. Returns nil if the lease or the leadership was lost
+-- meanwhile: since Tarantool 3.8, box.backup.start() waits for a majority.
+local function hold_files(lease)
+    local ok, paths_or_error = pcall(box.backup.start)
+    if not ok then
+        if has_kept_leading(lease) then
+            error(paths_or_error, 0)
+        end
+        return nil
     end
-    return nil
+
+    if current_lease ~= lease then
+        box.backup.stop()
+        return nil
+    end
+    return paths_or_error
 end
 
--- Returns {time, files, shardIndex}. Tarantool 3 completes a snapshot only when its synchronous transactions are confirmed.
-steps.snapshot = leased(function(own)
-    -- Again: a bucket can have left another shard after this one had no moves.
-    wait_for_moves(own)
-    wait_until(function() return not box.info.gc().checkpoint_is_in_progress end,
-        SNAPSHOT_TIMEOUT, 'another snapshot is still being written after %d s')
-    local time, files = fiber.time(), {}
-    local done, err = pcall(box.snapshot)
-    if not has_kept_leading(own) then
+-- Returns the name of a file in the backup. The files of vinyl keep their folders, SPACE_ID/INDEX_ID.
+local function to_backup_name(path)
+    local vinyl_name = path:match('%d+/%d+/%d+%.run$') or path:match('%d+/%d+/%d+%.index$')
+    return vinyl_name or fio.basename(path)
+end
+
+local function is_no_snapshot_running()
+    return not box.info.gc().checkpoint_is_in_progress
+end
+
+-- Writes a snapshot, and returns {time, files, shardIndex}. Tarantool 3 completes a snapshot only when its synchronous transactions
+-- are confirmed.
+backup.snapshot = with_lease(function(lease)
+    -- The command has already waited for moves, but another shard can have sent a bucket after that wait ended here.
+    wait_for_moves(lease)
+    steps.wait_until(is_no_snapshot_running, SNAPSHOT_TIMEOUT_SECONDS, 'another snapshot is still being written after %d s')
+
+    local time = fiber.time()
+    local ok, err = pcall(box.snapshot)
+    if not has_kept_leading(lease) then
         return nil
-    elseif not done then
+    elseif not ok then
         error(('cannot write a snapshot: %s'):format(err), 0)
     end
-    local paths = hold_files(own)
+
+    local paths = hold_files(lease)
     if paths == nil then
         return nil
     end
-    own.paths = {}
+
+    local files = {}
+    lease.paths = {}
     for i, path in ipairs(paths) do
-        -- vinyl has a folder for each space and index.
-        local name = path:match('%d+/%d+/%d+%.run$') or path:match('%d+/%d+/%d+%.index$') or fio.basename(path)
-        files[i], own.paths[name] = name, path
+        local name = to_backup_name(path)
+        files[i] = name
+        lease.paths[name] = path
     end
     return {time = time, files = files, shardIndex = vshard.index_name()}
 end)
 
-steps.release_buckets = leased(function(own)
+-- Lets buckets move again. Returns false if another leader could have moved buckets before.
+backup.release_buckets = with_lease(function(lease)
     shard.release_buckets()
-    return has_kept_leading(own)
+    return has_kept_leading(lease)
 end)
 
--- Returns a part of a file in Base64: '' at its end.
-steps.read = leased(function(own, argument)
-    local file = assert(fio.open(own.paths[argument.name], {'O_RDONLY'}))
-    -- Without a buffer of its own, Tarantool 2.6 reads into one that other fibers write meanwhile.
-    local buffer = ffi.new('char[?]', CHUNK)
-    local size, err = file:pread(ffi.cast('char *', buffer), CHUNK, argument.offset)
+-- Returns the chunk of the file `request.name` at `request.offset`, in Base64url. Returns '' at the end of the file.
+backup.read = with_lease(function(lease, request)
+    local file = assert(fio.open(lease.paths[request.name], {'O_RDONLY'}))
+    -- By default, Tarantool 2.6 reads into a shared buffer, which other fibers overwrite meanwhile.
+    local buffer = ffi.new('char[?]', CHUNK_BYTES)
+    local size, err = file:pread(ffi.cast('char *', buffer), CHUNK_BYTES, request.offset)
     file:close()
-    return digest.base64_encode(ffi.string(buffer, (assert(size, err))), {nowrap = true, urlsafe = true})
+    assert(size, err)
+
+    return digest.base64_encode(ffi.string(buffer, size), {nowrap = true, urlsafe = true})
 end)
 
-return steps
+return backup

@@ -1,4 +1,6 @@
 -- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log and from stored outcomes.
+-- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `is_erased` is the set of the rows
+-- to erase, keyed by history.key_of_id().
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local history = require('records.changes.history')
@@ -11,66 +13,110 @@ local wire = require('records.values.wire')
 
 local erasure = {}
 
+-- The field of a log entry that has its kind. Only the kind 'change' stands for a changed row.
+local ENTRY_KIND = 4
+
+-- Erases the logged changes of the rows. Returns the number of erased changes.
 local function erase_changes(space, is_erased)
-    return log.index() and batches.change_rows(log.index(), space.name, function(entry)
-        local change = entry[4] == 'change' and log.joined(entry)
-        -- A change that has lost its first parts can be that of any row.
-        if change == nil or (change and is_erased[history.key_of_change(space, change)]) then
+    local log_index = log.index()
+    if not log_index then
+        return 0
+    end
+
+    return batches.change_rows(log_index, space.name, function(entry)
+        if entry[ENTRY_KIND] ~= 'change' then
+            return false
+        end
+        -- A large change is stored in parts. If the log has dropped some parts, the row is unknown, and the rest is erased to be safe.
+        local change = log.joined(entry)
+        if change == nil or is_erased[history.key_of_change(space, change)] then
             log.erase(entry)
             return true
         end
-    end) or 0
+        return false
+    end)
 end
 
--- `list` is a row as it was sent, or has rows at any depth.
-local function has_row(space, list, is_erased)
-    local row, id = wire.parse_row(space, list), {}
+-- Returns the id of a row: one value, or a list for a key of several fields.
+local function extract_id(space, row)
+    local parts = {}
     for i, field in ipairs(space.key) do
-        id[i] = row[field.number]
+        parts[i] = row[field.number]
     end
-    local found = is_erased[history.key_of_id(space, #space.key > 1 and id or id[1])]
-    for _, item in ipairs(list) do
-        found = found or type(item) == 'table' and has_row(space, item, is_erased)
+    if #space.key > 1 then
+        return parts
     end
-    return found
+    return parts[1]
 end
 
-local function erase_outcomes(space, is_erased)
-    local function erase(row)
-        local reply = outcomes.reply_about(row, space.name) or {}
-        if reply.rows ~= nil and has_row(space, reply.rows, is_erased) then
-            return outcomes.replace_reply(row, {status = 'rejected', code = 'RESULT_ERASED'})
-        elseif reply.id ~= nil and is_erased[history.key_of_id(space, reply.id)] then
-            reply.id = nil
-            return outcomes.replace_reply(row, reply)
+-- True if `list`, or a list at any depth in it, is an erased row. A reply encodes a row as a list of values, and can nest lists of rows.
+local function contains_erased_row(space, list, is_erased)
+    local id = extract_id(space, wire.parse_row(space, list))
+    if is_erased[history.key_of_id(space, id)] then
+        return true
+    end
+    for _, item in ipairs(list) do
+        if type(item) == 'table' and contains_erased_row(space, item, is_erased) then
+            return true
         end
     end
+    return false
+end
+
+-- Replaces the stored replies that have an erased row, and removes an erased id from other replies. Returns the number of both.
+local function erase_outcomes(space, is_erased)
+    local function erase_outcome(outcome)
+        local reply = outcomes.reply_about(outcome, space.name) or {}
+        if reply.rows ~= nil and contains_erased_row(space, reply.rows, is_erased) then
+            return outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
+        elseif reply.id ~= nil and is_erased[history.key_of_id(space, reply.id)] then
+            reply.id = nil
+            return outcomes.replace_reply(outcome, reply)
+        end
+        return false
+    end
+
+    -- A write to vinyl first stores its outcome in a journal. The sweep moves such outcomes to the spaces that are searched below.
     vinyl_writes.sweep()
+
     local count = 0
-    for _, requests in ipairs(outcomes.spaces()) do
-        count = count + batches.change_rows(requests.index[0], nil, erase)
+    for _, outcome_space in ipairs(outcomes.spaces()) do
+        count = count + batches.change_rows(outcome_space.index[0], nil, erase_outcome)
     end
     return count
 end
 
--- The buckets of this shard. Outcomes move with them, so they must be the same before and after an erasure.
+-- Returns the buckets of this shard as ranges, or '' without sharding. Outcomes move with their buckets, so the command checks that
+-- the result is the same before and after an erasure.
 erasure.buckets = steps.on_leader(function()
-    local readable = buckets.is_on() and buckets.readable() or {text = '', counts = {}}
+    if not buckets.is_on() then
+        return ''
+    end
+
+    local readable = buckets.readable()
     if readable.counts.sending or readable.counts.receiving then
         error('buckets are moving: repeat the command when none are left to move', 0)
     end
     return readable.text
 end)
 
--- `request` is {hash, space, ids}. Idempotent.
-erasure.erase = steps.writing(function(request)
-    local catalog, is_erased = spaces.catalog(request.hash), {}
-    -- Other shards lack the spaces of the home shard, but can have outcomes with their rows.
-    local name = catalog.stored_names[request.space]
-    local space = catalog.served[name] or catalog.declared[name]
+-- Erases the copies of rows, and returns their numbers. `request` is {hash, space, ids}, where `hash` selects the version of
+-- config.yaml that the command has. Idempotent.
+erasure.erase = steps.writing_on_leader(function(request)
+    local catalog = spaces.catalog(request.hash)
+    local stored_name = catalog.stored_names[request.space]
+    -- Only one shard serves a space without a sharding key, but the other shards can have outcomes with its rows.
+    local space = catalog.served[stored_name] or catalog.declared[stored_name]
+
+    local is_erased = {}
     for _, id in ipairs(request.ids) do
-        is_erased[history.key_of_id(space, id) or error(('no row can have the id %s'):format(id), 0)] = true
+        local key = history.key_of_id(space, id)
+        if not key then
+            error(('no row can have the id %s'):format(id), 0)
+        end
+        is_erased[key] = true
     end
+
     return {changes = erase_changes(space, is_erased), results = erase_outcomes(space, is_erased)}
 end)
 

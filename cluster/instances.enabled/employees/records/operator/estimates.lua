@@ -1,5 +1,6 @@
--- Estimates the changes for which Tarantool reads all rows in one statement, from a sample that it measures on this node. The factors
--- are fitted to Tarantool 3.3 with 100,000 and 1,000,000 rows: docs/performance.md.
+-- Estimates the time and memory that Tarantool needs to check all rows of a space against a new format, or to build an index.
+-- Measures reads and comparisons on a random sample of rows, and multiplies them by factors that are fitted to Tarantool 3.3 with
+-- 100,000 and 1,000,000 rows: docs/performance.md.
 local clock = require('clock')
 local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
@@ -11,35 +12,48 @@ local estimates = {}
 
 ---@class Estimate
 ---@field seconds number CPU time on each node.
----@field temporary_bytes number Outside of memtx.memory, until the change ends.
----@field index_bytes number? In memtx.memory.
+---@field temporary_bytes number The memory outside of memtx.memory that is needed until the change ends.
+---@field index_bytes number? The size of the new index in memtx.memory. Nil for the check of a format.
 
--- Any change of fewer rows takes some milliseconds.
+-- Smaller spaces get no estimate: any change of them takes only milliseconds.
 local MIN_ROWS = 2000
-local ROWS_PER_READ, READS = 1000, 7
--- For each row, in units of reading it: the check of a format; an insertion in ascending order; and what an insertion at a random
--- place adds each time the rows grow tenfold beyond those that fit into the caches of the CPU.
-local CHECK, INSERTION, CACHE_MISSES, CACHED_ROWS = 2.2, 2.4, 1.5, 35000
--- A tree compares whole keys only if their hints are equal. The hint of a string has its first bytes.
+local READ_COUNT = 7
+local ROWS_PER_READ = 1000
+
+-- The time to check a row against a format, as a multiple of the time to read the row.
+local FORMAT_CHECK_COST = 2.2
+-- The time to insert a row into an index in ascending order, as a multiple of the time to read the row.
+local INSERTION_COST = 2.4
+-- The number of rows that fit into the caches of the CPU.
+local CACHED_ROWS = 35000
+-- What an insertion in random order adds to INSERTION_COST, for each tenfold growth of the space beyond CACHED_ROWS.
+local CACHE_MISS_COST = 1.5
+
+-- A tree index stores a short hint with each key, and compares whole keys only if their hints are equal. The hint of a string is
+-- this many of its first bytes.
 local HINT_BYTES = 7
--- The share of a comparison from Lua that one in a tree takes; it is less if the values are equal, and only the primary key decides.
-local COMPARISON, COMPARISON_OF_EQUAL = 0.4, 0.1
--- A pointer and a hint, in blocks that are not full.
+-- The time to compare two keys in a tree, as a share of the time for the same comparison from Lua.
+local COMPARISON_COST = 0.4
+-- The share in place of COMPARISON_COST if the values are equal, and only the primary key decides.
+local EQUAL_COMPARISON_COST = 0.1
+
+-- The size of an index entry: a pointer and a hint, in blocks that are not full.
 local INDEX_BYTES_PER_ROW = 23
--- Beside the version of a row: its read tracker, and its entry in the table of versions.
+-- What MVCC needs for a row beside its version: a read tracker, and an entry in the table of versions.
 local TRACKING_BYTES_PER_ROW = 72
 
 local function has_mvcc()
     return box.cfg.memtx_use_mvcc_engine == true and box.stat.memtx ~= nil
 end
 
--- Reads rows in a transaction, as a change does. Returns the seconds and the temporary bytes for each row.
-local function measure_read(primary, from)
-    local key = indexes.definition_of(primary):extract_key(from)
+-- Reads rows in a transaction, as a change does. Returns {seconds, bytes}: the time and the temporary memory per row.
+local function measure_read(primary, first_row)
+    local key = indexes.definition_of(primary):extract_key(first_row)
     box.begin()
     local started_at = clock.thread()
     local rows = primary:select(key, {iterator = 'GE', limit = ROWS_PER_READ, fullscan = true})
     local seconds = clock.thread() - started_at
+
     local bytes = 0
     if has_mvcc() then
         local versions = box.stat.memtx.tx().mvcc.tuples.used.stories
@@ -49,17 +63,18 @@ local function measure_read(primary, from)
     return {seconds = seconds / math.max(1, #rows), bytes = bytes}
 end
 
-local function measure_reads(existing, sample)
+local function measure_median_read(box_space, sample)
     local reads = {}
-    for i = 1, READS do
-        reads[i] = measure_read(existing.index[0], sample[i])
+    for i = 1, READ_COUNT do
+        reads[i] = measure_read(box_space.index[0], sample[i])
         fiber.yield()
     end
     table.sort(reads, function(a, b) return a.seconds < b.seconds end)
-    return reads[math.ceil(READS / 2)]
+    return reads[math.ceil(READ_COUNT / 2)]
 end
 
--- Returns the results of the comparisons that fit into a slice, and the seconds of one.
+-- Compares each row of the sample with the next row, for at most one time slice, so that other requests do not wait long.
+-- Returns the results (negative, zero or positive), and the seconds per comparison.
 local function compare_neighbors(definition, sample)
     local orders = {}
     local slice = slices.start()
@@ -71,7 +86,8 @@ local function compare_neighbors(definition, sample)
     return orders, (clock.thread() - started_at) / #orders
 end
 
--- Returns the seconds of a comparison, and how far the order of the index is from that of the primary key: 0 to 1.
+-- Measures an index of the fields at the positions `numbers`. Returns the seconds per comparison, and the disorder: 0 if the index
+-- has the order of the primary key or its reverse, up to 1 if the two orders are unrelated.
 local function measure_comparisons(space, numbers, sample)
     local parts = {}
     for i, number in ipairs(numbers) do
@@ -79,64 +95,86 @@ local function measure_comparisons(space, numbers, sample)
     end
     local definition = key_def.new(parts)
     local primary = indexes.definition_of(box.space[space.name].index[0])
+
     -- The first pass only brings the rows into the caches, and lets LuaJIT compile the loop.
     compare_neighbors(definition, sample)
     local orders, seconds = compare_neighbors(definition, sample)
+
+    -- An inversion is a pair of rows that the index and the primary key order differently. Unrelated orders invert half of the pairs.
     local inversions = 0
     for place, order in ipairs(orders) do
         if order * primary:compare(sample[place], sample[place + 1]) < 0 then
             inversions = inversions + 1
         end
     end
-    return seconds, 2 * math.min(inversions, #orders - inversions) / #orders
+    local disorder = 2 * math.min(inversions, #orders - inversions) / #orders
+    return seconds, disorder
 end
 
--- The number of full comparisons of one insertion, if the rows with the same result of `classify` have equal hints.
-local function count_comparisons(sample, row_count, classify)
-    local sizes = {}
-    local pair_count = 0
+-- Groups the rows by get_group(row), and estimates the steps of a binary search within the group of a typical row.
+local function estimate_search_depth(sample, row_count, get_group)
+    local group_sizes = {}
+    local pairs_in_same_group = 0
     for _, row in ipairs(sample) do
-        local class = classify(row)
-        pair_count = pair_count + (sizes[class] or 0)
-        sizes[class] = (sizes[class] or 0) + 1
+        local group = get_group(row)
+        local earlier_rows = group_sizes[group] or 0
+        pairs_in_same_group = pairs_in_same_group + earlier_rows
+        group_sizes[group] = earlier_rows + 1
     end
-    local share = pair_count / (#sample * (#sample - 1) / 2)
-    return math.log(math.max(1, share * row_count), 2)
+
+    local all_pairs = #sample * (#sample - 1) / 2
+    local typical_group_size = pairs_in_same_group / all_pairs * row_count
+    return math.log(math.max(1, typical_group_size), 2)
 end
 
-local function weigh_comparisons(number, sample, row_count)
-    local of_values = count_comparisons(sample, row_count, function(row) return tostring(row[number]) end)
-    local of_hints = count_comparisons(sample, row_count, function(row)
+-- Returns the time that one insertion spends on comparing whole keys, as a multiple of one comparison from Lua. `number` is the
+-- position of the first field of the index.
+local function estimate_comparison_cost(number, sample, row_count)
+    local function get_value(row)
+        return tostring(row[number])
+    end
+    local function get_hint(row)
         local value = row[number]
         if type(value) == 'string' then
             return value:sub(1, HINT_BYTES)
         end
         return tostring(value)
-    end)
-    return COMPARISON * (of_hints - of_values) + COMPARISON_OF_EQUAL * of_values
+    end
+
+    local with_equal_value = estimate_search_depth(sample, row_count, get_value)
+    local with_equal_hint = estimate_search_depth(sample, row_count, get_hint)
+    local with_different_value = with_equal_hint - with_equal_value
+    return COMPARISON_COST * with_different_value + EQUAL_COMPARISON_COST * with_equal_value
 end
 
---- Estimates the check of all rows against a format; with `numbers`, the build of an index of these fields. Yields.
----@param space table A bound space: catalog/binding.lua.
----@param numbers integer[]?
+--- Estimates the check of all rows against a format; with `numbers`, the build of an index. Yields.
+---@param space table A declared space with its stored name: catalog/binding.lua.
+---@param numbers integer[]? The positions of the fields of the index.
 ---@return Estimate? estimate Nil for a small space, and for vinyl.
 function estimates.measure(space, numbers)
-    local existing = box.space[space.name]
-    local row_count = existing:len()
-    local sample = row_samples.draw(existing)
-    if row_count < MIN_ROWS or #sample < READS then
+    local box_space = box.space[space.name]
+    local row_count = box_space:len()
+    local sample = row_samples.draw(box_space)
+    if row_count < MIN_ROWS or #sample < READ_COUNT then
         return nil
     end
-    local read = measure_reads(existing, sample)
-    local estimate = {seconds = row_count * CHECK * read.seconds, temporary_bytes = row_count * read.bytes}
-    if numbers ~= nil then
-        local comparison, disorder = measure_comparisons(space, numbers, sample)
-        local misses = disorder * CACHE_MISSES * math.max(0, math.log10(row_count / CACHED_ROWS))
-        local per_row = (INSERTION + misses) * read.seconds + weigh_comparisons(numbers[1], sample, row_count) * comparison
-        estimate.seconds = row_count * per_row
-        estimate.index_bytes = row_count * INDEX_BYTES_PER_ROW
+
+    local read = measure_median_read(box_space, sample)
+    local temporary_bytes = row_count * read.bytes
+    if numbers == nil then
+        return {seconds = row_count * FORMAT_CHECK_COST * read.seconds, temporary_bytes = temporary_bytes}
     end
-    return estimate
+
+    local seconds_per_comparison, disorder = measure_comparisons(space, numbers, sample)
+    local tenfold_growths = math.max(0, math.log10(row_count / CACHED_ROWS))
+    local cache_miss_cost = disorder * CACHE_MISS_COST * tenfold_growths
+    local insertion_seconds = (INSERTION_COST + cache_miss_cost) * read.seconds
+    local comparison_seconds = estimate_comparison_cost(numbers[1], sample, row_count) * seconds_per_comparison
+    return {
+        seconds = row_count * (insertion_seconds + comparison_seconds),
+        temporary_bytes = temporary_bytes,
+        index_bytes = row_count * INDEX_BYTES_PER_ROW,
+    }
 end
 
 return estimates

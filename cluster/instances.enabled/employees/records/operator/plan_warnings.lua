@@ -1,4 +1,4 @@
--- Compares the estimates of a plan (operator/estimates.lua) with what this node can afford.
+-- Warns if the planned changes of a schema need more time or memory than this node has. operator/estimates.lua measures the needs.
 local capacity = require('records.storage.capacity')
 local fio = require('fio')
 local leadership = require('replicaset.leadership')
@@ -16,6 +16,7 @@ local function to_megabytes(bytes)
     return math.ceil(bytes / 1e6)
 end
 
+-- Returns the number that `pattern` finds in a file, or nil if the file or the number is missing.
 local function read_number(path, pattern)
     local file = fio.open(path, {'O_RDONLY'})
     if file == nil then
@@ -26,35 +27,43 @@ local function read_number(path, pattern)
     return tonumber(text:match(pattern) or '')
 end
 
--- Bytes that this process can still get from Linux and from its container; infinite if that is unknown.
+-- Returns the bytes that this process can still get from Linux and from its container; infinity if that is unknown.
 local function find_available_memory()
-    local of_host = 1024 * (read_number('/proc/meminfo', 'MemAvailable:%s*(%d+)') or math.huge)
-    local limit = read_number('/sys/fs/cgroup/memory.max', '^%d+') or math.huge
-    -- Not memory.current: the kernel frees the cached files that it includes.
-    local used = read_number('/sys/fs/cgroup/memory.stat', '^anon (%d+)') or 0
-    return math.min(of_host, limit - used)
+    local host_kilobytes = read_number('/proc/meminfo', 'MemAvailable:%s*(%d+)') or math.huge
+    local container_limit = read_number('/sys/fs/cgroup/memory.max', '^%d+') or math.huge
+    -- memory.current would be too high: it includes cached files, which the kernel frees on demand.
+    local container_used = read_number('/sys/fs/cgroup/memory.stat', '^anon (%d+)') or 0
+    return math.min(1024 * host_kilobytes, container_limit - container_used)
 end
 
+-- Appends warnings if a step takes longer than writes can be paused, or needs more temporary memory than the host has.
+local function add_step_warnings(warnings, step)
+    local estimate = step.estimate
+    -- Only Tarantool 3 has synchronous spaces and MVCC. Without MVCC, the change continues when the writes resume.
+    if estimate.seconds > write_pause.LIMIT and leadership.has_synchronous_spaces() then
+        table.insert(warnings, TOO_LONG:format(step.subject, step.text, estimate.seconds, write_pause.LIMIT))
+    end
+
+    local available = find_available_memory()
+    if estimate.temporary_bytes > available then
+        local needed = to_megabytes(estimate.temporary_bytes)
+        table.insert(warnings, NO_HOST_MEMORY:format(step.subject, step.text, needed, to_megabytes(available)))
+    end
+end
+
+-- Returns the warnings for each step with an estimate, and a warning if the new indexes together do not fit into memtx.memory.
 ---@param steps {subject: string, text: string, estimate: Estimate?}[]
 ---@return string[]
 function plan_warnings.find(steps)
     local warnings = {}
     local index_bytes = 0
     for _, step in ipairs(steps) do
-        local estimate = step.estimate
-        if estimate ~= nil then
-            index_bytes = index_bytes + (estimate.index_bytes or 0)
-            -- Without MVCC, writes go on after the limit, and the change does too.
-            if estimate.seconds > write_pause.LIMIT and leadership.has_synchronous_spaces() then
-                table.insert(warnings, TOO_LONG:format(step.subject, step.text, estimate.seconds, write_pause.LIMIT))
-            end
-            local available = find_available_memory()
-            if estimate.temporary_bytes > available then
-                local needed = to_megabytes(estimate.temporary_bytes)
-                table.insert(warnings, NO_HOST_MEMORY:format(step.subject, step.text, needed, to_megabytes(available)))
-            end
+        if step.estimate ~= nil then
+            index_bytes = index_bytes + (step.estimate.index_bytes or 0)
+            add_step_warnings(warnings, step)
         end
     end
+
     local memory = capacity.memory()
     local free = math.max(0, tonumber(memory.limit - memory.used))
     if index_bytes > free then

@@ -1,107 +1,158 @@
--- The steps of `employee-gateway plan` and `release` (src/admin/release), and of a save under `start`.
+-- The steps that `employee-gateway plan`, `release` and `start` call on a node to apply a changed config.yaml (src/admin/release).
+-- The `spaces` of that file are the declaration. The leader changes its stored spaces in the background; until that is done, a
+-- served space can lack fields of the declared space.
 local agreement = require('records.schema.agreement')
 local alterations = require('records.schema.alterations')
 local binding = require('records.catalog.binding')
 local entries = require('records.declaration.entries')
 local layout = require('records.catalog.layout')
-local on_leader = require('records.operator.steps').on_leader
+local make_plan = require('records.operator.plan')
 local own_file = require('records.releases.own_file')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
+local steps = require('records.operator.steps')
 local stored = require('records.releases.stored')
 local word_backlog = require('records.storage.word_backlog')
-local wait_until = require('records.operator.steps').wait_until
 
-local RELOADING = require('records.operator.steps').RELOADING
--- Seconds.
-local TIMEOUT = 20
+local TIMEOUT_SECONDS = 20
 
-local steps = {plan = on_leader(require('records.operator.plan'))}
+local release = {}
 
--- Returns the hash of the declaration that the file has.
-function steps.reload()
+release.plan = steps.on_leader(make_plan)
+
+-- Reads config.yaml again. Returns the hash of its declaration.
+function release.reload()
     local config = require('config')
-    -- Tarantool 2.6 has no status.
+    -- Tarantool 2.6 has no config.info.
     if config.info ~= nil and config:info().status:endswith('_in_progress') then
-        error(RELOADING, 0)
+        steps.refuse(steps.CODES.RELOADING, 'It is still applying a configuration')
     end
+
     config:reload()
+    -- Lets the leaders see the new hash of this node.
     agreement.publish()
     return own_file.hash
 end
 
-local function own_position()
+local function get_wal_position()
     return {id = box.info.id, lsn = box.info.lsn}
 end
 
-local function is_complete(space, served)
-    for _, field in ipairs(served and space.listed or {}) do
+-- True if a declared space is served with all of its fields and sort indexes. `served` is nil if the space is not served at all.
+local function is_served_completely(space, served)
+    if served == nil then
+        return false
+    end
+    for _, field in ipairs(space.listed) do
         if served.by_name[field.name] == nil then
             return false
         end
     end
-    for _, fields in ipairs(served and space.sorted_by or {}) do
+    for _, fields in ipairs(space.sorted_by or {}) do
         if layout.find_index(box.space[space.name], layout.sort_index(space, fields)) == nil then
             return false
         end
     end
-    return served ~= nil
+    return true
 end
 
--- The problems of the spaces of this project that lack something. Rows that only contradict a constraint are no such problem.
-local function obstacles()
-    local own, found = spaces.catalog(own_file.hash), {}
-    for _, problem in ipairs(schema.problems()) do
-        local space = own.declared[own.stored_names[problem.space]]
-        local is_in_the_way = space == nil or not ownership.is_existing(space) and not is_complete(space, own.served[space.name])
-        found[#found + 1] = is_in_the_way and problem or nil
+-- True if the space of a problem is not served completely. Rows that only contradict a constraint are thus no obstacle.
+local function is_obstacle(problem, catalog)
+    local stored_name = catalog.stored_names[problem.space]
+    local space = catalog.declared[stored_name]
+    if space == nil then
+        return true
     end
-    return problems.texts(found)
+    -- An "existing" space belongs to another program, and a release never changes it.
+    if ownership.is_existing(space) then
+        return false
+    end
+    return not is_served_completely(space, catalog.served[space.name])
 end
 
--- Gateways that search must not get the declaration before the words have their index.
+-- Returns the messages of the problems that must stop a release.
+local function list_obstacles()
+    local catalog = spaces.catalog(own_file.hash)
+    local obstacles = {}
+    for _, problem in ipairs(schema.problems()) do
+        if is_obstacle(problem, catalog) then
+            table.insert(obstacles, problem)
+        end
+    end
+    return problems.texts(obstacles)
+end
+
+-- True if the leader has added all that it can. This includes filling the full-text indexes, which gateways search at once.
 local function is_ensured()
     return schema.is_ensured() and not word_backlog.is_filling()
 end
 
-steps.progress = on_leader(function()
+-- Returns how far this leader has applied its file. src/admin/steps/step-results.ts describes the keys.
+release.progress = steps.on_leader(function()
+    -- Wakes the fiber that checks whether all nodes have the file.
     agreement.condition:signal()
     return {
-        hash = own_file.hash, is_ensured = is_ensured(), is_changing = schema.is_changing(), stage = agreement.stage(),
-        remaining = schema.remaining(), problems = problems.texts(schema.problems()), obstacles = obstacles(), position = own_position(),
+        hash = own_file.hash,
+        is_ensured = is_ensured(),
+        is_changing = schema.is_changing(),
+        stage = agreement.stage(),
+        remaining = schema.remaining(),
+        problems = problems.texts(schema.problems()),
+        obstacles = list_obstacles(),
+        position = get_wal_position(),
     }
 end)
 
+-- Adds `space.field` to the set `is_erased` for each field that is listed as `removed`, and is still stored.
+local function add_pending_erasures(is_erased, space)
+    local box_space = box.space[space.name]
+    if box_space == nil or space.conflict ~= nil then
+        return
+    end
+
+    local format = box_space:format()
+    for _, name in ipairs(space.removed or {}) do
+        if binding.find_field(format, name) ~= nil then
+            is_erased[('%s.%s'):format(space.declared_name, name)] = true
+        end
+    end
+end
+
 -- Returns `space.field` for each field that this leader has erased since its start, or will erase by its config.yaml.
-steps.erasures = on_leader(function()
+release.erasures = steps.on_leader(function()
     local is_erased = table.copy(alterations.erased)
     for _, space in pairs(spaces.declared()) do
-        local format = box.space[space.name] and box.space[space.name]:format() or {}
-        for _, name in ipairs(space.conflict == nil and space.removed or {}) do
-            if binding.find_field(format, name) ~= nil then
-                is_erased[('%s.%s'):format(space.declared_name, name)] = true
-            end
-        end
+        add_pending_erasures(is_erased, space)
     end
     return setmetatable(entries.sorted_keys(is_erased), {__serialize = 'seq'})
 end)
 
--- `release` is {id, hash}.
-steps.announce = on_leader(function(release)
-    stored.announce(release)
+-- Stores {id, hash} of a release. Gateways see the announcement in the status of the leader, and reload.
+release.announce = steps.on_leader(function(announcement)
+    stored.announce(announcement)
     return true
 end)
 
--- For `employee-gateway/testing`.
-steps.wait_for_schema = on_leader(function()
-    wait_until(is_ensured, TIMEOUT, 'changing the spaces takes more than %d s')
-    return obstacles()[1] and error(table.concat(obstacles(), '\n'), 0) or own_position()
+-- Waits until the declared spaces are ready, and returns the WAL position of this leader. `employee-gateway/testing` calls it.
+release.wait_for_schema = steps.on_leader(function()
+    steps.wait_until(is_ensured, TIMEOUT_SECONDS, 'changing the spaces takes more than %d s')
+
+    local obstacles = list_obstacles()
+    if #obstacles > 0 then
+        error(table.concat(obstacles, '\n'), 0)
+    end
+    return get_wal_position()
 end)
 
-function steps.wait_for_position(position)
-    wait_until(function() return (box.info.vclock[position.id] or 0) >= position.lsn end, TIMEOUT, 'replication takes more than %d s')
+-- Waits until this node has replicated up to the WAL position of another node.
+function release.wait_for_position(position)
+    local function has_caught_up()
+        local replicated_lsn = box.info.vclock[position.id] or 0
+        return replicated_lsn >= position.lsn
+    end
+    steps.wait_until(has_caught_up, TIMEOUT_SECONDS, 'replication takes more than %d s')
 end
 
-return steps
+return release

@@ -1,76 +1,121 @@
--- Runs a step of a command for src/admin/node-steps.ts. Only an operator can call it: it is no stored function.
+-- Runs a step: a function of a module in this folder, which a command such as `release` or `backup` calls on a node.
+-- src/admin/steps/step-table.ts lists all steps with their types. Only an operator can call them: they are not stored functions.
 local fiber = require('fiber')
 local json = require('json')
 local leadership = require('replicaset.leadership')
 local transient_errors = require('replicaset.transient_errors')
 
-local steps = {
-    -- A refusal after which the command repeats the step on the same node.
-    RELOADING = 'It is still applying a configuration',
+-- Why a step was refused. The command repeats the step after any code but FAILED.
+local CODES = {
+    -- The step needs a writable leader.
+    NOT_LEADER = 'NOT_LEADER',
+    -- This node is still applying a configuration.
+    RELOADING = 'RELOADING',
+    -- A failover, a conflict or an unconfirmed commit has ended the step.
+    INTERRUPTED = 'INTERRUPTED',
+    FAILED = 'FAILED',
 }
 
+-- Commands of version 0.5.0 ignore the code, and repeat a step only if the message begins with "Not the leader".
+local LEGACY_RETRY_MESSAGE = 'Not the leader, or read-only'
+
+local POLL_SECONDS = 0.005
+
+local steps = {CODES = CODES}
+
+-- With 17 digits, every double keeps its exact value.
 local encoder = json.new()
 encoder.cfg({encode_number_precision = 17})
 
+-- The metatable of the errors that steps.refuse() raises.
+local Refusal = {__tostring = function(refusal) return refusal.message end}
+
+-- Ends the running step with one of CODES, and a message for the operator.
+function steps.refuse(code, message)
+    error(setmetatable({code = code, message = message}, Refusal))
+end
+
+-- True for an error of Tarantool that comes from a failover, a concurrent write or a full disk.
 local function is_transient_error(err)
     return type(err) == 'cdata' and transient_errors[err.code] ~= nil
 end
 
--- Makes a step that other nodes refuse, so that the command repeats it on the leader.
+-- Wraps a step so that only a writable leader runs it.
 function steps.on_leader(step)
     return function(argument)
-        return leadership.may_write() and step(argument) or error(leadership.NOT_LEADER, 0)
+        if not leadership.may_write() then
+            steps.refuse(CODES.NOT_LEADER, LEGACY_RETRY_MESSAGE)
+        end
+        return step(argument)
     end
 end
 
--- The same for an idempotent step with transactions. The command also repeats it after a conflict or an unconfirmed commit.
-function steps.writing(step)
+-- Wraps a step that runs transactions on the leader. The step must be idempotent: the command repeats it after a conflict or an
+-- unconfirmed commit.
+function steps.writing_on_leader(step)
     return steps.on_leader(function(argument)
-        local done, result = pcall(step, argument)
+        local ok, result = pcall(step, argument)
         box.rollback()
-        if done and result then
+        if ok then
             return result
         end
-        if is_transient_error(result) or not leadership.may_write() then
-            error(leadership.NOT_LEADER, 0)
+
+        local err = result
+        if is_transient_error(err) or not leadership.may_write() then
+            steps.refuse(CODES.INTERRUPTED, LEGACY_RETRY_MESSAGE)
         end
-        -- A table is the reply that a gateway would get.
-        if type(result) == 'table' and result.message then
-            error(result.message, 0)
+        -- Code that also serves gateways raises their reply, a table. The operator needs only its message.
+        if type(err) == 'table' and err.message then
+            error(err.message, 0)
         end
-        error(result, 0)
+        error(err, 0)
     end)
 end
 
--- Raises `problem`, a format for the `timeout` in seconds, unless the condition holds by then.
-function steps.wait_until(condition, timeout, problem)
+-- Waits until condition() is true. After `timeout` seconds, raises `message_format` with the timeout in place of its %d.
+function steps.wait_until(condition, timeout, message_format)
     local deadline = fiber.clock() + timeout
     while not condition() do
         if fiber.clock() > deadline then
-            error(problem:format(timeout), 0)
+            error(message_format:format(timeout), 0)
         end
-        fiber.sleep(0.005)
+        fiber.sleep(POLL_SECONDS)
     end
 end
 
--- `before` has the term and the writability at the start of the step. A failover can surface as any error of Tarantool or vshard.
-local function is_transient(err, before)
-    if err == leadership.NOT_LEADER or err == steps.RELOADING or is_transient_error(err) then
-        return true
+-- Returns the code for the error of a step. `at_start` has the term and the writability from before the step.
+local function classify_error(err, at_start)
+    if getmetatable(err) == Refusal then
+        return err.code
     end
-    return leadership.term() ~= before.term or leadership.may_write() ~= before.may_write
+    -- Modules outside of this folder raise this constant.
+    if err == leadership.NOT_LEADER then
+        return CODES.NOT_LEADER
+    end
+
+    -- A failover can surface as any error of Tarantool or vshard.
+    local has_leadership_changed = leadership.term() ~= at_start.term or leadership.may_write() ~= at_start.may_write
+    if has_leadership_changed or is_transient_error(err) then
+        return CODES.INTERRUPTED
+    end
+    return CODES.FAILED
 end
 
--- `name` is `module.function`, of this folder. Takes an argument, and returns {result} or {refusal, is_transient}. Both are JSON
--- in hexadecimal, which a console leaves unchanged.
-function steps.run(name, argument)
-    local module, step = name:match('^(.+)%.(.+)$')
-    local before = {term = leadership.term(), may_write = leadership.may_write()}
-    local done, result = pcall(require('records.operator.' .. module)[step], json.decode(argument:fromhex()))
-    local reply = {result = result or box.NULL}
-    if not done then
+-- Runs the step `module.function`, and returns {result} or {refusal = message, code}. A result of nil or false becomes null.
+-- The argument and the reply are JSON in hexadecimal, which a console leaves unchanged.
+function steps.run(name, encoded_argument)
+    local at_start = {term = leadership.term(), may_write = leadership.may_write()}
+    local module_name, function_name = name:match('^(.+)%.(.+)$')
+    local step = require('records.operator.' .. module_name)[function_name]
+    local argument = json.decode(encoded_argument:fromhex())
+
+    local ok, result = pcall(step, argument)
+    local reply
+    if ok then
+        reply = {result = result or box.NULL}
+    else
         box.rollback()
-        reply = {refusal = tostring(result), is_transient = is_transient(result, before)}
+        reply = {refusal = tostring(result), code = classify_error(result, at_start)}
     end
     return 'reply_' .. encoder.encode(reply):hex()
 end

@@ -1,5 +1,5 @@
 -- The step of `employee-gateway undo`, which src/admin/history/undo-plan.ts has planned: gives rows the values that they had
--- before an entry of the log. A removed row returns byte for byte, also with fields that are not declared.
+-- before an entry of the change log. A removed row is restored byte for byte, also with fields that are not declared.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local dependents = require('records.write.dependents')
@@ -7,124 +7,94 @@ local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
 local indexes = require('records.catalog.indexes')
 local log = require('records.changes.log')
-local msgpack = require('msgpack')
 local recorder = require('records.changes.recorder')
 local rejections = require('records.write.rejections')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
 local steps = require('records.operator.steps')
 local targets = require('records.write.targets')
-local values = require('records.values.values')
-local wire = require('records.values.wire')
+local undo_rows = require('records.operator.undo_rows')
 local write_pause = require('records.storage.write_pause')
 
-local CHANGED, EXPIRED, MOVED = {code = 'CHANGED'}, {code = 'EXPIRED'}, {code = 'MOVED'}
+local undo = {}
 
--- Does to a logged row what releases have done to the stored ones since. A value that cannot be converted stays, for check_values().
-local function as_of_today(space, row)
-    local changes = {}
-    for number, field in ipairs(row and not space.is_existing and space.fields or {}) do
-        if number == space.bucket_number then
-            changes[number] = buckets.of_row(space, row)
-        elseif row[number] == nil then
-            changes[number] = stamps.default_of(field)
-        elseif field.entry.is_removed then
-            changes[number] = box.NULL
-        elseif field.type.convert ~= nil then
-            changes[number] = field.type.convert(row[number])
-        end
-    end
-    return next(changes) and spaces.change(row, changes) or row
-end
+-- The row has been changed since the undo was planned.
+local CHANGED = {code = 'CHANGED'}
+-- The log no longer has the change.
+local EXPIRED = {code = 'EXPIRED'}
+-- The bucket of the row has moved between shards.
+local MOVED = {code = 'MOVED'}
 
-local function shown(field, value)
-    if value == nil then
-        value = field.default
-    end
-    return msgpack.encode(wire.value(field.type, value))
-end
+-- The last argument of constraints.is_referenced(): the engine of the spaces to search.
+local IN_VINYL = true
+local IN_MEMTX = false
 
--- {field number -> value of `wanted`} where a stored row differs from a logged one. Times that the leader sets do not count.
-local function differences(space, row, wanted)
-    local changes = {}
-    for number, field in ipairs(space.fields) do
-        local stored, value = row[number], wanted[number]
-        local is_stamp = field.is_update_time or (field.defaults_to_now and value == nil)
-        if not is_stamp and not field.is_hidden and shown(field, stored) ~= shown(field, value) then
-            changes[number] = value == nil and box.NULL or values.for_index(field, value)
-        end
-    end
-    return changes
-end
+---@class RequestedRow
+---@field space string
+---@field first integer? The number in the log of the oldest change to undo. Null if another shard has that change.
+---@field last integer The number of the newest change of the row.
+---@field finding table? With sharding: what the command has read on other shards about the keys and references of the row.
 
-local function is_same(space, row, logged)
-    return row == nil and logged == nil or row ~= nil and logged ~= nil and next(differences(space, row, logged)) == nil
-end
+---@class UndoItem The state of the undo of one row.
+---@field space table
+---@field key table The primary key.
+---@field wanted table? The row to restore. Nil if the undo removes the row.
+---@field expected table? The row that must be stored now. Nil if it must be absent.
+---@field known table? {field -> whether the referenced row exists}, for the references that were checked before the transaction.
+---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
+---@field stored table? The row that the transaction has found.
+---@field written table? The row that the transaction has written.
+---@field rejection table? Why the row stays as it is.
 
--- `given` is {space, first, last, finding}: the numbers of the oldest change to undo, unless another shard has it, and of
--- the newest of its row; with sharding, what write/targets.lua needs. Returns an item, with a `rejection` if its row stays.
-local function prepare(given, catalog, hold)
-    if given.first == nil then
+-- Reads the logged rows, and makes the checks that cannot run in the transaction, because they need another engine or shard.
+---@param requested RequestedRow
+---@param hold_bucket function Keeps a bucket on this shard. Returns nil if the shard does not have the bucket.
+---@return UndoItem
+local function prepare_item(requested, catalog, hold_bucket)
+    if requested.first == nil then
         return {rejection = MOVED}
     end
-    local space = catalog:find(given.space)
-    local first, last = log.exact_rows(space.name, given.first), log.exact_rows(space.name, given.last)
-    if first == nil or last == nil or space.write_obstacle ~= nil then
-        return {rejection = space.write_obstacle and rejections.invalid(space.write_obstacle) or EXPIRED}
+
+    local space = catalog:find(requested.space)
+    local first = log.exact_rows(space.name, requested.first)
+    local last = log.exact_rows(space.name, requested.last)
+    if space.write_obstacle ~= nil then
+        return {rejection = rejections.invalid(space.write_obstacle)}
+    elseif first == nil or last == nil then
+        return {rejection = EXPIRED}
     end
+
     local item = {space = space, wanted = first.previous, expected = last.row}
     item.key = space.key_definition:extract_key(first.previous or first.row)
     item.known = constraints.look_ahead(space, item.wanted or {})
-    item.is_referenced = item.wanted == nil and constraints.is_referenced(space, item.key, true)
+    item.is_referenced = item.wanted == nil and constraints.is_referenced(space, item.key, IN_VINYL)
+
     if buckets.is_on() then
+        -- pairs() skips a row that is nil.
         for _, row in pairs({item.wanted, item.expected}) do
-            item.rejection = not hold(buckets.of_values(space, row)) and MOVED or item.rejection
+            if not hold_bucket(buckets.of_values(space, row)) then
+                item.rejection = MOVED
+            end
         end
-        targets.prepare({space = space, write = item, values = item.wanted or {}}, given.finding, hold)
+        -- Adds the finding to the item.
+        targets.prepare({space = space, write = item, values = item.wanted or {}}, requested.finding, hold_bucket)
     end
     return item
 end
 
--- Why a client could not write this value today, or nil. A field that is not declared has only its type.
-local function find_problem(field, value)
-    if not field.is_hidden then
-        return (values.check(field, wire.value(field.type, value)))
-    elseif value ~= nil and field.type.convert ~= nil and not field.type.has(value) then
-        return 'must be of type ' .. field.type_name
+-- Stores the wanted values, and sets `item.written`. Returns the written row, or nil and a rejection.
+local function write_wanted_row(space, item)
+    local row = item.wanted
+    local changes
+    if item.stored then
+        changes = undo_rows.find_changes(space, item.stored, item.wanted)
+        row = spaces.change(item.stored, changes)
     end
-    return nil
-end
+    local new_timestamps = stamps.advance(space, row, {})
+    row = spaces.change(row, new_timestamps)
+    row = undo_rows.migrate(space, row)
 
--- Returns a rejection for the first invalid value that the undo writes, or nil. `changes` is nil for a row that returns. As in any
--- update, the values that stay are not checked.
-local function check_values(space, row, changes)
-    for number, field in ipairs(space.fields) do
-        local is_written = changes == nil or type(changes[number]) ~= 'nil'
-        local problem = is_written and number ~= space.bucket_number and find_problem(field, row[number])
-        if problem then
-            return rejections.invalid(('its former %s no longer fits the declaration: it %s'):format(field.name, problem))
-        end
-    end
-    return nil
-end
-
--- Returns true, or nil and a rejection.
-local function put_back(space, item)
-    local stored = indexes.get(space.name, item.key)
-    item.stored, item.written = stored, nil
-    if is_same(space, stored, item.wanted) then
-        return true
-    elseif not is_same(space, stored, item.expected) then
-        return nil, CHANGED
-    elseif item.wanted == nil then
-        dependents.delete(space, stored)
-        -- A trigger can keep the row.
-        return indexes.get(space.name, item.key) == nil or nil
-    end
-    local changes = stored and differences(space, stored, item.wanted)
-    local row = stored and spaces.change(stored, changes) or item.wanted
-    row = as_of_today(space, spaces.change(row, stamps.advance(space, row, {})))
-    local rejection = check_values(space, row, changes) or constraints.check_indexes(space, row, stored)
+    local rejection = undo_rows.check_values(space, row, changes) or constraints.check_indexes(space, row, item.stored)
     if rejection ~= nil then
         return nil, rejection
     end
@@ -132,32 +102,65 @@ local function put_back(space, item)
     return item.written
 end
 
+-- Writes or removes the row of an item. Returns a true value; or nil and a rejection; or only nil if a trigger has skipped the write.
+local function restore_row(space, item)
+    item.stored = indexes.get(space.name, item.key)
+    item.written = nil
+
+    if undo_rows.is_same(space, item.stored, item.wanted) then
+        return true
+    elseif not undo_rows.is_same(space, item.stored, item.expected) then
+        return nil, CHANGED
+    elseif item.wanted ~= nil then
+        return write_wanted_row(space, item)
+    end
+
+    dependents.delete(space, item.stored)
+    local is_kept_by_trigger = indexes.get(space.name, item.key) ~= nil
+    if is_kept_by_trigger then
+        return nil
+    end
+    return true
+end
+
+-- Returns a rejection if the written row refers to a missing row, or if the removed row is still referenced. Otherwise returns nil.
 local function check_references(item)
     if item.written ~= nil then
         return constraints.check_references(item.space, item.written, item.stored, item.known)
     end
-    local is_removed = item.wanted == nil and item.stored ~= nil
-    local user = is_removed and (item.is_referenced or constraints.is_referenced(item.space, item.key, false))
-    return user and rejections.in_use(item.space, nil, user) or nil
+
+    local was_removed = item.wanted == nil and item.stored ~= nil
+    if not was_removed then
+        return nil
+    end
+    local referring_space = item.is_referenced or constraints.is_referenced(item.space, item.key, IN_MEMTX)
+    if referring_space then
+        return rejections.in_use(item.space, nil, referring_space)
+    end
+    return nil
 end
 
--- One transaction. References are checked last, so rows can refer to each other. If a row fails, it returns false without a
--- commit: the others must be checked again without it.
-local function attempt(items)
+-- Restores all items without a rejection in one transaction, and returns true. If an item fails, sets its rejection, rolls back and
+-- returns false: the other items must then be checked again without that item.
+local function try_transaction(items)
     local is_valid = true
     local transaction = recorder.begin({box.session.user(), 'undo'})
     for _, item in ipairs(items) do
         if item.rejection == nil then
-            item.rejection = select(2, rejections.catch(put_back, item.space, item))
-            is_valid = is_valid and item.rejection == nil
+            local _, rejection = rejections.catch(restore_row, item.space, item)
+            item.rejection = rejection
+            is_valid = is_valid and rejection == nil
         end
     end
+
+    -- References are checked after all writes, so that restored rows can refer to each other.
     for _, item in ipairs(items) do
         if item.rejection == nil then
             item.rejection = check_references(item)
             is_valid = is_valid and item.rejection == nil
         end
     end
+
     if is_valid then
         recorder.commit(transaction)
     else
@@ -166,33 +169,46 @@ local function attempt(items)
     return is_valid
 end
 
-local function apply(request, held)
-    local function hold(bucket)
-        held[bucket] = held[bucket] or buckets.hold(bucket) or nil
-        return held[bucket]
+local function restore_rows(request, hold_bucket)
+    local items = {}
+    for i, requested in ipairs(request.rows) do
+        -- Waits while the schema of the space is being changed. That can replace the catalog, so it is looked up again.
+        local stored_name = spaces.catalog(request.hash).stored_names[requested.space]
+        write_pause.wait(stored_name)
+        items[i] = prepare_item(requested, spaces.catalog(request.hash), hold_bucket)
     end
-    local items, results = {}, {}
-    for i, given in ipairs(request.rows) do
-        write_pause.wait(spaces.catalog(request.hash).stored_names[given.space])
-        items[i] = prepare(given, spaces.catalog(request.hash), hold)
-    end
-    while not attempt(items) do
+
+    -- The loop ends, because each failed transaction rejects at least one more item.
+    while not try_transaction(items) do
         fiber.yield()
     end
+
+    local results = {}
     for i, item in ipairs(items) do
         results[i] = item.rejection or box.NULL
     end
     return results
 end
 
-return {
-    -- `request` is {hash, rows}. Returns for each row null, or why it stays as it is. Idempotent.
-    apply = steps.writing(function(request)
-        local held = {}
-        return fibers.finally(function()
-            for bucket in pairs(held) do
-                buckets.release(bucket)
-            end
-        end, apply, request, held)
-    end),
-}
+-- Restores `request.rows`, a list of RequestedRow. `request.hash` selects the version of config.yaml that the command has.
+-- Returns for each row null, or the rejection that keeps it as it is. Idempotent.
+undo.apply = steps.writing_on_leader(function(request)
+    local held_buckets = {}
+
+    local function hold_bucket(bucket)
+        if not held_buckets[bucket] then
+            held_buckets[bucket] = buckets.hold(bucket) or nil
+        end
+        return held_buckets[bucket]
+    end
+
+    local function release_buckets()
+        for bucket in pairs(held_buckets) do
+            buckets.release(bucket)
+        end
+    end
+
+    return fibers.finally(release_buckets, restore_rows, request, hold_bucket)
+end)
+
+return undo

@@ -1,0 +1,264 @@
+-- Plans what the release of a new config.yaml would do to one space of this project, for operator/plan.lua. Changes no data.
+--
+-- `space` is the newly declared space, bound to what is stored (catalog/binding.lua). Its `name` is the name in Tarantool, `listed`
+-- has the declared fields, and `fields` has a field for each stored position, with `is_hidden` if that field is not declared.
+-- The `entry` of a field is its entry in the stored format, or nil if the field is new.
+-- The functions append to the lists of `plan`: `steps`, `warnings`, and the `obstacles` that prevent the release.
+local agreement = require('records.schema.agreement')
+local alterations = require('records.schema.alterations')
+local catalog = require('records.catalog.catalog')
+local contradictions = require('records.schema.contradictions')
+local estimates = require('records.operator.estimates')
+local format_changes = require('records.schema.format_changes')
+local fun = require('fun')
+local layout = require('records.catalog.layout')
+local problems = require('records.declaration.problems')
+local spaces = require('records.catalog.spaces')
+local word_indexes = require('records.catalog.word_indexes')
+
+local space_plan = {}
+
+local FIELD_NOT_DECLARED = 'spaces.%s: %s is no longer declared, and keeps its values. '
+    .. 'To rename it, add "renamed_from: %s" to the new field. To erase its values, add "removed: [%s]" to the space'
+
+-- The last argument of catalog.conflicts(). A changed type is no conflict for a plan, because the release converts the values.
+local IGNORE_TYPES = true
+
+---@class Change
+---@field text string What the change does.
+---@field number integer? The position of the changed field. Nil for a change of the whole space.
+---@field stage integer? When the change may run: schema/agreement.lua. By default at once.
+---@field work string? What the change does with each row. With 'pause', writes wait until it is done.
+---@field index_numbers integer[]? The positions of the fields of a new index.
+---@field refuses_older_gateways boolean? True if nodes then refuse some writes that the former file allowed.
+---@field find_obstacle function? Returns a message about the rows that prevent the change, or nil.
+
+local function is_created(space)
+    local box_space = box.space[space.name]
+    return box_space ~= nil and box_space.index[0] ~= nil
+end
+
+-- Returns the space as the running config.yaml declares it; without fields if that file lacks the space.
+local function find_running_space(space)
+    return spaces.declared()[space.name] or {declared_name = space.declared_name, fields = {}}
+end
+
+-- Appends a message about the field at a position to a list. Does nothing without a message.
+local function add_problem(list, space, number, message)
+    if message then
+        table.insert(list, problems.text(problems.new(space, number, message)))
+    end
+end
+
+-- Returns `space.field` if a declared field has the position, and otherwise the name of the space.
+local function format_subject(space, number)
+    local field = number and space.fields[number]
+    if field and not field.is_hidden then
+        return space.declared_name .. '.' .. field.name
+    end
+    return space.declared_name
+end
+
+---@param change Change
+local function add_step(plan, space, change)
+    local step = {
+        subject = format_subject(space, change.number),
+        text = change.text,
+        stage = change.stage or agreement.AT_ONCE,
+        work = change.work,
+        rows = 0,
+        refuses_older_gateways = change.refuses_older_gateways,
+    }
+    if change.work == 'pause' and plan.is_measured then
+        step.estimate = estimates.measure(space, change.index_numbers)
+    end
+    if is_created(space) then
+        step.rows = box.space[space.name]:len()
+    end
+    table.insert(plan.steps, step)
+
+    if change.find_obstacle then
+        add_problem(plan.obstacles, space, change.number, change.find_obstacle())
+    end
+end
+
+-- Plans the fields that schema/space_schema.lua would add.
+local function plan_new_fields(plan, space)
+    local new_fields = fun.filter(function(field) return field.entry == nil end, space.listed):totable()
+    local format_work = 'pause'
+    if #new_fields > 0 and plan.is_measured then
+        local can_avoid_pause, reason = format_changes.can_add_checked(box.space[space.name])
+        if can_avoid_pause then
+            format_work = 'scan'
+        elseif reason ~= nil then
+            table.insert(plan.warnings, ('%s: writes wait for its new fields, because %s'):format(space.declared_name, reason))
+        end
+    end
+
+    for _, field in ipairs(new_fields) do
+        local needs_backfill = field.defaults_to_now or (field.has_default and field.is_indexed)
+        local is_required = not layout.entry_of(field).is_nullable
+        local work = needs_backfill and 'rewrite' or format_work
+        add_step(plan, space, {number = field.number, text = 'add the field', work = work, refuses_older_gateways = is_required})
+    end
+end
+
+-- Plans the indexes that schema/space_schema.lua would build.
+local function plan_new_indexes(plan, space)
+    local box_space = box.space[space.name]
+    local function is_missing(index)
+        return layout.find_index(box_space, index) == nil
+    end
+
+    local missing = fun.filter(is_missing, layout.indexes_of(space)):totable()
+    if #missing > 0 and format_changes.delays_indexes(box_space) then
+        add_step(plan, space, {text = 'store the types of added fields', work = 'pause'})
+    end
+    for _, index in ipairs(missing) do
+        add_step(plan, space, {text = 'build the index ' .. index.name, work = 'pause', index_numbers = index.numbers})
+    end
+end
+
+-- Plans the full-text indexes that schema/word_schema.lua would drop and build.
+local function plan_word_index(plan, space)
+    local wanted_name = word_indexes.define(space)
+    local has_wanted_index = false
+    for _, index in ipairs(word_indexes.all()[space.name] or {}) do
+        if index.name == wanted_name then
+            has_wanted_index = true
+        else
+            add_step(plan, space, {stage = agreement.ALL_AGREE, text = 'drop the former index of words'})
+        end
+    end
+
+    if wanted_name ~= nil and not has_wanted_index then
+        add_step(plan, space, {text = 'build the index of words', work = 'words'})
+    end
+end
+
+-- True if the field is already stored, with a type that fits its declaration.
+local function is_stored(field)
+    return field.entry ~= nil and not field.is_incompatible
+end
+
+-- True if the field is an enum that forbids a value which the running declaration allows.
+local function narrows_enum(field, running_field)
+    if field.values == nil then
+        return false
+    elseif running_field == nil or running_field.values == nil then
+        return true
+    end
+    return fun.any(function(value) return not field.has_value[value] end, running_field.values)
+end
+
+-- Checks the stored values against a new enum or reference. A value outside an enum could not be read, so it is an obstacle.
+-- A row with a dangling reference can stay, so it is only a warning.
+local function plan_field_constraints(plan, space, field, running_field)
+    if narrows_enum(field, running_field) then
+        add_step(plan, space, {number = field.number, text = 'check its values', work = 'scan', refuses_older_gateways = true})
+        add_problem(plan.obstacles, space, field.number, contradictions.in_values(space, field))
+    end
+
+    local has_new_reference = field.references ~= nil and field.references ~= field.entry.references
+    if has_new_reference then
+        add_step(plan, space, {number = field.number, text = 'check its references', work = 'scan'})
+        if box.space[field.references] ~= nil then
+            add_problem(plan.warnings, space, field.number, contradictions.in_reference(space, field))
+        end
+    end
+end
+
+-- Checks the stored rows against all new constraints. Duplicates in a new unique key can stay, so they are only a warning.
+local function plan_constraints(plan, space)
+    local box_space = box.space[space.name]
+    local running = find_running_space(space)
+    for _, field in ipairs(space.listed) do
+        if is_stored(field) then
+            plan_field_constraints(plan, space, field, running.fields[field.number])
+        end
+    end
+
+    for _, fields in ipairs(space.unique) do
+        if fun.all(is_stored, fields) and layout.find_index(box_space, layout.unique_index(fields)) == nil then
+            add_problem(plan.warnings, space, fields[1].number, contradictions.in_unique_by_scan(space, fields))
+        end
+    end
+end
+
+-- Warns of the fields that the new file leaves out without removing them, which is often a rename without `renamed_from`.
+local function warn_of_hidden_fields(plan, space)
+    -- A namesake is a stored field that has the new name of a renamed field. The release removes the namesake.
+    local is_namesake = {}
+    for _, field in ipairs(space.listed) do
+        if field.namesake ~= nil then
+            is_namesake[field.namesake] = true
+        end
+    end
+
+    local running = find_running_space(space)
+    for number, field in ipairs(space.fields) do
+        local running_field = running.fields[number]
+        local becomes_hidden = field.is_hidden and running_field ~= nil and not running_field.is_hidden
+        if becomes_hidden and not is_namesake[number] and not alterations.is_removed(space, number) then
+            local name = running_field.name
+            table.insert(plan.warnings, FIELD_NOT_DECLARED:format(space.declared_name, name, name, name))
+        end
+    end
+end
+
+-- Finds renames by comparing the two declarations. The stored format keeps every former name, so it would not show a rollback.
+local function plan_renames(plan, space)
+    local running = find_running_space(space)
+    if running.declared_name ~= space.declared_name then
+        add_step(plan, space, {text = ('rename %s to %s'):format(running.declared_name, space.declared_name)})
+    end
+
+    for _, field in ipairs(space.listed) do
+        local running_field = field.entry and running.fields[field.number]
+        if running_field and running_field.is_hidden then
+            add_step(plan, space, {number = field.number, text = 'show its stored values again'})
+        elseif running_field and running_field.name ~= field.name then
+            add_step(plan, space, {number = field.number, text = ('rename %s to %s'):format(running_field.name, field.name)})
+        end
+    end
+end
+
+-- Plans the changes that schema/alterations.lua would make to what is already stored.
+local function plan_alterations(plan, space, changes)
+    for _, change in ipairs(changes) do
+        -- plan_renames() covers the changes that only record a name.
+        if not change.is_name then
+            add_step(plan, space, change)
+        end
+        -- Some changes have a second pass, when all gateways have the file.
+        if change.next_text ~= nil then
+            add_step(plan, space, {stage = agreement.ALL_AGREE, number = change.number, work = change.work, text = change.next_text})
+        end
+    end
+end
+
+-- Adds all changes of a space to the plan. `catalogs_in_use` has the spaces of each config.yaml that is still served.
+function space_plan.add(plan, space, catalogs_in_use)
+    local changes = alterations.of(space, catalogs_in_use)
+    local is_recreated = changes[1] ~= nil and changes[1].is_drop
+    if not is_recreated then
+        for _, conflict in ipairs(catalog.conflicts(space, IGNORE_TYPES)) do
+            table.insert(plan.obstacles, problems.text(conflict))
+        end
+    end
+
+    plan_renames(plan, space)
+    plan_alterations(plan, space, changes)
+
+    if is_recreated or not is_created(space) then
+        add_step(plan, space, {text = 'create the space'})
+    elseif #catalog.conflicts(space, IGNORE_TYPES) == 0 then
+        plan_new_fields(plan, space)
+        plan_new_indexes(plan, space)
+        plan_word_index(plan, space)
+        plan_constraints(plan, space)
+        warn_of_hidden_fields(plan, space)
+    end
+end
+
+return space_plan

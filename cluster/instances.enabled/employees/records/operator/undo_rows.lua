@@ -1,0 +1,105 @@
+-- Compares and converts rows from the change log, for operator/undo.lua. A logged row can be older than the current declaration of
+-- its space in config.yaml. A field with `is_hidden` is stored, but not declared. `changes` is always {field number -> new value},
+-- where box.NULL clears a field.
+local buckets = require('records.catalog.buckets')
+local msgpack = require('msgpack')
+local rejections = require('records.write.rejections')
+local spaces = require('records.catalog.spaces')
+local stamps = require('records.values.stamps')
+local values = require('records.values.values')
+local wire = require('records.values.wire')
+
+local undo_rows = {}
+
+-- Returns a logged row with the migrations that the stored rows have had since: its bucket, defaults, erased fields and new types.
+-- A value that cannot be converted stays, and check_values() rejects it.
+function undo_rows.migrate(space, row)
+    -- An "existing" space belongs to another program, and is never migrated.
+    if not row or space.is_existing then
+        return row
+    end
+
+    local changes = {}
+    for number, field in ipairs(space.fields) do
+        if number == space.bucket_number then
+            changes[number] = buckets.of_row(space, row)
+        elseif row[number] == nil then
+            changes[number] = stamps.default_of(field)
+        elseif field.entry.is_removed then
+            changes[number] = box.NULL
+        elseif field.type.convert ~= nil then
+            changes[number] = field.type.convert(row[number])
+        end
+    end
+
+    if next(changes) == nil then
+        return row
+    end
+    return spaces.change(row, changes)
+end
+
+-- Encodes a value as a client would get it, so that values of any type can be compared as strings.
+local function encode_for_comparison(field, value)
+    if value == nil then
+        value = field.default
+    end
+    return msgpack.encode(wire.value(field.type, value))
+end
+
+-- Returns the changes that turn a stored row into a logged row. Ignores hidden fields, and timestamps that the leader sets.
+function undo_rows.find_changes(space, stored, logged)
+    local changes = {}
+    for number, field in ipairs(space.fields) do
+        local value = logged[number]
+        local is_set_by_leader = field.is_update_time or (field.defaults_to_now and value == nil)
+        local is_compared = not is_set_by_leader and not field.is_hidden
+        if is_compared and encode_for_comparison(field, stored[number]) ~= encode_for_comparison(field, value) then
+            if value == nil then
+                changes[number] = box.NULL
+            else
+                changes[number] = values.for_index(field, value)
+            end
+        end
+    end
+    return changes
+end
+
+-- True if both rows are nil, or if find_changes() finds no difference.
+function undo_rows.is_same(space, stored, logged)
+    if stored == nil or logged == nil then
+        return stored == nil and logged == nil
+    end
+    return next(undo_rows.find_changes(space, stored, logged)) == nil
+end
+
+-- Returns why a client could not write this value now, or nil. In a hidden field, only the type is checked.
+local function find_problem(field, value)
+    if not field.is_hidden then
+        local problem = values.check(field, wire.value(field.type, value))
+        return problem
+    end
+
+    local has_changed_type = field.type.convert ~= nil
+    if value ~= nil and has_changed_type and not field.type.has(value) then
+        return 'must be of type ' .. field.type_name
+    end
+    return nil
+end
+
+-- Returns a rejection for the first invalid value that the undo writes, or nil. As in any update, only the fields in `changes` are
+-- checked. `changes` is nil for a removed row that is inserted again: then all fields are checked.
+function undo_rows.check_values(space, row, changes)
+    for number, field in ipairs(space.fields) do
+        -- type() tells box.NULL from nil, which == does not.
+        local is_written = changes == nil or type(changes[number]) ~= 'nil'
+        if is_written and number ~= space.bucket_number then
+            local problem = find_problem(field, row[number])
+            if problem then
+                return rejections.invalid(('its former %s no longer fits the declaration: it %s'):format(field.name, problem))
+            end
+        end
+    end
+    return nil
+end
+
+return undo_rows

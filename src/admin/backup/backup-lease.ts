@@ -1,0 +1,103 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { OperatorError } from '../../base/errors.js';
+import type { NodeSteps } from '../node-steps.js';
+import type { NodeStepArguments, NodeStepName, NodeStepResult } from '../steps/step-table.js';
+
+type Shard = NodeSteps['shards']['all'][number];
+
+/** A tenth of the time after which records/operator/backup.lua lets a lease expire. */
+const renewalIntervalMs = 1_000;
+
+/** The node has failed, has stopped leading, or has let the lease expire. The backup must begin again. */
+export class LostLeaseError extends OperatorError {}
+
+/**
+ * The hold of a backup on the leader of one shard: the leader moves no buckets to other shards, and keeps the files of its snapshot.
+ * The lease is renewed in the background until `end`, so it expires if the command crashes. Calls to the leader reject with
+ * LostLeaseError if the lease is lost.
+ */
+export class BackupLease {
+  readonly shardName: string;
+  /** The leader that has granted the lease. */
+  readonly node: string;
+  readonly #nodes: NodeSteps;
+  readonly #id: string;
+  readonly #ended = new AbortController();
+  #renewals: Promise<void> = Promise.resolve();
+
+  private constructor(nodes: NodeSteps, lease: { id: string; node: string; shardName: string }) {
+    this.shardName = lease.shardName;
+    this.node = lease.node;
+    this.#nodes = nodes;
+    this.#id = lease.id;
+  }
+
+  /** Takes a lease for the backup with this id, and starts renewing it. */
+  static async acquire(nodes: NodeSteps, shard: Shard, id: string): Promise<BackupLease> {
+    const { node } = await nodes.onLeader(shard, 'backup.begin', { id });
+    const lease = new BackupLease(nodes, { id, node, shardName: shard.name });
+    lease.#renewals = lease.#renewUntilEnded();
+    return lease;
+  }
+
+  /** Waits for the moves of buckets that had begun before the lease. */
+  async waitForBucketMoves(): Promise<void> {
+    await this.#run('backup.wait_for_moves', { id: this.#id });
+  }
+
+  writeSnapshot() {
+    return this.#run('backup.snapshot', { id: this.#id });
+  }
+
+  /** Lets buckets move again. The leader still keeps the files. */
+  async releaseBuckets(): Promise<void> {
+    await this.#run('backup.release_buckets', { id: this.#id });
+  }
+
+  /** Yields a file of the snapshot in chunks. */
+  async *readFile(name: string): AsyncGenerator<Buffer> {
+    let offset = 0;
+    for (;;) {
+      const encoded = await this.#run('backup.read', { id: this.#id, name, offset });
+      const chunk = Buffer.from(encoded, 'base64url');
+      if (chunk.length === 0) return;
+      offset += chunk.length;
+      yield chunk;
+    }
+  }
+
+  /** Stops the renewals, and gives the lease back. Never rejects. */
+  async end(): Promise<void> {
+    this.#ended.abort();
+    await this.#renewals;
+    await this.#runIgnoringFailure('backup.finish');
+  }
+
+  async #renewUntilEnded(): Promise<void> {
+    const { signal } = this.#ended;
+    for (;;) {
+      // The delay rejects only when the lease is ended.
+      await delay(renewalIntervalMs, undefined, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      await this.#runIgnoringFailure('backup.renew');
+    }
+  }
+
+  /** Runs a step whose failure needs no handling, because the lease then expires by itself. */
+  async #runIgnoringFailure(step: 'backup.renew' | 'backup.finish'): Promise<void> {
+    await this.#nodes.tryOnNode(this.node, step, { id: this.#id }).catch(() => {});
+  }
+
+  async #run<Name extends NodeStepName>(
+    step: Name,
+    ...args: NodeStepArguments<Name>
+  ): Promise<NonNullable<NodeStepResult<Name>>> {
+    const result = await this.#nodes.tryOnNode(this.node, step, ...args);
+    // Undefined means that the call was interrupted, and null that the node no longer has the lease or the leadership.
+    if (result == null)
+      throw new LostLeaseError(`${this.node} has failed or stopped leading`, [
+        'run check, and repeat the backup',
+      ]);
+    return result;
+  }
+}

@@ -1,0 +1,86 @@
+import { OperatorError } from '../../base/errors.js';
+import { nodesOf } from '../../shards/observed-shards.js';
+import type { NodeSteps } from '../node-steps.js';
+
+/** A reload takes milliseconds, unless it stores a user on a leader that has lost its quorum. */
+const reloadTimeoutMs = 10_000;
+/** The time of two polls. For this long after a reload, the known status of a node can still be from before the reload. */
+const statusDelayMs = 2_000;
+
+/**
+ * Makes the nodes read a new config.yaml from their hosts, and tells which nodes and gateways still have another file. A file is
+ * identified by the hash of its declaration: the spaces that it declares.
+ */
+export class ConfigRollout {
+  readonly #nodes: NodeSteps;
+  readonly #hash: string;
+  /** The time at which each node has read the file, by the name of the node. */
+  readonly #reloadedAt = new Map<string, number>();
+
+  constructor(nodes: NodeSteps, hash: string) {
+    this.#nodes = nodes;
+    this.#hash = hash;
+  }
+
+  hasReloaded(node: string): boolean {
+    return this.#reloadedAt.has(node);
+  }
+
+  /** Returns the names of the nodes that have not read the file. */
+  listOutdatedNodes(): readonly string[] {
+    const names = nodesOf(this.#nodes.shards).map(({ name }) => name);
+    return names.filter((name) => !this.hasReloaded(name));
+  }
+
+  /** Returns the hashes of the other declarations that gateways still serve, as the reachable nodes report them. */
+  listOutdatedGatewayHashes(): readonly string[] {
+    const servedHashes = new Set<string>();
+    for (const { reach, status } of nodesOf(this.#nodes.shards)) {
+      const declaration = status?.declaration;
+      if (reach !== 'reachable' || declaration === undefined) continue;
+
+      // A node has a flag for the gateways with its own hash, and a list of all other hashes.
+      if (declaration.hasGateways === true) servedHashes.add(declaration.hash);
+      for (const hash of declaration.ofGateways) servedHashes.add(hash);
+    }
+    servedHashes.delete(this.#hash);
+    return [...servedHashes];
+  }
+
+  /** Tries once to reload each outdated node. Rejects with OperatorError if a host has another file. */
+  async reloadOutdatedNodes(): Promise<void> {
+    this.#forgetRevertedNodes();
+
+    const leaders = this.#nodes.shards.all.map(({ replicaSet }) => replicaSet.view.leader);
+    const outdated = this.listOutdatedNodes();
+    const outdatedFollowers = outdated.filter((name) => !leaders.includes(name));
+    const outdatedLeaders = outdated.filter((name) => leaders.includes(name));
+    // The leaders reload last, so that no space changes if the host of a follower lacks the file.
+    for (const name of [...outdatedFollowers, ...outdatedLeaders]) await this.#reload(name);
+  }
+
+  /** Marks the nodes as outdated again that have restarted with another file since their reload. */
+  #forgetRevertedNodes(): void {
+    for (const { name, reach, status } of nodesOf(this.#nodes.shards)) {
+      const reloadedAt = this.#reloadedAt.get(name);
+      if (reloadedAt === undefined || reach !== 'reachable') continue;
+
+      const isStatusCurrent = performance.now() > reloadedAt + statusDelayMs;
+      if (isStatusCurrent && status?.declaration?.hash !== this.#hash) this.#reloadedAt.delete(name);
+    }
+  }
+
+  /** Reloads one node. A node that does not reply with a hash stays outdated. */
+  async #reload(node: string): Promise<void> {
+    const loadedHash = await this.#nodes.tryWithTimeout(
+      { node, timeoutMs: reloadTimeoutMs },
+      'release.reload',
+    );
+    if (loadedHash == null) return;
+    if (loadedHash !== this.#hash)
+      throw new OperatorError(`${node} has read the declaration ${loadedHash}, not ${this.#hash}`, [
+        'put this config.yaml on its host, and release it again',
+      ]);
+    this.#reloadedAt.set(node, performance.now());
+  }
+}

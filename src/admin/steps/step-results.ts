@@ -1,0 +1,99 @@
+import { z } from 'zod';
+
+/* The schemas of the larger results in step-table.ts. The keys are those of the Lua modules in records/operator. */
+
+/** One change to the stored spaces that the release of a new config.yaml would make. */
+const plannedStepSchema = z.object({
+  /** The space or field that changes, such as `employees.email`. */
+  subject: z.string(),
+  text: z.string(),
+  /** When the change may run: a value of `releaseStages`. */
+  stage: z.number(),
+  /** What the change does with each row. Absent if it touches no rows. */
+  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words']).optional(),
+  /** The number of rows in the space. */
+  rows: z.number(),
+  /** True if the nodes then refuse some writes that the former config.yaml allowed. */
+  refuses_older_gateways: z.boolean().default(false),
+  /** The cost, measured on the leader. Present only if writes must wait, and the space is not small. */
+  estimate: z
+    .object({ seconds: z.number(), temporary_bytes: z.number(), index_bytes: z.number().optional() })
+    .optional(),
+});
+export type PlannedStep = z.output<typeof plannedStepSchema>;
+
+/** How a declared space maps to a space of Tarantool, where a rename leaves the first names in place. */
+export const spaceLayoutSchema = z.object({
+  name: z.string(),
+  stored_name: z.string(),
+  /** The fields in their stored order. A field that is not declared has no `name`. */
+  fields: z.array(
+    z.object({ name: z.string().optional(), stored_name: z.string(), type: z.string(), is_new: z.boolean() }),
+  ),
+});
+export type StoredSpaceLayout = z.output<typeof spaceLayoutSchema>;
+
+/** What a release would do on one shard. */
+export const shardPlanSchema = z.object({
+  steps: z.array(plannedStepSchema),
+  /** The problems that prevent the release. */
+  obstacles: z.array(z.string()),
+  warnings: z.array(z.string()),
+  layouts: z.array(spaceLayoutSchema),
+  /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. */
+  current: z.unknown(),
+});
+
+/** The last write of a node: its replica id, and its log sequence number. */
+export const walPositionSchema = z.object({ id: z.number(), lsn: z.number() });
+export type WalPosition = z.output<typeof walPositionSchema>;
+
+/** How far a leader has applied its config.yaml. */
+export const releaseProgressSchema = z.object({
+  /** The hash of the spaces that the file declares. */
+  hash: z.string(),
+  /** True if the leader has added all spaces, fields and indexes that it can. */
+  is_ensured: z.boolean(),
+  /** True from the first change of a release to the last. */
+  is_changing: z.boolean(),
+  /** The latest stage whose changes may run now. */
+  stage: z.number(),
+  /** The changes that are not done. */
+  remaining: z.array(
+    z.object({ stage: z.number(), text: z.string(), has_failed: z.boolean().default(false) }),
+  ),
+  problems: z.array(z.string()),
+  /** The problems that keep a space from being served completely. */
+  obstacles: z.array(z.string()),
+  position: walPositionSchema,
+});
+
+/** A node that is registered in a replica set. Tarantool 2.6 knows no `name` for a node that config.yaml lacks. */
+export const registeredMemberSchema = z.object({
+  id: z.number(),
+  uuid: z.string(),
+  name: z.string().nullish(),
+  /** True if the member replicates with the node that has replied. */
+  is_running: z.boolean(),
+});
+export type RegisteredMember = z.output<typeof registeredMemberSchema>;
+
+/** A snapshot that a leader has written for a backup. */
+export const leaderSnapshotSchema = z.object({
+  /** Seconds since 1970, by the clock of the leader. */
+  time: z.number(),
+  files: z.array(z.string()),
+  /** The name or id of the index by which vshard finds the rows of a bucket. */
+  shardIndex: z.union([z.string(), z.number()]),
+});
+
+/** Why an undo has left a row as it is. */
+export const undoRejectionSchema = z.object({
+  code: z.string(),
+  /** The fields at fault, always as a list. The node sends nothing, one name, or the names of a unique key. */
+  field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
+  message: z.string().optional(),
+  /** The space whose rows refer to the row. */
+  referrer: z.string().optional(),
+});
+export type UndoRejection = z.output<typeof undoRejectionSchema>;

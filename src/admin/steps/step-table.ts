@@ -1,0 +1,110 @@
+import { z } from 'zod';
+import type { Id } from '../../records/model/ids.js';
+import type { Finding } from '../../records/protocol/writes.js';
+import { parseAs } from '../../tarantool/node-status.js';
+import {
+  leaderSnapshotSchema,
+  registeredMemberSchema,
+  releaseProgressSchema,
+  shardPlanSchema,
+  undoRejectionSchema,
+  walPositionSchema,
+  type WalPosition,
+} from './step-results.js';
+
+/*
+ * A step is a Lua function that a command such as `release` or `backup` runs on a node. Its name is `module.function`, with a module
+ * of the Lua folder records/operator. test/cluster/admin/step-protocol.test.ts compares this table with those modules.
+ */
+
+interface BackupRequest {
+  /** Identifies one run of the command `backup`. */
+  readonly id: string;
+}
+
+interface ErasureRequest {
+  /** The hash of the declaration in which the space has this name. */
+  readonly hash: string | undefined;
+  readonly space: string;
+  readonly ids: readonly Id[];
+}
+
+interface UndoRequest {
+  /** The hash of the declaration in which the spaces have these names. */
+  readonly hash: string | undefined;
+  readonly rows: readonly {
+    readonly space: string;
+    /** The number in the change log of the oldest change to undo. Null if another shard has that change. */
+    readonly first: number | null;
+    /** The number of the newest change of the row. */
+    readonly last: number;
+    /** What other shards know about the keys and references of the row. Undefined without sharding. */
+    readonly finding: Finding | undefined;
+  }[];
+}
+
+/** Declares the type of an argument. Only the compiler checks it. */
+const takes = <Argument>() => z.custom<[argument: Argument]>();
+const takesNothing = z.custom<[]>();
+
+/** The result of a step that only reports its success. */
+const success = z.literal(true);
+
+/** All steps, each with the type of its argument and the parser of its result. */
+export const stepTable = {
+  /** Takes the key `spaces` of a config.yaml, which the node validates. */
+  'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
+  /** Returns the hash of the declaration that the node has read, or null if it has none. */
+  'release.reload': { arguments: takesNothing, result: z.string().nullable() },
+  'release.progress': { arguments: takesNothing, result: releaseProgressSchema },
+  /** Returns `space.field` for each erased field. Nodes of version 0.5.0 lack this step. */
+  'release.erasures': { arguments: takesNothing, result: z.array(z.string()) },
+  'release.announce': { arguments: takes<{ id: string; hash: string }>(), result: success },
+  'release.wait_for_schema': { arguments: takesNothing, result: walPositionSchema },
+  'release.wait_for_position': { arguments: takes<WalPosition>(), result: z.null() },
+
+  'members.list': { arguments: takesNothing, result: z.array(registeredMemberSchema) },
+  /** Takes the UUID of the member. */
+  'members.expel': { arguments: takes<string>(), result: success },
+
+  'backup.begin': { arguments: takes<BackupRequest>(), result: success },
+  'backup.renew': { arguments: takes<BackupRequest>(), result: z.null() },
+  'backup.finish': { arguments: takes<BackupRequest>(), result: z.null() },
+
+  // These four steps return null if the node has lost the lease of the backup, or the leadership.
+  'backup.wait_for_moves': { arguments: takes<BackupRequest>(), result: success.nullable() },
+  'backup.snapshot': { arguments: takes<BackupRequest>(), result: leaderSnapshotSchema.nullable() },
+  'backup.release_buckets': { arguments: takes<BackupRequest>(), result: success.nullable() },
+  /** Returns a chunk of a file in Base64url, which is empty at the end of the file. */
+  'backup.read': {
+    arguments: takes<BackupRequest & { name: string; offset: number }>(),
+    result: z.string().nullable(),
+  },
+
+  /** Returns the buckets of the shard, as ranges such as `1-1500,1502`. */
+  'erasure.buckets': { arguments: takesNothing, result: z.string() },
+  /** Returns the numbers of erased changes and of erased results of writes. */
+  'erasure.erase': {
+    arguments: takes<ErasureRequest>(),
+    result: z.object({ changes: z.number(), results: z.number() }),
+  },
+
+  /** Returns an entry for each row of the request: null if the row is restored. */
+  'undo.apply': { arguments: takes<UndoRequest>(), result: z.array(undoRejectionSchema.nullable()) },
+};
+
+export type NodeStepName = keyof typeof stepTable;
+/** The argument of a step as a list for a rest parameter: empty if the step takes nothing. */
+export type NodeStepArguments<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['arguments']>;
+export type NodeStepResult<Name extends NodeStepName> = z.output<(typeof stepTable)[Name]['result']>;
+
+/** The table with a mapped type, from which the compiler can tell the result for a generic name. */
+const parsers: { [Name in NodeStepName]: { result: z.ZodType<NodeStepResult<Name>> } } = stepTable;
+
+/** @throws TypeError if the result does not have the form that the table states */
+export function parseStepResult<Name extends NodeStepName>(
+  step: Name,
+  result: unknown,
+): NodeStepResult<Name> {
+  return parseAs(parsers[step].result, result, `a result of ${step}`);
+}

@@ -1,0 +1,155 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step-protocol.js';
+import { stepTable, type NodeStepArguments, type NodeStepName } from '../../../src/admin/steps/step-table.js';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+
+/* Compares the table of steps with the Lua of a real node: of this version, and of version 0.5.0 if the Git history has it. */
+
+const node = 'instance001';
+const stepNames = Object.keys(stepTable).toSorted();
+/** The modules of records/operator that have no steps. */
+const helperModules = ['estimates', 'plan', 'plan_warnings', 'space_plan', 'steps', 'undo_rows'];
+const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
+const versions = archive.status === 0 ? ['current', '0.5.0'] : ['current'];
+const declareBooks = (fields: string) => ({ books: { fields: fieldsOf(fields) } });
+
+describe.each(versions)('a node of the %s version', (version) => {
+  const isCurrent = version === 'current';
+  const calledSteps = new Set<string>();
+  let cluster: TestCluster;
+  const lua = (chunk: string, ...args: readonly unknown[]) => cluster.evaluate(node, chunk, ...args);
+
+  async function run<Name extends NodeStepName>(step: Name, ...args: NodeStepArguments<Name>) {
+    calledSteps.add(step);
+    const call = prepareStepCall(step, ...args);
+    const output = await lua(`return ${call.expression}`);
+    return call.parseOutput(node, String(output));
+  }
+
+  /** Replaces a function of a Lua module until the test ends. */
+  async function replaceFunction(module: string, name: string, replacement: string): Promise<void> {
+    const member = `require('${module}').${name}`;
+    await lua(`rawset(_G, 'original', ${member}); ${member} = ${replacement}`);
+    onTestFinished(async () => {
+      await lua(`${member} = rawget(_G, 'original')`);
+    });
+  }
+
+  beforeAll(async () => {
+    cluster = await TestCluster.prepare({
+      names: [node],
+      adjust: withSettings({ spaces: declareBooks('id:unsigned') }),
+    });
+    if (!isCurrent) {
+      execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
+      cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+    }
+    await cluster.restart(node);
+    await cluster.waitForLeader();
+    await waitFor('the space exists', () => lua(`return require('records.schema.schema').is_ensured()`));
+  });
+  afterAll(() => cluster.stop());
+
+  test.runIf(isCurrent)('has exactly the steps and the codes that the commands know', async () => {
+    const files = readdirSync(join(ownApplication, 'records/operator'));
+    const modules = files
+      .map((file) => basename(file, '.lua'))
+      .filter((name) => !helperModules.includes(name));
+    const listSteps = `local names = {}
+      for _, module in ipairs({...}) do
+        for name in pairs(require('records.operator.' .. module)) do table.insert(names, module .. '.' .. name) end
+      end
+      table.sort(names)
+      return names`;
+    expect(await lua(listSteps, ...modules)).toEqual(stepNames);
+
+    const codes = Object.fromEntries(stepRefusalCodes.map((code) => [code, code]));
+    expect(await lua(`return require('records.operator.steps').CODES`)).toEqual(codes);
+  });
+
+  test('takes the argument of each step, and returns a result that the table parses', async () => {
+    const { hash } = cluster.definition.declaration;
+    const plan = await run('release.plan', declareBooks('id:unsigned title:string?'));
+    expect(plan.steps).toMatchObject([{ subject: 'books.title', text: 'add the field' }]);
+    expect(await run('release.reload')).toBe(hash);
+    await run('release.wait_for_position', await run('release.wait_for_schema'));
+    expect(await run('release.progress')).toMatchObject({ hash, obstacles: [] });
+    await run('release.announce', { id: 'first', hash });
+    if (isCurrent) await run('release.erasures');
+
+    expect(await run('members.list')).toMatchObject([{ name: node }]);
+    await run('members.expel', '00000000-0000-4000-a000-000000000001');
+
+    const backup = { id: 'first' };
+    await run('backup.begin', backup);
+    await run('backup.renew', backup);
+    expect(await run('backup.wait_for_moves', backup)).toBe(true);
+    const snapshot = await run('backup.snapshot', backup);
+    expect(await run('backup.release_buckets', backup)).toBe(true);
+    const chunk = await run('backup.read', { ...backup, name: snapshot?.files[0] ?? '', offset: 0 });
+    expect(Buffer.from(chunk ?? '', 'base64url').toString()).toMatch(/^SNAP/);
+    await run('backup.finish', backup);
+    expect(await run('backup.snapshot', backup)).toBeNull();
+
+    expect(await run('erasure.buckets')).toBe('');
+    expect(await run('erasure.erase', { hash, space: 'books', ids: [1] })).toEqual({
+      changes: 0,
+      results: 0,
+    });
+    const movedRow = { space: 'books', first: null, last: 1, finding: undefined };
+    expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
+
+    const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
+    expect(uncalledSteps).toEqual(isCurrent ? [] : ['release.erasures']);
+  });
+
+  test('refuses a second backup with FAILED', async () => {
+    await run('backup.begin', { id: 'first' });
+    await expect(run('backup.begin', { id: 'second' })).rejects.toMatchObject({ code: 'FAILED' });
+    await run('backup.finish', { id: 'first' });
+  });
+
+  /** The commands of version 0.5.0 repeat a step only after this message. */
+  const legacyProblems = [expect.stringMatching(/^Not the leader/)];
+
+  test('refuses with NOT_LEADER while it cannot write, in words that commands of 0.5.0 know', async () => {
+    await replaceFunction('replicaset.leadership', 'may_write', 'function() return false end');
+    await expect(run('release.progress')).rejects.toMatchObject({
+      code: 'NOT_LEADER',
+      problems: legacyProblems,
+    });
+  });
+
+  test('lets commands of both versions repeat a write after a conflict', async () => {
+    await replaceFunction(
+      'records.changes.history',
+      'key_of_id',
+      'function() box.error(box.error.TRANSACTION_CONFLICT) end',
+    );
+    const erasure = run('erasure.erase', {
+      hash: cluster.definition.declaration.hash,
+      space: 'books',
+      ids: [1],
+    });
+    await expect(erasure).rejects.toMatchObject({
+      code: isCurrent ? 'INTERRUPTED' : 'NOT_LEADER',
+      problems: legacyProblems,
+    });
+  });
+
+  test.runIf(isCurrent)('refuses a reload during another reload with RELOADING', async () => {
+    await replaceFunction(
+      'config',
+      'info',
+      `function() return {status = 'reload_in_progress', alerts = {}} end`,
+    );
+    await expect(run('release.reload')).rejects.toMatchObject({ code: 'RELOADING' });
+  });
+});
