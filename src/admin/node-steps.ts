@@ -9,9 +9,6 @@ import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-p
 import type { NodeStepArguments, NodeStepName, NodeStepResult } from './steps/step-table.js';
 import { Waits } from './waits.js';
 
-export { decodeStepReply as resultOf, encodeStepCall as expressionOf } from './steps/step-protocol.js';
-export type { NodeStepName as Step } from './steps/step-table.js';
-
 /** Evaluates a Lua expression on a node, with the privileges of an operator. Resolves to output that contains its value. */
 export type Evaluate = (node: string, expression: string, signal: AbortSignal) => Promise<string>;
 

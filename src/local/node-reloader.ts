@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { z } from 'zod';
 import { type ClusterDefinition, readConfigText } from '../config/cluster-config.js';
 import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
@@ -8,7 +7,6 @@ import { NodeSteps } from '../admin/node-steps.js';
 import { makePlan, type Plan, stages } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
-import { parseAs } from '../tarantool/node-status.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { evaluateIn } from './node-console.js';
 import { prefixWithShard, listShardViews } from './shard-reports.js';
@@ -28,8 +26,6 @@ const timeouts = {
   /** The wait until the followers have the changes of their leader. */
   replicationMs: 20_000,
 };
-
-const fieldNamesSchema = z.array(z.string());
 
 /** Reloads the gateway. It calls `reloadNodes`, and switches to the new configuration after that has resolved. */
 type ReloadGateway = (reloadNodes: () => Promise<void>) => Promise<void>;
@@ -107,7 +103,7 @@ export class NodeReloader {
     const replies = await Promise.all(
       this.#nodes.shards.all.map((shard) => this.#nodes.onLeader(shard, 'release.erasures')),
     );
-    const fields = replies.flatMap(({ result }) => parseAs(fieldNamesSchema, result, 'a list of fields'));
+    const fields = replies.flatMap(({ result }) => result);
     const distinctFields = [...new Set(fields)];
     return distinctFields.map((field) => `ERASES values: ${field} is listed as removed`);
   }

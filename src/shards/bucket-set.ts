@@ -1,3 +1,5 @@
+import { binarySearch } from '../base/binary-search.js';
+
 /**
  * An immutable set of bucket numbers, which start at 1. A bucket is a group of rows that moves between shards as a whole. Nodes and
  * gateways send a set as ascending ranges: `1-1500,1502`.
@@ -67,13 +69,8 @@ export class BucketSet {
   }
 
   has(bucket: number): boolean {
-    let [low, high] = [0, this.#edges.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (bucket < (this.#edges[middle] ?? 0)) high = middle;
-      else low = middle + 1;
-    }
-    return low % 2 === 1;
+    const passedEdges = binarySearch(0, this.#edges.length, (index) => bucket < (this.#edges[index] ?? 0));
+    return passedEdges % 2 === 1;
   }
 
   intersection(other: BucketSet): BucketSet {

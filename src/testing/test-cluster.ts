@@ -3,7 +3,7 @@ import { messageOf, OperatorError } from '../base/errors.js';
 import type { LocalNodes } from '../local/local-nodes.js';
 import { consoleSocket, nodeDirectory } from '../node-setup/node-command.js';
 import { evaluate, evaluateIn } from '../local/node-console.js';
-import { expressionOf, resultOf, type Step } from '../admin/node-steps.js';
+import { prepareStepCall, type StepCall } from '../admin/steps/step-protocol.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import { explainNotWritable, isSetUp, type ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
@@ -97,9 +97,11 @@ export class TestCluster {
     for (const { replicaSet } of this.shards.all) {
       const leader = await this.#waitForNodes(replicaSet);
       const signal = timeoutSignal(timeoutMs);
-      const run = async (node: string, step: Step, argument?: unknown) =>
-        resultOf(node, await evaluateIn(this.dataDir)(node, expressionOf(step, argument), signal));
-      const waitForSchema = () => run(leader, 'release.wait_for_schema');
+      const runStep = async <Result>(node: string, call: StepCall<Result>): Promise<Result> => {
+        const output = await evaluateIn(this.dataDir)(node, call.expression, signal);
+        return call.parseOutput(node, output);
+      };
+      const waitForSchema = () => runStep(leader, prepareStepCall('release.wait_for_schema'));
       await waitForSchema().catch(async (error: unknown) => {
         // A migration that fails is only in the log.
         throw new OperatorError(
@@ -114,7 +116,8 @@ export class TestCluster {
           output.replace(/^[^]*?---\n- |\n\.\.\.\n$/g, ''),
         ]);
       const position = await waitForSchema();
-      for (const { name } of replicaSet.view.nodes) await run(name, 'release.wait_for_position', position);
+      for (const { name } of replicaSet.view.nodes)
+        await runStep(name, prepareStepCall('release.wait_for_position', position));
     }
   }
 

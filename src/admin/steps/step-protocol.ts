@@ -62,7 +62,7 @@ export function prepareStepCall<Name extends NodeStepName>(
   };
 }
 
-export function encodeStepCall(step: NodeStepName, argument: unknown): string {
+function encodeStepCall(step: NodeStepName, argument: unknown): string {
   const hex = Buffer.from(JSON.stringify(argument ?? null)).toString('hex');
   return `require('records.operator.steps').run('${step}', '${hex}')`;
 }
@@ -79,7 +79,7 @@ const replySchema = z.object({
 });
 
 /** Returns the result, not yet parsed. @throws StepRefusedError, or OperatorError if the output has no reply */
-export function decodeStepReply(node: string, output: string): unknown {
+function decodeStepReply(node: string, output: string): unknown {
   const hex = replyLine.exec(output)?.[1];
   if (hex === undefined) throw new OperatorError(`${node} does not answer`, [output]);
 

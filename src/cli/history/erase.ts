@@ -1,7 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { z } from 'zod';
 import { readChanges, unlessUnrecorded, valueIn } from '../../admin/history/selection.js';
-import type { Step } from '../../admin/node-steps.js';
 import { OperatorError } from '../../base/errors.js';
 import type { Transfer } from '../../import-export/file-job.js';
 import { formatId, parseId, type Id } from '../../records/model/ids.js';
@@ -14,9 +12,6 @@ import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
 import { runOnSpaceAsOperator } from '../space-command.js';
 import { countNoun, quoteUnlessPlain } from './change-text.js';
-
-/** The replies of operator/erasure.lua, one for each shard: the number of erased copies by their place. */
-const erasedCountsSchema = z.array(z.object({ changes: z.number(), results: z.number() }));
 
 /**
  * `employee-gateway erase`: after a row is removed, the nodes still have copies of it in the change log, and in the results that
@@ -56,16 +51,19 @@ async function assertRemoved(ids: readonly Id[], job: Transfer): Promise<void> {
 /** Erases on the leader of each shard. Resolves to the numbers of erased changes and stored results. */
 async function eraseCopies(ids: readonly Id[], { space }: Transfer, { nodes, terminal }: OperatorSession) {
   const request = { hash: space.declarationHash, space: space.name, ids };
-  async function runOnAllLeaders(step: Step): Promise<readonly unknown[]> {
-    const replies = await Promise.all(nodes.shards.all.map((shard) => nodes.onLeader(shard, step, request)));
+  async function readBuckets(): Promise<readonly string[]> {
+    const replies = await Promise.all(
+      nodes.shards.all.map((shard) => nodes.onLeader(shard, 'erasure.buckets')),
+    );
     return replies.map(({ result }) => result);
   }
 
   // A bucket is the unit in which data moves between shards. It could carry a copy to a shard that has already finished.
-  const bucketsBefore = await runOnAllLeaders('erasure.buckets');
-  const erasureResults = await terminal.during('Erasing', runOnAllLeaders('erasure.erase'));
-  const countsByShard = erasedCountsSchema.parse(erasureResults);
-  const bucketsAfter = await runOnAllLeaders('erasure.buckets');
+  const bucketsBefore = await readBuckets();
+  const erasures = nodes.shards.all.map((shard) => nodes.onLeader(shard, 'erasure.erase', request));
+  const replies = await terminal.during('Erasing', Promise.all(erasures));
+  const countsByShard = replies.map(({ result }) => result);
+  const bucketsAfter = await readBuckets();
   if (!isDeepStrictEqual(bucketsAfter, bucketsBefore))
     throw new OperatorError('A bucket has moved meanwhile, and can still have a copy', [
       'repeat the command',
