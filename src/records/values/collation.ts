@@ -2,60 +2,85 @@ import { binarySearch } from '../../base/binary-search.js';
 import type { TextSearch } from './stored-value.js';
 
 /*
- * How texts are compared and searched: by their bytes, or by the collation `unicode_ci`, which ignores case and accents.
- * Tarantool and Node.js both take that from ICU. The nodes have the same rules in values/collation.lua.
+ * Compares and searches strings: by their bytes, or by the collation `unicode_ci`, which ignores case and accents.
+ * Tarantool and Node.js both take that collation from the library ICU, possibly in different versions. The Tarantool
+ * nodes have the same rules in values/collation.lua.
  */
 
-/** The order of UTF-8, which differs from that of JavaScript beyond U+FFFF. */
+/** Compares strings by their UTF-8 bytes. JavaScript's own order differs from this one beyond U+FFFF. */
 export function compareBytes(a: string, b: string): number {
   if (a === b) return 0;
-  let at = 0;
-  while (a[at] === b[at]) at += 1;
-  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+  let index = 0;
+  while (a[index] === b[index]) index += 1;
+  // A string that ends here has no code point, and sorts first.
+  return (a.codePointAt(index) ?? -1) - (b.codePointAt(index) ?? -1);
 }
 
-/** Created on first use, which takes milliseconds. English has no rules of its own. */
+/** Created on first use, because that takes milliseconds. */
 let collator: Intl.Collator | undefined;
 
-export const compareCollated = (a: string, b: string): number =>
-  (collator ??= new Intl.Collator('en', { sensitivity: 'base' })).compare(a, b);
+/** Compares strings, ignoring case and accents. */
+export function compareCollated(a: string, b: string): number {
+  // English adds no language-specific rules to the default order of ICU.
+  collator ??= new Intl.Collator('en', { sensitivity: 'base' });
+  return collator.compare(a, b);
+}
 
 /** The usual Latin, Greek and Cyrillic letters. All versions of ICU compare these, and ASCII, alike. */
 const portableLetters = 'A-Za-zÀ-ÖØ-öø-ľŁ-ňŌ-žΆΈ-ΊΌΎ-ΡΣ-ώЀ-џ';
 
+/** Matches strings that consist only of printable ASCII and `portableLetters`. */
 export const isPortable = new RegExp(`^[ -~${portableLetters}]*$`);
 
 const eachPortableLetter = new RegExp(`[${portableLetters}]`, 'g');
 
 export const removePortableLetters = (text: string): string => text.replace(eachPortableLetter, '');
 
-/** Greater than the texts that start with the prefix: ICU sorts U+FFFF last for this purpose. */
+/** Returns a string that sorts after all strings with this prefix. ICU sorts U+FFFF last for this purpose. */
 export const endOfPrefix = (prefix: string): string => `${prefix}\uffff`;
 
+/** True if the text starts with the prefix, ignoring case and accents. */
 export const startsWith = (text: string, prefix: string): boolean =>
   compareCollated(text, prefix) >= 0 && compareCollated(text, endOfPrefix(prefix)) < 0;
 
-const startAlike = (a: string, b: string): boolean => startsWith(a, b) || startsWith(b, a);
+const isEitherPrefix = (a: string, b: string): boolean => startsWith(a, b) || startsWith(b, a);
 
-const isAscii = /^[ -~]*$/;
+/** True if the collation treats the string as empty, as it does a lone accent. */
+const isIgnorable = (text: string): boolean => compareCollated(text, '') === 0;
 
-/** A text contains a part if it starts with it from one of its characters on. */
-function contains(part: string): (text: string) => boolean {
-  if (compareCollated(part, '') === 0) return () => true;
-  const lowerPart = isAscii.test(part) ? part.toLowerCase() : null;
-  // Two characters can count as one letter, as и and a breve do.
-  const [initial = ''] = part.normalize('NFD');
-  const canStart = (char: string): boolean =>
-    (startAlike(char, part) || compareCollated(char, initial) === 0) && compareCollated(char, '') !== 0;
+const printableAscii = /^[ -~]*$/;
+
+/** True if `part` occurs in `chars` at the index `start`, ignoring case and accents. */
+function occursAt(part: string, chars: readonly string[], start: number): boolean {
+  // Each comparison copies its strings, so a short sample rules out most positions before the whole rest is compared.
+  // The sample is longer than the part, to leave room for accents that are separate characters.
+  const sampleLength = 2 * part.length + 8;
+  const sample = chars.slice(start, start + sampleLength).join('');
+  if (!isEitherPrefix(sample, part)) return false;
+
+  return startsWith(chars.slice(start).join(''), part);
+}
+
+/** Returns a function that tests whether a text contains `part`, ignoring case and accents. */
+function createContainsTest(part: string): (text: string) => boolean {
+  if (isIgnorable(part)) return () => true;
+
+  const lowerAsciiPart = printableAscii.test(part) ? part.toLowerCase() : null;
+  // A text can spell the first letter of the part with two characters, such as и and a breve for й.
+  const [firstBaseLetter = ''] = part.normalize('NFD');
+  const canStartPart = (char: string): boolean => {
+    const matchesStart = isEitherPrefix(char, part) || compareCollated(char, firstBaseLetter) === 0;
+    return matchesStart && !isIgnorable(char);
+  };
+
   return (text) => {
-    if (lowerPart !== null && isAscii.test(text)) return text.toLowerCase().includes(lowerPart);
+    if (lowerAsciiPart !== null && printableAscii.test(text))
+      return text.toLowerCase().includes(lowerAsciiPart);
+
     const chars = Array.from(text);
-    const starts = new Set([...new Set(chars)].filter(canStart));
-    // Each comparison copies its texts, so a short piece goes first.
-    const isAt = (at: number): boolean =>
-      startAlike(chars.slice(at, at + 2 * part.length + 8).join(''), part) &&
-      startsWith(chars.slice(at).join(''), part);
-    return chars.some((char, at) => starts.has(char) && isAt(at));
+    const distinctChars = [...new Set(chars)];
+    const startChars = new Set(distinctChars.filter(canStartPart));
+    return chars.some((char, index) => startChars.has(char) && occursAt(part, chars, index));
   };
 }
 
@@ -64,56 +89,108 @@ export const exactSearch: TextSearch = {
   contains: (part) => (text) => text.includes(part),
 };
 
+/** Matches the dotless ı, the block of Greek letters with an iota subscript (ᾳ), and that subscript alone. */
+const lettersToUpperCase = /[ı\u1f80-\u1ffc]|\u0345/g;
+
 /**
- * Filters also ignore differences that ICU keeps. The upper case of ı is I, and that of ᾳ is ΑΙ. Keyboards choose the
- * apostrophe, and only newer versions of ICU take them as equal.
+ * Removes differences that ICU keeps, but that filters ignore: ı becomes its upper case I, and ᾳ becomes ΑΙ. Curly
+ * apostrophes become straight, because the keyboard chooses between them, and only newer versions of ICU treat them as
+ * equal.
  */
 const fold = (text: string): string =>
-  text.replace(/[ı\u1f80-\u1ffc]|\u0345/g, (char) => char.toUpperCase()).replace(/[‘’]/g, "'");
+  text.replace(lettersToUpperCase, (char) => char.toUpperCase()).replace(/[‘’]/g, "'");
 
-const withFolded = (text: string): readonly string[] => [...new Set([text, fold(text)])];
+const listOriginalAndFolded = (text: string): readonly string[] => [...new Set([text, fold(text)])];
 
+/** True if the collation treats the strings as equal, either as they are or after `fold`. */
 export const isEqualCollated = (a: string, b: string): boolean =>
-  withFolded(a).some((one) => withFolded(b).some((other) => compareCollated(one, other) === 0));
+  listOriginalAndFolded(a).some((formA) =>
+    listOriginalAndFolded(b).some((formB) => compareCollated(formA, formB) === 0),
+  );
 
-/** The inverse of `fold` for letters: splits a text, and lists what a stored one can have in place of each piece. */
-export const piecesOf = (text: string): readonly (readonly string[])[] =>
-  text
-    .toUpperCase()
-    .normalize('NFD')
-    .split(/(I|(?<=[ΑΗΩ]\p{M}*)Ι)/u)
-    .map((piece, at) => (at % 2 === 0 ? [piece] : [piece, piece === 'I' ? 'ı' : '']));
+/** Captures a letter that `fold` can have produced: a Latin I, or a Greek iota after Α, Η or Ω and their accents. */
+const foldedLetter = /(I|(?<=[ΑΗΩ]\p{M}*)Ι)/u;
 
 /**
- * The characters that ICU joins with the end of a prefix, and sorts elsewhere: Thai เ goes behind the next consonant, and и
- * with a breve is й. Except for the breve, they are in the same block of 256 code points.
+ * Inverts `fold` for letters. Splits a text into pieces, and lists the spellings that a stored string can have for each
+ * piece: `kit` -> `[['K'], ['I', 'ı'], ['T']]`.
  */
-export function continuationsOf(prefix: string): readonly string[] {
-  const tail = /.?\P{ASCII}$/u.exec(prefix)?.[0] ?? '';
-  const last = Array.from(tail).at(-1)?.codePointAt(0);
-  if (last === undefined) return [];
-  const block = Array.from({ length: 256 }, (_, at) => String.fromCodePoint(last - (last % 256) + at));
-  const found = [...block, '\u0306'].filter((char) => char !== '\uffff' && !startsWith(tail + char, tail));
-  // A vowel sign of Kannada or Sinhala can have three parts. The dozens of consonants are final.
-  if (found.length > 3) return found;
-  return found.flatMap((char) => [char, ...continuationsOf(tail + char).map((more) => char + more)]);
+export function piecesOf(text: string): readonly (readonly string[])[] {
+  const pieces = text.toUpperCase().normalize('NFD').split(foldedLetter);
+  return pieces.map((piece, index) => {
+    // `split` puts the captured letters at the odd indexes.
+    if (index % 2 === 0) return [piece];
+    // The collation ignores an iota subscript, so the empty string stands for it.
+    const unfolded = piece === 'I' ? 'ı' : '';
+    return [piece, unfolded];
+  });
 }
 
-/** Extends a search to folded texts, and to those that continue the part with a character that ICU joins with it. */
-const tolerant = (search: TextSearch['contains']) => (given: string) => {
-  const tests = withFolded(given).flatMap((part) =>
-    ['', ...continuationsOf(part)].map((char) => ({ char, holds: search(part + char) })),
-  );
-  return (text: string) =>
-    withFolded(text).some((form) => tests.some(({ char, holds }) => form.includes(char) && holds(form)));
-};
+const combiningBreve = '\u0306';
+const blockSize = 256;
+/** Matches the last two characters of a string, or its only one, if the last is not ASCII. */
+const nonAsciiTail = /.?\P{ASCII}$/u;
+/** A vowel sign is continued by at most this many different characters. Longer lists are consonants, which end the unit. */
+const maxVowelContinuations = 3;
 
+/** Lists the aligned block of `blockSize` characters that contains a code point. */
+function listCharsInBlock(codePoint: number): readonly string[] {
+  const blockStart = codePoint - (codePoint % blockSize);
+  return Array.from({ length: blockSize }, (_, offset) => String.fromCodePoint(blockStart + offset));
+}
+
+/**
+ * Returns the suffixes that ICU joins with the end of a prefix into one unit that sorts elsewhere, so that a plain
+ * prefix search misses them. For example, и followed by a breve is й, and Thai เ sorts after the consonant that follows
+ * it.
+ */
+export function continuationsOf(prefix: string): readonly string[] {
+  const tail = nonAsciiTail.exec(prefix)?.[0] ?? '';
+  const lastCodePoint = Array.from(tail).at(-1)?.codePointAt(0);
+  if (lastCodePoint === undefined) return [];
+
+  // Except for the breve, characters only join others of their own block.
+  const candidates = [...listCharsInBlock(lastCodePoint), combiningBreve];
+  const joiningChars = candidates.filter((char) => char !== '\uffff' && !startsWith(tail + char, tail));
+  if (joiningChars.length > maxVowelContinuations) return joiningChars;
+
+  // A vowel sign of Kannada or Sinhala can have three parts, so a further character can join.
+  return joiningChars.flatMap((char) => {
+    const longerSuffixes = continuationsOf(tail + char).map((rest) => char + rest);
+    return [char, ...longerSuffixes];
+  });
+}
+
+/**
+ * Like `createTest(part)`, but the test also passes if the strings match only after `fold`, or if the text continues
+ * the part with a suffix that ICU joins with it.
+ */
+function createTolerantTest(part: string, createTest: TextSearch['contains']): (text: string) => boolean {
+  const variants = listOriginalAndFolded(part).flatMap((form) => {
+    const suffixes = ['', ...continuationsOf(form)];
+    return suffixes.map((suffix) => ({ suffix, matches: createTest(form + suffix) }));
+  });
+  const matchesAnyVariant = (text: string): boolean =>
+    variants.some(({ suffix, matches }) => text.includes(suffix) && matches(text));
+
+  return (text) => listOriginalAndFolded(text).some(matchesAnyVariant);
+}
+
+function createPrefixTest(prefix: string): (text: string) => boolean {
+  return (text) => startsWith(text, prefix);
+}
+
+/** Searches strings, ignoring case and accents. */
 export const collatedSearch: TextSearch = {
-  startsWith: tolerant((prefix) => (text) => startsWith(text, prefix)),
-  contains: tolerant(contains),
+  startsWith: (prefix) => createTolerantTest(prefix, createPrefixTest),
+  contains: (part) => createTolerantTest(part, createContainsTest),
 };
 
-/** Makes a function that returns, for each text, the first equal one that it was given. JavaScript has no sort keys. */
+/**
+ * Returns a function that maps all strings that are equal in the collation to the first spelling it has seen: after
+ * `Ann`, it returns `Ann` for `ANN`. The results can be keys of a Map, in place of the ICU sort keys that JavaScript
+ * lacks.
+ */
 export function firstSpellings(): (text: string) => string {
   const sorted: string[] = [];
   return (text) => {

@@ -1,22 +1,33 @@
 import { GraphQLError, Kind, type ValueNode } from 'graphql';
 import { GraphQLDateTime } from 'graphql-scalars';
 
-/* Tarantool stores nanoseconds, and a Date has milliseconds. */
+/* The GraphQL scalar `DateTime`. It keeps the nanoseconds that Tarantool stores, although a Date has only milliseconds. */
 
-/** The forms of ISO 8601, and those of SQL with a space. A name of a zone after the offset adds nothing to the instant. */
-const inputPattern =
-  /^(\d{4}|[+-]\d{6})-?(\d\d)-?(\d\d)[T ](\d\d):?(\d\d)(?::?(\d\d)(?:[.,](\d{1,30}))?)? ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?)(?:\[[\w/+-]+\])?$/i;
+const datePart = /(?<year>\d{4}|[+-]\d{6})-?(?<month>\d\d)-?(?<day>\d\d)/.source;
+const timePart = /(?<hour>\d\d):?(?<minute>\d\d)(?::?(?<second>\d\d)(?:[.,](?<fraction>\d{1,30}))?)?/.source;
+const offsetPart = /(?:Z|UTC|(?<offsetHours>[+-]\d\d)(?::?(?<offsetMinutes>\d\d))?)/.source;
+/** An optional zone name such as `[Europe/Berlin]`. It is ignored, because the offset already determines the instant. */
+const zoneNamePart = /(?:\[[\w/+-]+\])?/.source;
 
-/** True for the form that the nodes take, also in config.yaml. */
+/** Matches a time in ISO 8601, or with spaces as in SQL: `2026-01-31T12:00Z`, `2026-01-31 12:00:00.5 +01`. */
+const inputPattern = new RegExp(`^${datePart}[T ]${timePart} ?${offsetPart}${zoneNamePart}$`, 'i');
+
+const millisecondDigits = 3;
+const nanosecondDigits = 9;
+
+/** True for the strict form that Tarantool nodes accept in requests and in config.yaml: `2026-01-31T12:00:00.5+01:00`. */
 export const isNodeTime = (value: unknown): boolean =>
   /^(\d{4}|[+-]\d{6})-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/i.test(String(value));
 
-/** Pads a fraction to 3, 6 or 9 digits. */
-const inThrees = (fraction: string): string =>
-  fraction.padEnd(3 * Math.max(1, Math.ceil(fraction.length / 3)), '0');
+/** Pads the fraction of a second with zeros to 3, 6 or 9 digits. */
+function padFraction(fraction: string): string {
+  const groupsOfThree = Math.max(1, Math.ceil(fraction.length / 3));
+  return fraction.padEnd(3 * groupsOfThree, '0');
+}
 
 /** A Date that keeps nanoseconds in its ISO text. */
 class ExactDate extends Date {
+  /** All digits of the fraction of the second, including the milliseconds. */
   readonly #fraction: string;
 
   constructor(ms: number, fraction: string) {
@@ -25,51 +36,70 @@ class ExactDate extends Date {
   }
 
   override toISOString(): string {
-    return super.toISOString().replace(/\d{3}Z$/, `${inThrees(this.#fraction)}Z`);
+    return super.toISOString().replace(/\d{3}Z$/, `${padFraction(this.#fraction)}Z`);
   }
 }
 
-/** Null if the text is no time with an offset, or has more than nanoseconds. Years beyond 9999 are as in `toISOString`. */
-export function parseDateTime(text: string): Date | null {
-  const match = inputPattern.exec(text.trim());
-  if (match === null) return null;
-  const [, year, month, day, hour, minute, second = '00', digits = '', hours = '+00', minutes = '00'] = match;
-  const date = `${year}-${month}-${day}`;
-  const fraction = digits.replace(/0+$/, '');
-  // JavaScript takes February 30 for March 2.
+/** True if a day such as `2026-01-31` exists. Parsing alone does not tell: JavaScript reads February 30 as March 2. */
+function isExistingDay(date: string): boolean {
   const midnight = new Date(`${date}T00:00:00Z`);
-  const isDay = !Number.isNaN(midnight.getTime()) && midnight.toISOString().startsWith(date);
-  const seconds = Date.parse(`${date}T${hour}:${minute}:${second}${hours}:${minutes}`);
-  if (!isDay || Number.isNaN(seconds) || fraction.length > 9) return null;
-  const ms = seconds + Number(fraction.slice(0, 3).padEnd(3, '0'));
-  return fraction.length <= 3 ? new Date(ms) : new ExactDate(ms, fraction);
+  return !Number.isNaN(midnight.getTime()) && midnight.toISOString().startsWith(date);
 }
 
+/**
+ * Parses a date with time and offset. Returns null if the text is invalid, or more precise than nanoseconds. Years
+ * beyond 9999 have a sign and six digits, as in `toISOString`.
+ */
+export function parseDateTime(text: string): Date | null {
+  const parts = inputPattern.exec(text.trim())?.groups;
+  if (parts === undefined) return null;
+
+  const { year, month, day } = parts;
+  const date = `${year}-${month}-${day}`;
+  if (!isExistingDay(date)) return null;
+
+  const { hour, minute, second = '00', offsetHours = '+00', offsetMinutes = '00' } = parts;
+  const startOfSecondMs = Date.parse(`${date}T${hour}:${minute}:${second}${offsetHours}:${offsetMinutes}`);
+  if (Number.isNaN(startOfSecondMs)) return null;
+
+  const fraction = (parts['fraction'] ?? '').replace(/0+$/, '');
+  if (fraction.length > nanosecondDigits) return null;
+
+  const fractionMs = Number(fraction.slice(0, millisecondDigits).padEnd(millisecondDigits, '0'));
+  const epochMs = startOfSecondMs + fractionMs;
+  return fraction.length <= millisecondDigits ? new Date(epochMs) : new ExactDate(epochMs, fraction);
+}
+
+/** Parses an input of the scalar. `nodes` locates an invalid literal in the GraphQL document. */
 function parse(value: unknown, nodes: ValueNode | null = null): Date {
-  const parsed = value instanceof Date ? value : typeof value === 'string' ? parseDateTime(value) : null;
-  if (parsed !== null && !Number.isNaN(parsed.getTime())) return parsed;
+  const parsed = typeof value === 'string' ? parseDateTime(value) : value;
+  if (parsed instanceof Date && !Number.isNaN(parsed.getTime())) return parsed;
   throw new GraphQLError(
     'DateTime must be an existing date with time and offset, such as "2026-01-31T12:00:00Z" or "2026-01-31T12:00:00+01:00", with up to 9 digits behind the seconds',
     { nodes },
   );
 }
 
-const fractionOf = (time: unknown): number => Number(/\.\d+/.exec(String(time))?.[0] ?? 0);
+/** Returns the fraction of the second: 0.25 for `2026-01-31T12:00:00.25Z`. */
+const readFraction = (time: unknown): number => Number(/\.\d+/.exec(String(time))?.[0] ?? 0);
 
 /** Compares two texts of RFC 3339, with their nanoseconds. */
 export function compareTimes(a: unknown, b: unknown): number {
-  return Date.parse(String(a)) - Date.parse(String(b)) || fractionOf(a) - fractionOf(b);
+  return Date.parse(String(a)) - Date.parse(String(b)) || readFraction(a) - readFraction(b);
 }
 
-/** The format that the nodes send. */
-const utc = /^([+-]?\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
+/** Matches a time in UTC, as Tarantool nodes send it. Captures the part up to the seconds, and the fraction. */
+const storedTimePattern = /^([+-]?\d{4,}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?Z$/;
 
-// For resolvers that return a Date, a number, or a text with an offset.
-const { serialize: serializeOther } = GraphQLDateTime;
+// Saved before the patch below replaces it. It serves resolvers that return a Date, a number, or a text with an offset.
+const { serialize: originalSerialize } = GraphQLDateTime;
 
 function serialize(value: unknown): unknown {
-  const [, seconds = null, fraction = ''] = typeof value === 'string' ? (utc.exec(value) ?? []) : [];
-  return seconds === null ? serializeOther(value) : `${seconds}.${inThrees(fraction)}Z`;
+  const match = typeof value === 'string' ? storedTimePattern.exec(value) : null;
+  if (match === null) return originalSerialize(value);
+
+  const [, upToSeconds, fraction = ''] = match;
+  return `${upToSeconds}.${padFraction(fraction)}Z`;
 }
 
 /** Patches the scalar of graphql-scalars to keep nanoseconds. A copy would conflict with the original, which other types use. */

@@ -1,47 +1,74 @@
 import type { Limits } from './stored-value.js';
 import { normalText } from './texts.js';
 
-/** Decimals of every Tarantool have up to 38 digits, and as many behind the point. */
-export const maxPortableDigits = 38;
-/** From Tarantool 3.5 on, they have 76 digits and an exponent. */
-const maxDigits = 76;
-const maxExponent = 999_999 + maxDigits;
-/** Matches numbers that need no conversion. */
-const isPlain = /^-?[1-9]\d{0,19}(\.\d{1,18})?$/;
-const pattern = /^(?:\+|(-))?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
+/* Parses, formats and compares decimal numbers as strings, so that no digit is lost to floating-point rounding. */
 
-/** The number `0.digits` times 10 to the power of `point`. The digits begin with no zero, so 0 has none. */
+/** Every Tarantool version can store decimals of this many digits, before and after the point together. */
+export const maxPortableDigits = 38;
+/** From Tarantool 3.5 on, a decimal has up to this many digits, and an exponent. */
+const maxDigits = 76;
+/** The largest exponent of a Tarantool decimal, plus the places by which its digits can shift the point. */
+const maxExponent = 999_999 + maxDigits;
+/** Matches common numbers that are already in canonical form, such as `-12.50`. */
+const canonicalPattern = /^-?[1-9]\d{0,19}(\.\d{1,18})?$/;
+/** Matches a number with at least one digit. Captures the minus sign, the whole part, the fraction and the exponent. */
+const numberPattern = /^(?:\+|(-))?(?=\.?\d)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
+
+/**
+ * The number `sign * 0.digits * 10^point`: 12.5 has the digits `125` and the point 2. `digits` has no leading zeros, so
+ * it is empty for 0.
+ */
 interface Decimal {
   readonly sign: -1 | 0 | 1;
   readonly digits: string;
   readonly point: number;
 }
 
+/** Returns null if the text is not a number. */
 function parseDecimal(text: string): Decimal | null {
-  const [number, minus, whole = '', fraction = '', exponent = '0'] = pattern.exec(text) ?? [];
-  if (number === undefined) return null;
+  const match = numberPattern.exec(text);
+  if (match === null) return null;
+
+  const [, minus, whole = '', fraction = '', exponent = '0'] = match;
   const digits = (whole + fraction).replace(/^0+/, '');
   const point = digits.length - fraction.length + Number(exponent);
-  if (digits === '') return { sign: 0, digits, point: point < -maxDigits ? 0 : Math.min(point, 0) };
-  return { sign: minus === undefined ? 1 : -1, digits, point };
+  if (digits !== '') return { sign: minus === undefined ? 1 : -1, digits, point };
+
+  // Zero keeps its decimal places, as in `0.00`, unless they are more than a decimal can have.
+  const zeroPoint = point < -maxDigits ? 0 : Math.min(point, 0);
+  return { sign: 0, digits, point: zeroPoint };
+}
+
+const joinAtPoint = (whole: string, fraction: string): string =>
+  fraction === '' ? whole : `${whole}.${fraction}`;
+
+/** Formats a decimal without its sign. */
+function formatMagnitude({ digits, point }: Decimal): string {
+  if (Math.abs(point) > maxDigits) {
+    const fraction = digits.slice(1).replace(/0+$/, '');
+    const mantissa = joinAtPoint(digits.slice(0, 1), fraction);
+    return `${mantissa}e${point - 1}`;
+  }
+  if (point <= 0) return joinAtPoint('0', '0'.repeat(-point) + digits);
+
+  const whole = digits.slice(0, point).padEnd(point, '0');
+  return joinAtPoint(whole, digits.slice(point));
 }
 
 /**
- * The same number in its usual form: `100` for `1e2`, `0.5` for ` +.5 `. It has an exponent only beyond 76 digits before the
- * point, or zeros behind it. Null if it is no number, or no Tarantool can store it.
+ * Returns a number in its canonical form: `100` for `1e2`, `0.5` for ` +.5 `. The result has an exponent only if it
+ * would otherwise have more than 76 digits before the point, or 76 zeros after it. Null if the text is not a number
+ * that any Tarantool version can store.
  */
 export function plainNumber(text: string): string | null {
-  if (isPlain.test(text)) return text;
+  if (canonicalPattern.test(text)) return text;
+
   const decimal = parseDecimal(normalText(text));
-  if (decimal === null || decimal.digits.length > maxDigits || Math.abs(decimal.point) > maxExponent)
-    return null;
-  const { sign, digits, point } = decimal;
-  const withPoint = (whole: string, fraction: string) =>
-    (sign < 0 ? '-' : '') + whole + (fraction && `.${fraction}`);
-  if (Math.abs(point) > maxDigits)
-    return `${withPoint(digits.slice(0, 1), digits.slice(1).replace(/0+$/, ''))}e${point - 1}`;
-  if (point <= 0) return withPoint('0', '0'.repeat(-point) + digits);
-  return withPoint(digits.slice(0, point).padEnd(point, '0'), digits.slice(point));
+  if (decimal === null) return null;
+  if (decimal.digits.length > maxDigits || Math.abs(decimal.point) > maxExponent) return null;
+
+  const magnitude = formatMagnitude(decimal);
+  return decimal.sign < 0 ? `-${magnitude}` : magnitude;
 }
 
 /** True for a number that every Tarantool can store. */
@@ -49,26 +76,40 @@ export function isPortableDecimal(text: string): boolean {
   const decimal = parseDecimal(normalText(text));
   if (decimal === null) return false;
   const { digits, point } = decimal;
-  return Math.max(digits.length, point, digits.length - point) <= maxPortableDigits;
+  const fractionLength = digits.length - point;
+  return Math.max(digits.length, point, fractionLength) <= maxPortableDigits;
 }
 
-/** Compares integers and decimals of any length, as numbers or texts, without rounding. NaN if one is no finite number. */
+/**
+ * Compares integers and decimals of any length, given as numbers or strings, without rounding. Returns NaN if a value
+ * cannot be parsed.
+ */
 export function compareExactly(first: unknown, second: unknown): number {
   if (typeof first === 'number' && typeof second === 'number') return first - second;
-  const [a, b] = [parseDecimal(String(first).trim()), parseDecimal(String(second).trim())];
+
+  const a = parseDecimal(String(first).trim());
+  const b = parseDecimal(String(second).trim());
   if (a === null || b === null) return NaN;
   if (a.sign !== b.sign || a.sign === 0) return a.sign - b.sign;
-  const [x, y] = [a.digits.padEnd(b.digits.length, '0'), b.digits.padEnd(a.digits.length, '0')];
-  return x === y && a.point === b.point ? 0 : a.sign * (a.point - b.point || (x < y ? -1 : 1));
+
+  // Strings of digits compare like numbers once they have the same length.
+  const digitsA = a.digits.padEnd(b.digits.length, '0');
+  const digitsB = b.digits.padEnd(a.digits.length, '0');
+  if (a.point !== b.point) return a.sign * (a.point - b.point);
+  if (digitsA === digitsB) return 0;
+  return digitsA < digitsB ? -a.sign : a.sign;
 }
 
-/** Compares decimals without rounding. */
-export const isDecimalWithin = (value: string, { min, max }: Limits): boolean =>
-  (min === null || compareExactly(value, min) >= 0) && (max === null || compareExactly(value, max) <= 0);
+/** True if a decimal is within the inclusive limits, compared without rounding. */
+export function isDecimalWithin(value: string, { min, max }: Limits): boolean {
+  const meetsMin = min === null || compareExactly(value, min) >= 0;
+  if (!meetsMin) return false;
+  return max === null || compareExactly(value, max) <= 0;
+}
 
 /** True if parsing JSON or YAML cannot have rounded this number: it is a safe integer, or has up to 15 digits. */
-export const isExactNumber = (value: unknown): value is number =>
-  Number.isSafeInteger(value) ||
-  (typeof value === 'number' &&
-    Math.abs(value) <= Number.MAX_SAFE_INTEGER &&
-    Number(value.toPrecision(15)) === value);
+export function isExactNumber(value: unknown): value is number {
+  if (typeof value !== 'number') return false;
+  if (Number.isSafeInteger(value)) return true;
+  return Math.abs(value) <= Number.MAX_SAFE_INTEGER && Number(value.toPrecision(15)) === value;
+}

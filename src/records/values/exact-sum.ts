@@ -1,5 +1,7 @@
 import { plainNumber } from './exact-number.js';
 
+/* Sums and averages of decimals, computed with BigInt so that floating-point rounding loses no digit. */
+
 /** The number `amount` times 10 to the power of `exponent`. */
 export interface Exact {
   readonly amount: bigint;
@@ -8,39 +10,60 @@ export interface Exact {
 
 /** An average has this many more digits behind the point than its sum. */
 const averageDigits = 10;
-/** Decimals of other programs can have any exponent, and a sum has all digits in between. */
+/**
+ * Bounds the size of a sum. Stored decimals can have any exponent, and a sum needs every digit between the smallest and
+ * the largest exponent.
+ */
 const maxExponent = 200;
 
-/** Null if the text is no number, or its exponent is too large for a sum. */
+/** Captures the signed whole part, the fraction and the exponent of a number such as `-1.25e80`. */
+const numberPattern = /^(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/;
+
+/** Returns null if the text is not a number, or if its exponent is too large for a sum. */
 export function parseExact(text: string): Exact | null {
-  const [number, whole = '', fraction = '', power = '0'] =
-    /^(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/.exec(plainNumber(text) ?? '') ?? [];
-  return number === undefined ? null : exactOf(whole + fraction, Number(power) - fraction.length);
+  const match = numberPattern.exec(plainNumber(text) ?? '');
+  if (match === null) return null;
+
+  const [, whole = '', fraction = '', exponent = '0'] = match;
+  return exactOf(whole + fraction, Number(exponent) - fraction.length);
 }
 
-/** Null if the exponent is too large for a sum. */
+/** Returns `amount * 10^exponent`, or null if the exponent is too large for a sum. */
 export const exactOf = (amount: string | number, exponent: number): Exact | null =>
   Math.abs(exponent) > maxExponent ? null : { amount: BigInt(amount), exponent };
 
-export function addExact(a: Exact, b: Exact): Exact {
-  if (a.exponent === b.exponent) return { amount: a.amount + b.amount, exponent: a.exponent };
-  const [fine, coarse] = a.exponent < b.exponent ? [a, b] : [b, a];
-  const amount = fine.amount + coarse.amount * 10n ** BigInt(coarse.exponent - fine.exponent);
-  return { amount, exponent: fine.exponent };
+/** Returns the amount that expresses the same number with a smaller exponent. */
+function rescaleAmount({ amount, exponent }: Exact, newExponent: number): bigint {
+  if (exponent === newExponent) return amount;
+  return amount * 10n ** BigInt(exponent - newExponent);
 }
 
+export function addExact(a: Exact, b: Exact): Exact {
+  const exponent = Math.min(a.exponent, b.exponent);
+  return { amount: rescaleAmount(a, exponent) + rescaleAmount(b, exponent), exponent };
+}
+
+/** Formats a number without an exponent, such as `-0.50`. */
 export function formatExact({ amount, exponent }: Exact): string {
   if (exponent >= 0) return String(amount * 10n ** BigInt(exponent));
-  const digits = String(amount < 0 ? -amount : amount).padStart(1 - exponent, '0');
-  return `${amount < 0 ? '-' : ''}${digits.slice(0, exponent)}.${digits.slice(exponent)}`;
+
+  const sign = amount < 0 ? '-' : '';
+  const magnitude = amount < 0 ? -amount : amount;
+  const fractionLength = -exponent;
+  const digits = String(magnitude).padStart(fractionLength + 1, '0');
+  return `${sign}${digits.slice(0, -fractionLength)}.${digits.slice(-fractionLength)}`;
 }
 
-/** Rounded half away from zero, without zeros at the end of the fraction. */
+/** Divides by a positive integer, and rounds half away from zero. */
+function divideRounded(dividend: bigint, divisor: bigint): bigint {
+  // Division truncates, so half of the divisor is added first. All terms are doubled to keep that half an integer.
+  const signedDivisor = dividend < 0 ? -divisor : divisor;
+  return (2n * dividend + signedDivisor) / (2n * divisor);
+}
+
+/** Formats `sum / count`, rounded half away from zero, without zeros at the end of the fraction. */
 export function formatAverage(sum: Exact, count: number): string {
-  const { amount, exponent } = addExact(sum, {
-    amount: 0n,
-    exponent: Math.min(sum.exponent, 0) - averageDigits,
-  });
-  const rounded = (2n * amount + BigInt(amount < 0 ? -count : count)) / BigInt(2 * count);
-  return formatExact({ amount: rounded, exponent }).replace(/\.?0*$/, '');
+  const exponent = Math.min(sum.exponent, 0) - averageDigits;
+  const amount = divideRounded(rescaleAmount(sum, exponent), BigInt(count));
+  return formatExact({ amount, exponent }).replace(/\.?0*$/, '');
 }

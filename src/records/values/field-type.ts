@@ -1,19 +1,25 @@
 import type { GraphQLLeafType } from 'graphql';
 import type { OperatorGroup } from './filter-operators.js';
 import type { Period } from './periods.js';
-import type { Comparison, Limits, StoredValue } from './stored-value.js';
+import type { ValueComparison, Limits, StoredValue } from './stored-value.js';
 
-/* What a field type consists of. field-types.ts lists them. */
+/*
+ * A field type describes how the values of a field are validated, compared, and converted between GraphQL and the
+ * Tarantool nodes. Users declare fields and their types in config.yaml. field-types.ts lists the types.
+ */
 
-export type Value = NonNullable<StoredValue>;
+export type NonNullValue = NonNullable<StoredValue>;
 /** Returns why a value is invalid, or null. */
-export type Check = (value: Value, limits: Limits) => string | null;
+export type ValueCheck = (value: NonNullValue, limits: Limits) => string | null;
 
-export interface FieldType extends Comparison {
+export interface FieldType extends ValueComparison {
   readonly scalar: GraphQLLeafType;
-  /** The filter operators. Types with the same scalar share one filter input, so they must have the same. */
+  /**
+   * The supported filter operators. Types with the same scalar share one GraphQL filter input, so they must list the
+   * same groups.
+   */
   readonly operators: readonly OperatorGroup[];
-  /** The input of the console: web/console/state/inputs.ts. */
+  /** The form control that the web console shows for a value: web/console/state/inputs.ts. */
   readonly input:
     | 'bigInteger'
     | 'boolean'
@@ -27,35 +33,38 @@ export interface FieldType extends Comparison {
     | 'key'
     | 'text'
     | 'time';
-  /** Its type in Tarantool, which has none of this name. */
+  /** The Tarantool type that stores the values. Absent if Tarantool has a type with the same name as this one. */
   readonly storedAs?: string;
-  /** The name of the type in other programs, for the message about a mistake. */
+  /** A name that other databases use, such as `int`. If config.yaml has that name, the error suggests this type. */
   readonly alias?: string;
-  /** For messages and example operations, if the name of the type does not tell how a value is written. */
+  /** A sample value for messages and example operations. Absent if the name of the type tells how a value is written. */
   readonly example?: string;
   /** True if a value has this type. */
   readonly accepts: (value: unknown) => boolean;
-  /** Replaces `accepts` for config.yaml. */
+  /** Replaces `accepts` for values that are written in config.yaml, such as defaults. */
   readonly acceptsDeclared?: (value: unknown) => boolean;
   /** Absent if fields cannot declare `min` and `max`. */
   readonly limits?: LimitRules;
   /** Checks a value that is to be stored. The default is `accepts`. */
-  readonly check?: Check;
+  readonly check?: ValueCheck;
   /** Checks a value of a filter, which can be outside the limits of the field. The default is `accepts`. */
-  readonly checkOperand?: Check;
+  readonly checkOperand?: ValueCheck;
   /** Converts a checked value for the nodes. */
-  readonly write?: (value: Value) => Value;
+  readonly write?: (value: NonNullValue) => NonNullValue;
   /** Converts a value from a node for the scalar. */
   readonly read?: (value: unknown) => unknown;
-  /** The value that a part of an id stands for, or null. The default is the text itself, if `accepts` allows it. */
+  /**
+   * Parses a primary key value from its text in an id; returns null if it is invalid. The default returns the text
+   * itself, if `accepts` allows it.
+   */
   readonly parseId?: (text: string) => StoredValue;
-  /** True if Tarantool has no index for it. */
+  /** True if Tarantool cannot index values of this type. */
   readonly isUnordered?: boolean;
-  /** The value as the nodes store it. */
-  readonly normalize?: (value: Value) => Value;
-  /** The same text for normalized values that are equal. */
+  /** Returns the value in the form in which the nodes store it, such as a UUID in lower case. */
+  readonly normalize?: (value: NonNullValue) => NonNullValue;
+  /** Maps normalized values that are equal, such as `1.5` and `1.50`, to the same string. */
   readonly key?: (text: string) => string;
-  /** Replaces this entry for fields whose limits exceed those of `Int`. */
+  /** The type to use instead for a field whose limits exceed the 32 bits of GraphQL's `Int`. */
   readonly wide?: FieldType;
 }
 
@@ -75,18 +84,22 @@ export interface DeclarableType extends FieldType {
   readonly isUnhashable?: true;
 }
 
+/** How a type treats the `min` and `max` of a field. */
 interface LimitRules {
+  /** What the limits apply to: the length of a string, or the value of a number. */
   readonly of: 'length' | 'value';
   readonly defaults: Limits;
   /** Returns why a declared limit is invalid, or null. */
   readonly check?: (limit: number) => string | null;
-  /** The description of an input field. */
+  /** Describes the limits for the GraphQL schema. */
   readonly describe?: (limits: Limits) => string;
 }
 
 export const noLimits: Limits = { min: null, max: null };
 
+/** Returns an error message unless a declared limit is a non-negative integer. */
 export const checkNatural = (limit: number) =>
   Number.isInteger(limit) && limit >= 0 ? null : 'must be whole numbers from 0 on';
 
+/** Compares values that have no order: 0 if they are equal, otherwise NaN. */
 export const compareUnordered = (a: unknown, b: unknown): number => (a === b ? 0 : NaN);

@@ -3,21 +3,35 @@ import { GraphQLUUID } from 'graphql-scalars';
 import { parseJson } from '../../base/json.js';
 import { compareTimes, dateTime, isNodeTime } from './date-time.js';
 import { dateScalar, isDate } from './date.js';
-import { enumTypeOf, type EnumField } from './enum-type.js';
-import { compareUnordered, type DeclarableType, type FieldType, type Value } from './field-type.js';
+import { getEnumFieldType, type EnumField } from './enum-type.js';
+import { compareUnordered, type DeclarableType, type FieldType, type NonNullValue } from './field-type.js';
 import { jsonScalar } from './json.js';
-import { decimal, fitsInt, float, integer, number, serialId, unsigned } from './number-types.js';
+import {
+  decimalType,
+  fitsInt,
+  floatType,
+  integerType,
+  numberType,
+  serialIdType,
+  unsignedType,
+} from './number-types.js';
 import { base64Scalar, isAcceptedBy, isBase64 } from './scalars.js';
 import type { Limits } from './stored-value.js';
-import { textType, textTypeOf, verbatimText } from './text-type.js';
+import { textType, getStringFieldType, verbatimTextType } from './text-type.js';
 
-/* The field types. A new one is an entry in `fieldTypes`, and one in values/types.lua for the nodes. */
+/*
+ * The types that a field can declare in config.yaml, and the choice of the variant that its other options call for. A
+ * new type needs an entry in `fieldTypes`, and one in values/types.lua for the Tarantool nodes.
+ */
 
-/** Its values travel as JSON text. */
-function jsonType(noun: string, example: string, has: (value: unknown) => boolean): FieldType {
+/**
+ * Creates a type whose values are sent to the nodes as JSON text. `hasShape` tests the parsed value, and `noun` names
+ * that shape in errors.
+ */
+function createJsonType(noun: string, example: string, hasShape: (value: unknown) => boolean): FieldType {
   const accepts = (text: unknown): boolean => {
     const value = typeof text === 'string' ? parseJson(text) : undefined;
-    return value != null && has(value);
+    return value != null && hasShape(value);
   };
   return {
     scalar: jsonScalar,
@@ -31,20 +45,20 @@ function jsonType(noun: string, example: string, has: (value: unknown) => boolea
   };
 }
 
-const normalTime = (value: Value): string => dateTime.parseValue(value).toISOString();
+const normalizeTime = (value: NonNullValue): string => dateTime.parseValue(value).toISOString();
 
-/** Infers the names of the types. */
-const table = <Name extends string>(
+/** Returns its argument. Lets TypeScript infer the names of the types, while each entry stays a `DeclarableType`. */
+const defineTypes = <Name extends string>(
   types: Record<Name, DeclarableType>,
 ): Readonly<Record<Name, DeclarableType>> => types;
 
-/** By their names in config.yaml, which are those of Tarantool unless they have `storedAs`. */
-export const fieldTypes = table({
+/** The types by their names in config.yaml. Tarantool uses the same names, except for types with `storedAs`. */
+export const fieldTypes = defineTypes({
   string: { ...textType, isShardable: true, hasOneEncoding: true },
-  unsigned: { ...unsigned, numberKind: 'integer', isShardable: true, hasOneEncoding: true },
-  integer: { ...integer, alias: 'int', numberKind: 'integer', isShardable: true, hasOneEncoding: true },
-  number: { ...number, numberKind: 'float', isShardable: true },
-  double: { ...float, alias: 'float', numberKind: 'float' },
+  unsigned: { ...unsignedType, numberKind: 'integer', isShardable: true, hasOneEncoding: true },
+  integer: { ...integerType, alias: 'int', numberKind: 'integer', isShardable: true, hasOneEncoding: true },
+  number: { ...numberType, numberKind: 'float', isShardable: true },
+  double: { ...floatType, alias: 'float', numberKind: 'float' },
   boolean: {
     scalar: GraphQLBoolean,
     operators: ['equality'],
@@ -68,7 +82,7 @@ export const fieldTypes = table({
     isShardable: true,
     hasOneEncoding: true,
   },
-  decimal: { ...decimal, numberKind: 'decimal', isUnhashable: true },
+  decimal: { ...decimalType, numberKind: 'decimal', isUnhashable: true },
   datetime: {
     scalar: dateTime,
     operators: ['equality', 'list', 'range'],
@@ -77,9 +91,9 @@ export const fieldTypes = table({
     example: '2026-01-31T12:00:00+01:00',
     accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTime, value),
     acceptsDeclared: (value) => isNodeTime(value) && isAcceptedBy(dateTime, value),
-    // A project's own operations give texts.
-    write: (value) => (isNodeTime(value) ? value : normalTime(value)),
-    normalize: normalTime,
+    // Custom operations bypass the scalar, and can pass a time in a format that the nodes do not accept.
+    write: (value) => (isNodeTime(value) ? value : normalizeTime(value)),
+    normalize: normalizeTime,
     periods: ['day', 'month', 'year'],
     isUnhashable: true,
   },
@@ -102,11 +116,11 @@ export const fieldTypes = table({
     accepts: isBase64,
     isBinary: true,
   },
-  map: jsonType('an object', '{}', (value) => typeof value === 'object' && !Array.isArray(value)),
-  array: jsonType('a list', '[]', Array.isArray),
-  any: jsonType('JSON', '{}', () => true),
+  map: createJsonType('an object', '{}', (value) => typeof value === 'object' && !Array.isArray(value)),
+  array: createJsonType('a list', '[]', Array.isArray),
+  any: createJsonType('JSON', '{}', () => true),
   scalar: {
-    ...jsonType('a text, a number or a boolean', '1', (value) => typeof value !== 'object'),
+    ...createJsonType('a text, a number or a boolean', '1', (value) => typeof value !== 'object'),
     isUnordered: false,
     key: (text) => JSON.stringify(parseJson(text) ?? text),
   },
@@ -124,54 +138,80 @@ export const isFloat = (type: TypeName): boolean => fieldTypes[type].numberKind 
 
 export const isIntegerType = (type: TypeName): boolean => fieldTypes[type].numberKind === 'integer';
 
-/** A type as `ID`, whose values are texts. */
-function asId(name: TypeName): FieldType {
-  const type = name === 'string' ? verbatimText : fieldTypes[name];
-  const { accepts, compare, check, normalize } = type;
-  const { parseId = (text) => (accepts(text) ? (normalize?.(text) ?? text) : null) } = type;
+/**
+ * Creates the variant of a type that GraphQL exposes as `ID`. Clients send strings, which are parsed into the stored
+ * type.
+ */
+function createIdType(name: TypeName): FieldType {
+  const type = name === 'string' ? verbatimTextType : fieldTypes[name];
+  const { accepts, compare, normalize } = type;
   const example = type.example ?? (name === 'boolean' ? 'true' : '1');
-  const write = (value: Value): Value => parseId(String(value)) ?? value;
-  const checkOperand = (value: Value) =>
+
+  const parseStringId = (text: string): NonNullValue | null => {
+    if (!accepts(text)) return null;
+    return normalize?.(text) ?? text;
+  };
+  const parseId = type.parseId ?? parseStringId;
+
+  const write = (value: NonNullValue): NonNullValue => parseId(String(value)) ?? value;
+  const checkOperand = (value: NonNullValue) =>
     parseId(String(value)) === null ? `must be of type ${name}, such as "${example}"` : null;
+  const check = (value: NonNullValue, limits: Limits) => {
+    const typeProblem = checkOperand(value);
+    if (typeProblem !== null) return typeProblem;
+    return type.check?.(write(value), limits) ?? null;
+  };
+
   return {
-    ...serialId,
+    ...serialIdType,
     input: 'key',
     example: name === 'string' ? 'a' : example,
     accepts,
     compare,
     write,
     checkOperand,
-    check: (value, limits) => checkOperand(value) ?? check?.(write(value), limits) ?? null,
+    check,
   };
 }
 
+/** Caches the results of `createIdType`. */
 const idTypes: Partial<Record<TypeName, FieldType>> = {};
 
 /** All scalars that fields can have. */
 export const fieldScalars = new Set(
-  [serialId, ...Object.values(fieldTypes)].flatMap(({ scalar, wide }) => [scalar, wide?.scalar ?? scalar]),
+  [serialIdType, ...Object.values(fieldTypes)].flatMap(({ scalar, wide }) => [
+    scalar,
+    wide?.scalar ?? scalar,
+  ]),
 );
 
-/** What decides on the type of a `SpaceField`. */
+/** The properties of a declared field that determine its type. */
 interface TypedField extends Limits, EnumField {
   readonly type: TypeName;
   readonly graphqlName: string;
+  /** True if the field holds numeric ids that the nodes generate. */
   readonly isSerial: boolean;
 }
 
-/** The type of a field as an id, or as a part of one. */
-export const idTypeOf = ({ type, isSerial }: TypedField): FieldType =>
-  isSerial ? serialId : (idTypes[type] ??= asId(type));
+/** Returns the type that a field has when it is used as an id, or as a part of a composite id. */
+export function getIdFieldType({ type, isSerial }: TypedField): FieldType {
+  if (isSerial) return serialIdType;
+  idTypes[type] ??= createIdType(type);
+  return idTypes[type];
+}
 
-/** The declared type of a field, with its rules for texts. */
+/** Returns the declared type of a field. For a string, that is the variant with the field's trimming and collation. */
 export const storedTypeOf = (field: TypedField): FieldType =>
-  field.type === 'string' ? textTypeOf(field) : fieldTypes[field.type];
+  field.type === 'string' ? getStringFieldType(field) : fieldTypes[field.type];
 
-/** The type of a field in GraphQL: that of its declaration, unless it is an id, an enum or a wide integer. */
+/**
+ * Returns the type of a field in GraphQL: the declared type, unless the field is an id, an enum or an integer beyond 32
+ * bits.
+ */
 export function fieldTypeOf(field: TypedField): FieldType {
-  const type = enumTypeOf(field) ?? storedTypeOf(field);
-  // JSON has no filter, which a key needs.
+  const type = getEnumFieldType(field) ?? storedTypeOf(field);
+  // Clients must be able to filter by a primary key. JSON has no filter operators, so such a key becomes an `ID`.
   const isJsonKey = field.isKey && type.scalar === jsonScalar;
-  if (field.graphqlName === 'id' || field.references !== null || isJsonKey) return idTypeOf(field);
+  if (field.graphqlName === 'id' || field.references !== null || isJsonKey) return getIdFieldType(field);
   return fitsInt(field) ? type : (type.wide ?? type);
 }

@@ -1,93 +1,121 @@
 import { collatedSearch, exactSearch, removePortableLetters } from './collation.js';
-import type { Comparison, TextSearch } from './stored-value.js';
-import { formsOfPart } from './texts.js';
+import type { ValueComparison, TextSearch } from './stored-value.js';
+import { listSubstringForms } from './texts.js';
 
-/* The filter operators. A new one is an entry here, and one in read/conditions.lua for the nodes. */
+/*
+ * The operators of filters, such as `gt` in `{ salary: { gt: 100 } }`, where 100 is the operand. A new operator needs
+ * an entry here, and one in read/conditions.lua for the Tarantool nodes.
+ */
 
 /** A field type names the groups that it supports. Nullable fields also have `null`. */
 export type OperatorGroup = 'equality' | 'list' | 'null' | 'range' | 'text';
 
-export interface Operator {
+export interface FilterOperator {
   /** The name for the nodes. GraphQL has it in camel case. */
   readonly name: string;
   readonly group: OperatorGroup;
-  /** One value of the field, a list of them, or a boolean. */
+  /** The shape of the operand: a boolean, a list of values of the field, or one such value. */
   readonly operand: 'flag' | 'list' | 'value';
   readonly description: string;
   /** True if the operator looks inside strings, where no index helps. */
   readonly scansText?: true;
   /** True if every matching string contains the operand. Live queries use this to skip unrelated changes. */
   readonly matchesSubstring?: true;
-  /** True if it matches rows without a value, and those with a value of another type. */
+  /** True if the operator matches rows whose value is null, or has another type than the declared one. */
   readonly isNegation?: true;
-  /** Makes the test of a value, which is null only for the group `null`. Lists are filtered by the nodes, changes by this. */
-  readonly test: (operand: unknown, type: Comparison) => (value: unknown) => boolean;
+  /**
+   * Creates the predicate by which the gateway evaluates the operator itself, as it does for changed rows. Only
+   * operators of the group `null` are called with a null value.
+   */
+  readonly test: (operand: unknown, type: ValueComparison) => ValuePredicate;
 }
 
-const isOneOf: Operator['test'] = (operand, { compare, forms = (value) => [value], isEqual }) => {
-  const wanted = [operand].flat().flatMap(forms);
-  // The ids of a relation are long lists.
-  const integers = wanted.every(Number.isSafeInteger) ? new Set<unknown>(wanted) : null;
-  return (value) =>
-    integers !== null && Number.isSafeInteger(value)
-      ? integers.has(value)
-      : wanted.some((each) => isEqual?.(value, each) ?? compare(value, each) === 0);
-};
+type ValuePredicate = (value: unknown) => boolean;
 
-const byOrder =
-  (holds: (difference: number) => boolean): Operator['test'] =>
-  (operand, { compare }) =>
-  (value) =>
-    holds(compare(value, operand));
+/** Creates a predicate that is true for values that equal the operand, or an item of a list operand. */
+function createEqualityTest(operand: unknown, { compare, forms, isEqual }: ValueComparison): ValuePredicate {
+  const operands = [operand].flat();
+  const candidates = forms ? operands.flatMap(forms) : operands;
+  // Filters by related rows produce long lists of ids, for which a set is faster.
+  const integers = candidates.every(Number.isSafeInteger) ? new Set<unknown>(candidates) : null;
 
-const byPart =
-  (searches: Record<'exact' | 'collated', TextSearch['contains']>): Operator['test'] =>
-  (operand, { forms, isCollated }) => {
-    const search = isCollated ? searches.collated : searches.exact;
-    const tests = (forms ? formsOfPart(String(operand)) : [String(operand)]).map(search);
-    return (value) => tests.some((holds) => holds(String(value)));
+  return (value) => {
+    if (integers !== null && Number.isSafeInteger(value)) return integers.has(value);
+    if (isEqual) return candidates.some((candidate) => isEqual(value, candidate));
+    return candidates.some((candidate) => compare(value, candidate) === 0);
   };
+}
 
-/** Each value can cost a node one index lookup. */
+/**
+ * Builds the `test` of a range operator. `accepts` gets a difference that is negative if the value is less than the
+ * operand.
+ */
+function defineRangeTest(accepts: (difference: number) => boolean): FilterOperator['test'] {
+  return (operand, { compare }) => {
+    return (value) => accepts(compare(value, operand));
+  };
+}
+
+/** Builds the `test` of an operator that searches strings for the operand. */
+function defineSubstringTest(method: keyof TextSearch): FilterOperator['test'] {
+  return (operand, { forms, isCollated }) => {
+    const search = isCollated ? collatedSearch : exactSearch;
+    // A type with `forms` treats the different Unicode encodings of a string as equal.
+    const substrings = forms ? listSubstringForms(String(operand)) : [String(operand)];
+    const tests = substrings.map(search[method]);
+    return (value) => tests.some((matches) => matches(String(value)));
+  };
+}
+
+/** The maximum number of values of `in`. Each value can cost a node one index lookup. */
 export const maxListLength = 100;
 
-/** Append new ones: the fingerprints in cursors depend on the order. */
-export const operators: readonly Operator[] = [
-  { name: 'eq', group: 'equality', operand: 'value', description: 'Equal to this value.', test: isOneOf },
+/**
+ * The operators that clients can use. Add new operators at the end: cursors contain a hash of their filter, which
+ * depends on this order.
+ */
+export const operators: readonly FilterOperator[] = [
+  {
+    name: 'eq',
+    group: 'equality',
+    operand: 'value',
+    description: 'Equal to this value.',
+    test: createEqualityTest,
+  },
   {
     name: 'in',
     group: 'list',
     operand: 'list',
     description: `Equal to one of up to ${maxListLength} values.`,
-    test: isOneOf,
+    test: createEqualityTest,
   },
   {
     name: 'gt',
     group: 'range',
     operand: 'value',
     description: 'Greater than this value.',
-    test: byOrder((difference) => difference > 0),
+    test: defineRangeTest((difference) => difference > 0),
   },
   {
     name: 'gte',
     group: 'range',
     operand: 'value',
     description: 'Greater than or equal to this value.',
-    test: byOrder((difference) => difference >= 0),
+    test: defineRangeTest((difference) => difference >= 0),
   },
   {
     name: 'lt',
     group: 'range',
     operand: 'value',
     description: 'Less than this value.',
-    test: byOrder((difference) => difference < 0),
+    test: defineRangeTest((difference) => difference < 0),
   },
   {
     name: 'lte',
     group: 'range',
     operand: 'value',
     description: 'Less than or equal to this value.',
-    test: byOrder((difference) => difference <= 0),
+    test: defineRangeTest((difference) => difference <= 0),
   },
   {
     name: 'starts_with',
@@ -95,7 +123,7 @@ export const operators: readonly Operator[] = [
     operand: 'value',
     description: 'Starts with this text.',
     matchesSubstring: true,
-    test: byPart({ exact: exactSearch.startsWith, collated: collatedSearch.startsWith }),
+    test: defineSubstringTest('startsWith'),
   },
   {
     name: 'contains',
@@ -104,7 +132,7 @@ export const operators: readonly Operator[] = [
     description: 'Contains this text. Uses no index.',
     matchesSubstring: true,
     scansText: true,
-    test: byPart({ exact: exactSearch.contains, collated: collatedSearch.contains }),
+    test: defineSubstringTest('contains'),
   },
   {
     name: 'is_null',
@@ -120,21 +148,24 @@ export const operators: readonly Operator[] = [
     description: 'Not equal to this value, or without a value.',
     isNegation: true,
     test: (operand, type) => {
-      const isEqual = isOneOf(operand, type);
+      const isEqual = createEqualityTest(operand, type);
       return (value) => !isEqual(value);
     },
   },
 ];
 
 /** Returns the operators that occur in the conditions on one field, which have the form `{ operatorName: operand }`. */
-export const findUsedOperators = (conditions: Readonly<Record<string, unknown>> = {}): readonly Operator[] =>
-  operators.filter(({ name }) => conditions[name] !== undefined);
+export const findUsedOperators = (
+  conditions: Readonly<Record<string, unknown>> = {},
+): readonly FilterOperator[] => operators.filter(({ name }) => conditions[name] !== undefined);
 
 /**
- * Not for clients or nodes. Without the role, no node can confirm that a text equals a claim, and the ICU of the gateway can take more
- * texts for equal than that of the nodes. So the characters on which versions of ICU can differ must be the same.
+ * An internal operator, which access rules add when they compare a string with a token claim, ignoring case and
+ * accents. If the nodes do not run our Lua code, the gateway does that comparison, and its version of the library ICU
+ * can treat more strings as equal than that of the nodes. This operator therefore requires all characters on which ICU
+ * versions can disagree to be identical.
  */
-export const sameSymbols: Operator = {
+export const sameSymbolsOperator: FilterOperator = {
   name: 'same_symbols',
   group: 'equality',
   operand: 'value',

@@ -6,58 +6,81 @@ import {
   isPortableDecimal,
   maxPortableDigits,
 } from './exact-number.js';
-import { checkNatural, noLimits, type Check, type FieldType, type Value } from './field-type.js';
+import { checkNatural, noLimits, type ValueCheck, type FieldType, type NonNullValue } from './field-type.js';
 import { bigIntScalar, decimalScalar, isAcceptedBy } from './scalars.js';
 import type { Limits } from './stored-value.js';
 
+/*
+ * The numeric field types: how their values are validated, compared and converted for the Tarantool nodes.
+ * field-type.ts describes the properties. Each `check…` function returns an error message, or null for a valid value.
+ */
+
+/** The range of the ids that the nodes generate. */
 export const idLimits = { min: 1, max: Number.MAX_SAFE_INTEGER };
-const int = { min: -(2 ** 31), max: 2 ** 31 - 1 };
+const graphqlIntRange = { min: -(2 ** 31), max: 2 ** 31 - 1 };
 
+/** True if all values within the limits fit into GraphQL's 32-bit `Int`. */
 export const fitsInt = ({ min, max }: Limits): boolean =>
-  (min ?? -Infinity) >= int.min && (max ?? Infinity) <= int.max;
+  (min ?? -Infinity) >= graphqlIntRange.min && (max ?? Infinity) <= graphqlIntRange.max;
 
-function rangeRule(noun: string, min: number | bigint | null, max: number | bigint | null): string {
+function describeRange(noun: string, min: number | bigint | null, max: number | bigint | null): string {
   if (min === null) return `must be a ${noun} up to ${max}`;
-  return `must be a ${noun} from ${min} ${max === null ? 'on' : `to ${max}`}`;
+  if (max === null) return `must be a ${noun} from ${min} on`;
+  return `must be a ${noun} from ${min} to ${max}`;
 }
 
 const checkWhole = (limit: number) => (Number.isInteger(limit) ? null : 'must be whole numbers');
 // GraphQL reads `1e400` as infinity.
-const checkFinite = (value: Value) =>
-  Number.isFinite(value) ? null : rangeRule('number', null, Number.MAX_VALUE);
+const checkFinite = (value: NonNullValue) =>
+  Number.isFinite(value) ? null : describeRange('number', null, Number.MAX_VALUE);
 
-/** Plain digits only: `1e3`, `01` and `1.0` would give one row several ids in the cache of a client. */
+/**
+ * True for an integer in plain digits. Ids such as `1e3`, `01` or `1.0` would give one row several ids in a client's
+ * cache.
+ */
 const isPlainInteger = (text: string): boolean => /^(0|-?[1-9]\d{0,19})$/.test(text);
-const toInteger = (value: Value): Value => (Number.isSafeInteger(Number(value)) ? Number(value) : value);
+const toNumberIfSafe = (value: NonNullValue): NonNullValue =>
+  Number.isSafeInteger(Number(value)) ? Number(value) : value;
 
-function integerType(lowest: bigint, highest: bigint): FieldType {
-  const check: Check = (value, { min, max }) => {
-    const [from, to] = [min ?? lowest, max ?? highest];
-    return BigInt(value) >= from && BigInt(value) <= to ? null : rangeRule('whole number', from, to);
+/**
+ * Creates the type of the integers from `lowest` to `highest`. It is an `Int` in GraphQL, and its `wide` variant is a
+ * `BigInt`.
+ */
+function createIntegerType(lowest: bigint, highest: bigint): FieldType {
+  const check: ValueCheck = (value, { min, max }) => {
+    const from = min ?? lowest;
+    const to = max ?? highest;
+    const isWithin = BigInt(value) >= from && BigInt(value) <= to;
+    return isWithin ? null : describeRange('whole number', from, to);
   };
+
   const accepts = (value: unknown): boolean => {
     if (Number.isSafeInteger(value)) return lowest < 0 || Number(value) >= 0;
+
+    // Larger integers must be strings, except for ±2^53, which a node still sends as an exact number.
     const text = typeof value === 'number' && Math.abs(value) <= 2 ** 53 ? String(value) : value;
-    return typeof text === 'string' && /^-?\d{1,20}$/.test(text) && check(text, noLimits) === null;
+    const isIntegerText = typeof text === 'string' && /^-?\d{1,20}$/.test(text);
+    return isIntegerText && check(text, noLimits) === null;
   };
+
   const shared = {
     operators: ['equality', 'list', 'range'],
     accepts,
     check,
     compare: compareExactly,
-    parseId: (text: string) => (isPlainInteger(text) && accepts(text) ? toInteger(text) : null),
+    parseId: (text: string) => (isPlainInteger(text) && accepts(text) ? toNumberIfSafe(text) : null),
   } as const;
   return {
     ...shared,
     scalar: GraphQLInt,
     input: 'integer',
-    // `gt: -1` is valid for an unsigned field.
+    // A filter can have any `Int`: `gt: -1` is valid even for an unsigned field.
     checkOperand: () => null,
-    // YAML rounds larger integers.
+    // The YAML parser rounds integers that are not safe.
     acceptsDeclared: (value) => Number.isSafeInteger(value) && accepts(value),
     limits: {
       of: 'value',
-      defaults: { min: Math.max(Number(lowest), int.min), max: int.max },
+      defaults: { min: Math.max(Number(lowest), graphqlIntRange.min), max: graphqlIntRange.max },
       check: lowest < 0 ? checkWhole : checkNatural,
       describe: ({ min, max }) => `From ${min} to ${max}.`,
     },
@@ -66,12 +89,12 @@ function integerType(lowest: bigint, highest: bigint): FieldType {
       scalar: bigIntScalar,
       input: 'bigInteger',
       checkOperand: (value) => check(value, noLimits),
-      write: toInteger,
+      write: toNumberIfSafe,
     },
   };
 }
 
-export const float: FieldType = {
+export const floatType: FieldType = {
   scalar: GraphQLFloat,
   operators: ['equality', 'list', 'range'],
   compare: (a, b) => Number(a) - Number(b),
@@ -80,7 +103,7 @@ export const float: FieldType = {
   limits: { of: 'value', defaults: noLimits },
   check: (value, { min, max }) => {
     const isWithin = Number(value) >= (min ?? -Infinity) && Number(value) <= (max ?? Infinity);
-    return checkFinite(value) ?? (isWithin ? null : rangeRule('number', min, max));
+    return checkFinite(value) ?? (isWithin ? null : describeRange('number', min, max));
   },
   checkOperand: checkFinite,
   // Tarantool sends whole numbers as integers.
@@ -88,28 +111,37 @@ export const float: FieldType = {
   parseId: parseFloatId,
 };
 
+/**
+ * Parses the id of a row whose key is a float. Returns null unless the text is the exact, canonical form of a finite
+ * number.
+ */
 function parseFloatId(text: string): number | null {
   const number = Number(text);
   const isExact = isPlainInteger(text) ? BigInt(number) === BigInt(text) : String(number) === text;
   return isExact && Number.isFinite(number) ? number : null;
 }
 
-export const unsigned = integerType(0n, 2n ** 64n - 1n);
-export const integer = integerType(-(2n ** 63n), 2n ** 63n - 1n);
+export const unsignedType = createIntegerType(0n, 2n ** 64n - 1n);
+export const integerType = createIntegerType(-(2n ** 63n), 2n ** 63n - 1n);
 
-export const number: FieldType = {
-  ...float,
-  // It can be an integer of 64 bits, which JavaScript would round.
-  parseId: (text) => parseFloatId(text) ?? unsigned.parseId?.(text) ?? integer.parseId?.(text) ?? null,
+/** Tarantool's `number`, which holds a float or a 64-bit integer. */
+export const numberType: FieldType = {
+  ...floatType,
+  parseId: (text) => {
+    const float = parseFloatId(text);
+    if (float !== null) return float;
+    // The id can still be a 64-bit integer, which a float would round.
+    return unsignedType.parseId?.(text) ?? integerType.parseId?.(text) ?? null;
+  },
 };
 
-export const decimal: FieldType = {
+export const decimalType: FieldType = {
   scalar: decimalScalar,
   operators: ['equality', 'list', 'range'],
   compare: compareExactly,
   input: 'decimal',
   example: '12.50',
-  // Only a text can stand for a longer value that another program has stored.
+  // A "portable" decimal fits every Tarantool version. Other programs can store longer ones, which are accepted only as strings.
   accepts: (value) =>
     isAcceptedBy(decimalScalar, value) && (typeof value === 'string' || isPortableDecimal(String(value))),
   acceptsDeclared: (value) => isAcceptedBy(decimalScalar, value) && isPortableDecimal(String(value)),
@@ -121,26 +153,28 @@ export const decimal: FieldType = {
   check: (value, limits) => {
     if (!isPortableDecimal(String(value)))
       return `must be a number of up to ${maxPortableDigits} digits, such as "12.50"`;
-    return isDecimalWithin(String(value), limits) ? null : rangeRule('number', limits.min, limits.max);
+    return isDecimalWithin(String(value), limits) ? null : describeRange('number', limits.min, limits.max);
   },
   normalize: (value) => String(decimalScalar.parseValue(value)),
+  // Removes trailing zeros of the fraction, and then a trailing point: `1.50` -> `1.5`, `1.0` -> `1`.
   key: (text) => text.replace(/(\.\d*?)0+$/, '$1').replace(/\.$/, ''),
 };
 
-/** For the ids that the nodes generate. */
-export const checkId = (value: Value): string | null =>
-  /^[1-9]\d{0,15}$/.test(String(value)) && Number.isSafeInteger(Number(value))
-    ? null
-    : rangeRule('whole number', idLimits.min, idLimits.max);
+/** Checks that an id is in plain digits, and in the range of the ids that the nodes generate. */
+export function checkSerialId(value: NonNullValue): string | null {
+  const isValid = /^[1-9]\d{0,15}$/.test(String(value)) && Number.isSafeInteger(Number(value));
+  return isValid ? null : describeRange('whole number', idLimits.min, idLimits.max);
+}
 
-export const serialId: FieldType = {
+/** The type of the ids that the nodes generate. */
+export const serialIdType: FieldType = {
   scalar: GraphQLID,
   operators: ['equality', 'list'],
   compare: compareExactly,
   input: 'id',
   example: '1',
-  accepts: unsigned.accepts,
-  check: checkId,
-  checkOperand: checkId,
+  accepts: unsignedType.accepts,
+  check: checkSerialId,
+  checkOperand: checkSerialId,
   write: Number,
 };

@@ -1,88 +1,127 @@
 import { setImmediate } from 'node:timers/promises';
 import { binarySearch } from '../../base/binary-search.js';
 
-/* The day, month or year of a date or a time, as a number: 20260131, 202601 or 2026. values/periods.lua does the same. */
+/*
+ * Rows can be grouped by the period of a date or time: its day, month or year in a time zone. A period is represented
+ * by a number such as 20260131, 202601 or 2026. The Tarantool nodes compute the same numbers in values/periods.lua.
+ */
 
 export type Period = 'day' | 'month' | 'year';
 
-/** A time zone: an offset from UTC, then each time at which it changes with the next offset. All in seconds. */
+/**
+ * A time zone, in the flat form that is sent to the nodes: `[firstOffset, changeTime, newOffset, changeTime, newOffset,
+ * …]`. Offsets are seconds ahead of UTC, and times are Unix seconds.
+ */
 export type Offsets = readonly number[];
 
 export const utc: Offsets = [0];
 
 const secondsPerDay = 86_400;
+/** Dividing the number of a day by these drops the digits that a period does not have. */
 const divisors = { day: 1, month: 100, year: 10_000 } as const;
 
-/** `value` is a date, or a time as the nodes send it. */
+function findOffsetAt(unixSeconds: number, offsets: Offsets): number {
+  // The times of changes are at the odd indexes. Before the first change, -1 leads to the first offset.
+  const lastChangeIndex = offsets.findLastIndex((time, index) => index % 2 === 1 && time <= unixSeconds);
+  return offsets[lastChangeIndex + 1] ?? 0;
+}
+
+/** Returns the number of the period that contains `value`, an ISO date or time. The time zone does not affect a date. */
 export function periodOf(value: string, period: Period, offsets: Offsets): number {
-  const seconds = Math.floor(Date.parse(value) / 1000);
-  const change = offsets.findLastIndex((time, at) => at % 2 === 1 && time <= seconds);
-  const date = new Date(1000 * (seconds + (value.includes('T') ? (offsets[change + 1] ?? 0) : 0)));
-  const day = 10_000 * date.getUTCFullYear() + 100 * (date.getUTCMonth() + 1) + date.getUTCDate();
-  return Math.floor(day / divisors[period]);
+  const unixSeconds = Math.floor(Date.parse(value) / 1000);
+  const hasTime = value.includes('T');
+  const offset = hasTime ? findOffsetAt(unixSeconds, offsets) : 0;
+
+  const local = new Date(1000 * (unixSeconds + offset));
+  const dayNumber = 10_000 * local.getUTCFullYear() + 100 * (local.getUTCMonth() + 1) + local.getUTCDate();
+  return Math.floor(dayNumber / divisors[period]);
 }
 
-const twoDigits = (number: number): string => String(((number % 100) + 100) % 100).padStart(2, '0');
+/** Pads a year to four digits, after its minus sign if it has one. */
+const padYear = (year: number): string => String(year).replace(/\d+/, (digits) => digits.padStart(4, '0'));
 
-/** `2026-01-31`, `2026-01` or 2026. */
-export function formatPeriod(number: number, period: Period): string | number {
-  if (period === 'year') return number;
-  const outer = Math.floor(number / 100);
-  const start =
-    period === 'day'
-      ? formatPeriod(outer, 'month')
-      : String(outer).replace(/\d+/, (year) => year.padStart(4, '0'));
-  return `${start}-${twoDigits(number)}`;
+/** Formats the number of a period for clients: `2026-01-31`, `2026-01` or 2026. */
+export function formatPeriod(periodNumber: number, period: Period): string | number {
+  if (period === 'year') return periodNumber;
+
+  const enclosingPeriod = Math.floor(periodNumber / 100);
+  const dayOrMonth = periodNumber - 100 * enclosingPeriod;
+  const prefix = period === 'day' ? formatPeriod(enclosingPeriod, 'month') : padYear(enclosingPeriod);
+  return `${prefix}-${String(dayOrMonth).padStart(2, '0')}`;
 }
 
-/** Zones keep their first and last offsets outside these years. */
-const [firstYear, lastYear] = [1840, 2100];
-/** No zone has gone back to an offset within this time. */
+// Changes of offset are searched between these years. Outside them, a zone keeps its first or last offset.
+const firstYear = 1840;
+const lastYear = 2100;
+/** The step of the search for changes of offset. No zone has left an offset and returned to it within this time. */
 const probeSeconds = 6 * secondsPerDay;
 
-/** By the canonical name, of which there are some hundreds. */
-const known = new Map<string, Promise<Offsets>>();
+/** A cache by canonical zone name. It needs no limit, because there are only some hundred names. */
+const offsetsByZone = new Map<string, Promise<Offsets>>();
 
-/** For a name such as `Europe/Berlin`, or an offset such as `+05:30`. Null for any other text. */
+/** Matches offsets from `-14:59` to `+14:59`. */
+const fixedOffset = /^[+-](0\d|1[0-4]):[0-5]\d$/;
+/** Matches three-letter names other than UTC and GMT. Intl takes BST for Bangladesh, and PST for a zone with summer time. */
+const ambiguousAbbreviation = /^(?!UTC|GMT)[a-z]{3}$/i;
+
+/** Returns the offsets of a zone such as `Europe/Berlin` or `+05:30`. Null for any other text. */
 export function offsetsOf(zone: string): Promise<Offsets> | null {
-  const fixed = /^[+-](0\d|1[0-4]):[0-5]\d$/.test(zone);
-  if (fixed || zone === 'UTC') return Promise.resolve(fixed ? [parseOffset(zone)] : utc);
-  // Intl takes BST for Bangladesh, and PST for a zone with summer time.
-  if (/^(?!UTC|GMT)[a-z]{3}$/i.test(zone)) return null;
-  if (known.has(zone)) return known.get(zone) ?? null;
-  let format: Intl.DateTimeFormat;
-  try {
-    format = new Intl.DateTimeFormat('en', { timeZone: zone, timeZoneName: 'longOffset', minute: 'numeric' });
-  } catch {
-    return null;
-  }
-  const { timeZone } = format.resolvedOptions();
-  const offsets = known.get(timeZone) ?? findOffsets((seconds) => parseOffset(format.format(1000 * seconds)));
-  known.set(timeZone, offsets);
+  if (zone === 'UTC') return Promise.resolve(utc);
+  if (fixedOffset.test(zone)) return Promise.resolve([parseOffset(zone)]);
+  if (ambiguousAbbreviation.test(zone)) return null;
+
+  const cached = offsetsByZone.get(zone);
+  if (cached !== undefined) return cached;
+
+  const formatter = createOffsetFormatter(zone);
+  if (formatter === null) return null;
+
+  const canonicalName = formatter.resolvedOptions().timeZone;
+  const offsets = offsetsByZone.get(canonicalName) ?? probeOffsets(formatter);
+  offsetsByZone.set(canonicalName, offsets);
   return offsets;
 }
 
-function parseOffset(text: string): number {
-  const [, sign, hours = 0, minutes = 0, seconds = 0] = /([+−-])(\d\d):(\d\d)(?::(\d\d))?/.exec(text) ?? [];
-  return (
-    (sign === '+' || sign === undefined ? 1 : -1) *
-    (3600 * Number(hours) + 60 * Number(minutes) + Number(seconds))
-  );
+/** Returns a formatter whose output contains the offset of the zone, such as `GMT+01:00`. Null for an unknown zone. */
+function createOffsetFormatter(zone: string): Intl.DateTimeFormat | null {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone: zone, timeZoneName: 'longOffset', minute: 'numeric' });
+  } catch {
+    return null;
+  }
 }
 
-/** JavaScript tells only the offset at a time, so this probes and bisects. Other requests run after each year. */
-async function findOffsets(offsetAt: (seconds: number) => number): Promise<Offsets> {
+/** Finds an offset such as `+05:30` or `-00:44:30` in a text, and returns it in seconds. Returns 0 if there is no offset. */
+function parseOffset(text: string): number {
+  const match = /([+−-])(\d\d):(\d\d)(?::(\d\d))?/.exec(text);
+  if (match === null) return 0;
+
+  const [, sign, hours, minutes, seconds = '0'] = match;
+  const magnitude = 3600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
+  return sign === '+' ? magnitude : -magnitude;
+}
+
+/**
+ * Finds all changes of offset in the formatter's zone. Intl only tells the offset at a given time, so this steps
+ * through the years, and bisects each step in which the offset has changed.
+ */
+async function probeOffsets(formatter: Intl.DateTimeFormat): Promise<Offsets> {
+  const readOffset = (unixSeconds: number) => parseOffset(formatter.format(1000 * unixSeconds));
   let time = Date.UTC(firstYear) / 1000;
-  const offsets = [offsetAt(time)];
+  const offsets = [readOffset(time)];
+  const hasNewOffset = (unixSeconds: number) => readOffset(unixSeconds) !== offsets.at(-1);
+
   for (let year = firstYear; year < lastYear; year++) {
-    while (time < Date.UTC(year + 1) / 1000) {
-      let next = time + probeSeconds;
-      if (offsetAt(next) !== offsets.at(-1)) {
-        next = binarySearch(time + 1, next, (seconds) => offsetAt(seconds) !== offsets.at(-1));
-        offsets.push(next, offsetAt(next));
+    const endOfYear = Date.UTC(year + 1) / 1000;
+    while (time < endOfYear) {
+      let nextTime = time + probeSeconds;
+      if (hasNewOffset(nextTime)) {
+        nextTime = binarySearch(time + 1, nextTime, hasNewOffset);
+        offsets.push(nextTime, readOffset(nextTime));
       }
-      time = next;
+      time = nextTime;
     }
+    // Lets other requests run.
     await setImmediate();
   }
   return offsets;

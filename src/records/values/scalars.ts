@@ -2,51 +2,74 @@ import { inspect } from 'node:util';
 import { GraphQLError, GraphQLScalarType, Kind, print, type GraphQLLeafType, type ValueNode } from 'graphql';
 import { isExactNumber, plainNumber } from './exact-number.js';
 
-interface TextScalar {
+/* The GraphQL scalars `BigInt`, `Decimal` and `Base64`, whose values are strings in JSON. */
+
+interface NumberScalarOptions {
   readonly name: string;
   readonly description: string;
-  /** Completes `BigInt must be`. */
+  /** Describes a valid value. Completes an error message such as `BigInt must be …`. */
   readonly rule: string;
-  /** Returns null for an invalid text. */
+  /** Returns the canonical form of a number, or null for an invalid text. */
   readonly parse: (text: string) => string | null;
 }
 
-/** A scalar that travels as text, because JSON numbers are rounded. Input can be a number where that is exact. */
-function textScalar({ name, description, rule, parse }: TextScalar): GraphQLScalarType {
-  const parseText = (text: string | null, shown: string, nodes: ValueNode | null = null): string => {
+/** Error messages quote this many characters of an invalid input. */
+const maxExcerptLength = 50;
+
+/**
+ * Creates a scalar for numbers that are sent as strings, because JSON numbers are rounded. Input can be a number where
+ * that is exact.
+ */
+function createNumberScalar({ name, description, rule, parse }: NumberScalarOptions): GraphQLScalarType {
+  // `text` is null if the input is neither a string nor a number.
+  const parseText = (text: string | null, printedInput: string, nodes: ValueNode | null = null): string => {
     const parsed = text === null ? null : parse(text);
     if (parsed !== null) return parsed;
-    const excerpt = shown.length > 50 ? `${shown.slice(0, 50)}…` : shown;
+    const excerpt =
+      printedInput.length > maxExcerptLength ? `${printedInput.slice(0, maxExcerptLength)}…` : printedInput;
     throw new GraphQLError(`${name} must be ${rule}, not ${excerpt}`, { nodes });
   };
+
   const parseValue = (value: unknown): string => {
     if (Number.isFinite(value) && !isExactNumber(value))
       throw new GraphQLError(`${name} must be text here: the number ${String(value)} can be a rounded one`);
-    const isText = typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint';
-    return isText ? parseText(String(value), inspect(value)) : parseText(null, inspect(value));
+    const isStringOrNumber =
+      typeof value === 'string' || typeof value === 'number' || typeof value === 'bigint';
+    return parseText(isStringOrNumber ? String(value) : null, inspect(value));
   };
+
   return new GraphQLScalarType({
     name,
     description,
-    // A number from a node is exact, even 2^53, which `parseValue` would reject.
+    // A number from Tarantool is exact, even 2^53, which `parseValue` would reject.
     serialize: (value) => parseValue(typeof value === 'number' ? BigInt(value) : value),
     parseValue,
     parseLiteral: (node) => {
-      const isText = node.kind === Kind.INT || node.kind === Kind.FLOAT || node.kind === Kind.STRING;
-      return parseText(isText ? node.value : null, print(node), node);
+      const isStringOrNumber =
+        node.kind === Kind.INT || node.kind === Kind.FLOAT || node.kind === Kind.STRING;
+      return parseText(isStringOrNumber ? node.value : null, print(node), node);
     },
   });
 }
 
-export const bigIntScalar = textScalar({
+/** Returns an integer of up to 20 digits in plain form: `42` for `42.0` or `4.2e1`. Null for any other text. */
+function parseInteger(text: string): string | null {
+  const number = plainNumber(text);
+  if (number === null) return null;
+
+  const withoutZeroFraction = number.replace(/\.0+$/, '');
+  return /^-?\d{1,20}$/.test(withoutZeroFraction) ? withoutZeroFraction : null;
+}
+
+export const bigIntScalar = createNumberScalar({
   name: 'BigInt',
   description:
     'An integer of up to 64 bits, as a string, because JSON numbers can be rounded. Input can also be a number.',
   rule: 'an integer such as "42"',
-  parse: (text) => /^-?\d{1,20}(?=(\.0+)?$)/.exec(plainNumber(text) ?? '')?.[0] ?? null,
+  parse: parseInteger,
 });
 
-export const decimalScalar = textScalar({
+export const decimalScalar = createNumberScalar({
   name: 'Decimal',
   description:
     'An exact decimal number, as a string. Values to store have up to 38 digits; those of other programs can have 76, and an exponent.',
@@ -54,7 +77,7 @@ export const decimalScalar = textScalar({
   parse: plainNumber,
 });
 
-/** Only the canonical form, so that equal bytes have equal texts. */
+/** True for Base64 in its canonical form. Other forms are rejected, so that equal bytes have equal strings. */
 export const isBase64 = (value: unknown): value is string =>
   typeof value === 'string' && Buffer.from(value, 'base64').toString('base64') === value;
 

@@ -1,31 +1,37 @@
-/** A value as it is sent to the nodes. Types that JSON lacks are text, and so are integers beyond 2^53. */
+/**
+ * A field value as it is sent to the Tarantool nodes. Types that JSON lacks are strings, and so are integers beyond
+ * 2^53.
+ */
 export type StoredValue = string | number | boolean | null;
 
 export const isStoredValue = (value: unknown): value is StoredValue =>
   value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
 
-/** The limits of a number, or of a text and its length. Null: only the type limits it. */
+/**
+ * The declared constraints of a field. `min` and `max` bound a number, or the length of a string. Null means that only
+ * the type sets a bound.
+ */
 export interface Limits {
   readonly min: number | null;
   readonly max: number | null;
-  /** True if texts can have line breaks and tabs. */
+  /** True if strings can contain line breaks and tabs. */
   readonly isMultiline?: boolean;
-  /** True if texts keep the spaces and line breaks at their ends. */
+  /** True if strings are not trimmed: they keep leading and trailing spaces and line breaks. */
   readonly keepsEnds?: boolean;
 }
 
-/** Makes the tests of a text for a part of it. */
+/** A way to search strings. Each function takes the substring to find, and returns a predicate for the searched text. */
 export type TextSearch = Readonly<
   Record<'contains' | 'startsWith', (part: string) => (text: string) => boolean>
 >;
 
-/** How the nodes compare the values of a type. No value is null. */
-export interface Comparison {
+/** How the nodes compare the values of a type. These functions are never called with null. */
+export interface ValueComparison {
   /** Negative if `a` is smaller, 0 if they are equal, NaN if they differ and have no order. */
   readonly compare: (a: unknown, b: unknown) => number;
-  /** Replaces `compare` for `eq`, `ne` and `in`. */
+  /** Replaces `compare` for the filter operators `eq`, `ne` and `in`. */
   readonly isEqual?: (a: unknown, b: unknown) => boolean;
-  /** The stored values that count as equal to a value of a filter. */
+  /** Lists the stored values that count as equal to a value in a filter, such as other Unicode encodings of a string. */
   readonly forms?: (value: unknown) => readonly unknown[];
   /** True if strings are compared by a collation, and not byte by byte. */
   readonly isCollated?: boolean;

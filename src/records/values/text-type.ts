@@ -1,22 +1,35 @@
 import { GraphQLString } from 'graphql';
 import { compareBytes, compareCollated, isEqualCollated } from './collation.js';
 import { checkNatural, type FieldType } from './field-type.js';
+import type { Limits } from './stored-value.js';
 import {
-  formsOfPart,
-  formsOfText,
+  listSubstringForms,
+  listStoredTextForms,
   loneSurrogate,
   normalText,
-  problemWithSearchText,
+  findSearchTextProblem,
   problemWithText,
-  problemWithVerbatimText,
-  untrimmedText,
+  findVerbatimTextProblem,
+  normalizeWithoutTrimming,
 } from './texts.js';
 
+/*
+ * The variants of the field type `string`. They differ in how a value is normalized before it is stored, and in whether
+ * comparisons ignore case and accents. field-type.ts describes the properties.
+ */
+
+function describeLimits({ min, max, isMultiline }: Limits): string {
+  const blankRule = min === 0 ? '' : ', not blank';
+  const exceptions = isMultiline ? ' except line breaks and tabs' : '';
+  return `${min} to ${max} characters${blankRule}, no control characters${exceptions}.`;
+}
+
+/** The default: strings are trimmed, and normalized to Unicode NFC. */
 export const textType: FieldType = {
   scalar: GraphQLString,
   operators: ['equality', 'list', 'range', 'text'],
   compare: (a, b) => compareBytes(String(a), String(b)),
-  forms: (value) => formsOfText(String(value)),
+  forms: (value) => listStoredTextForms(String(value)),
   input: 'text',
   alias: 'text',
   example: 'a text in quotes',
@@ -25,55 +38,66 @@ export const textType: FieldType = {
     of: 'length',
     defaults: { min: 1, max: 200 },
     check: checkNatural,
-    describe: ({ min, max, isMultiline = false }) =>
-      `${min} to ${max} characters${min === 0 ? '' : ', not blank'}, no control characters${isMultiline ? ' except line breaks and tabs' : ''}.`,
+    describe: describeLimits,
   },
   check: (value, limits) => problemWithText(String(value), limits),
-  checkOperand: (value) => problemWithSearchText(String(value)),
+  checkOperand: (value) => findSearchTextProblem(String(value)),
   normalize: (value) => normalText(String(value)),
 };
 
-const untrimmed: FieldType = {
+/** Strings that are normalized, but keep leading and trailing whitespace. */
+const untrimmedTextType: FieldType = {
   ...textType,
-  forms: (value) => formsOfPart(String(value)),
-  normalize: (value) => untrimmedText(String(value)),
+  forms: (value) => listSubstringForms(String(value)),
+  normalize: (value) => normalizeWithoutTrimming(String(value)),
 };
 
-/** The texts of keys and of existing spaces, which are stored and compared as they are given. */
-export const verbatimText: FieldType = {
+/** Strings that are stored and compared exactly as they are given. */
+export const verbatimTextType: FieldType = {
   scalar: GraphQLString,
   operators: textType.operators,
   compare: textType.compare,
   input: 'text',
   example: 'a text in quotes',
   accepts: textType.accepts,
-  check: (value, limits) => problemWithVerbatimText(String(value), limits),
+  check: (value, limits) => findVerbatimTextProblem(String(value), limits),
 };
 
-const collated = (type: FieldType): FieldType => ({
+/** Returns a copy of a type whose comparisons ignore case and accents. */
+const withCollation = (type: FieldType): FieldType => ({
   ...type,
   compare: (a, b) => compareCollated(String(a), String(b)),
   isEqual: (a, b) => isEqualCollated(String(a), String(b)),
   isCollated: true,
 });
-const [collatedText, collatedUntrimmed, collatedVerbatimText] = [
-  collated(textType),
-  collated(untrimmed),
-  collated(verbatimText),
-];
 
-/** What decides on the type of a text field. */
+const collatedText = withCollation(textType);
+const collatedUntrimmed = withCollation(untrimmedTextType);
+const collatedVerbatimText = withCollation(verbatimTextType);
+
+/** The properties of a declared string field that determine its variant. */
 export interface TextField {
+  /** The space (table) that the field is a foreign key to, or null. */
   readonly references: string | null;
+  /** True if the field is part of the primary key. */
   readonly isKey: boolean;
+  /** True if another program owns the field's space. */
   readonly isExisting: boolean;
+  /** True if strings are not trimmed. */
   readonly keepsEnds?: boolean;
   readonly collation: 'unicode_ci' | null;
 }
 
-export function textTypeOf({ isKey, isExisting, references, collation, keepsEnds }: TextField): FieldType {
+/** Chooses the variant for a field. Keys, foreign keys and the data of other programs are never normalized. */
+export function getStringFieldType({
+  isKey,
+  isExisting,
+  references,
+  collation,
+  keepsEnds,
+}: TextField): FieldType {
   if (isKey || isExisting || references !== null)
-    return collation === null ? verbatimText : collatedVerbatimText;
-  if (keepsEnds) return collation === null ? untrimmed : collatedUntrimmed;
+    return collation === null ? verbatimTextType : collatedVerbatimText;
+  if (keepsEnds) return collation === null ? untrimmedTextType : collatedUntrimmed;
   return collation === null ? textType : collatedText;
 }

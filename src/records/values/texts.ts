@@ -1,92 +1,120 @@
 import type { Limits } from './stored-value.js';
 
 /*
- * Texts are stored in one form: Unicode NFC, with \n as line break, and trimmed. The nodes normalize them (values/texts.lua), so
- * that gateways of all versions send the same request for a retry. The gateway only checks the normalized text.
+ * Normalizes and validates strings. They are stored in one form: Unicode NFC, with \n as line break, and trimmed. The
+ * gateway validates that form, but sends the original for the Tarantool nodes to normalize (values/texts.lua), so that
+ * gateways of all versions send the same request for a retry.
  */
 
-/** Matches texts that need no conversion. */
-const isPlain = /^[!-~](?:[ -~]*[!-~])?$/;
-// \v is a soft line break of Office programs.
+/** Matches printable ASCII without a space at either end. Such a string is already normalized. */
+const trimmedAscii = /^[!-~](?:[ -~]*[!-~])?$/;
+/** Matches all line breaks other than \n. Office programs use \v as a soft line break. */
 const lineBreaks = /\r\n?|[\v\f\u0085\u2028\u2029]/g;
-const isInvisible = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
-// Includes the zero-width space, which is often pasted from web pages.
-const isSpace = /[\s\u200b]/;
+/** Matches strings without a visible character. U+2800 is the blank Braille pattern. */
+const invisibleText = /^[\s\p{Default_Ignorable_Code_Point}\u2800]*$/u;
+/** Includes the zero-width space, which is often pasted from web pages. */
+const spaceCharacter = /[\s\u200b]/;
 
-const toNfc = (text: string): string => text.replace(lineBreaks, '\n').normalize('NFC');
+const normalizeEncoding = (text: string): string => text.replace(lineBreaks, '\n').normalize('NFC');
 
-/** The text as it is stored. Empty without a visible character. */
+/** Returns a string in the form in which it is stored. The result is empty if no character is visible. */
 export function normalText(text: string): string {
-  if (isPlain.test(text)) return text;
-  const settled = toNfc(text);
-  if (isInvisible.test(settled)) return '';
-  let [start, end] = [0, settled.length];
-  while (isSpace.test(settled.charAt(start))) start += 1;
-  while (isSpace.test(settled.charAt(end - 1))) end -= 1;
-  return settled.slice(start, end);
+  if (trimmedAscii.test(text)) return text;
+  const normalized = normalizeEncoding(text);
+  if (invisibleText.test(normalized)) return '';
+
+  let start = 0;
+  let end = normalized.length;
+  while (spaceCharacter.test(normalized.charAt(start))) start += 1;
+  while (spaceCharacter.test(normalized.charAt(end - 1))) end -= 1;
+  return normalized.slice(start, end);
 }
 
-/** The same for a field that keeps the ends of its texts. */
-export function untrimmedText(text: string): string {
-  const settled = toNfc(text);
-  return isInvisible.test(settled) ? '' : settled;
+/** Like `normalizeText`, but keeps leading and trailing whitespace. */
+export function normalizeWithoutTrimming(text: string): string {
+  const normalized = normalizeEncoding(text);
+  return invisibleText.test(normalized) ? '' : normalized;
 }
 
-/** The forms in which other programs and version 0.3 can have stored a text. */
-export function formsOfText(text: string): readonly string[] {
+/**
+ * Lists the forms in which a string can have been stored by writers that do not normalize: other programs, and version
+ * 0.3.
+ */
+export function listStoredTextForms(text: string): readonly string[] {
   const normal = normalText(text);
   return [...new Set([text, normal, normal.normalize('NFD'), `${normal} `, ` ${normal}`])];
 }
 
-/** The same for a part of a text, whose spaces count. */
-export const formsOfPart = (part: string): readonly string[] => [
-  ...new Set([part, toNfc(part), toNfc(part).normalize('NFD')]),
-];
+/**
+ * Lists the Unicode encodings in which a substring can have been stored. Its leading and trailing spaces are
+ * significant.
+ */
+export function listSubstringForms(part: string): readonly string[] {
+  const composed = normalizeEncoding(part);
+  return [...new Set([part, composed, composed.normalize('NFD')])];
+}
 
-const control = /\p{Cc}/u;
-const allowedInLines = /[\n\t]/g;
+const controlCharacter = /\p{Cc}/u;
+const newlinesAndTabs = /[\n\t]/g;
 
-/** UTF-8 cannot encode it: a node would receive U+FFFD. */
+/** Matches half of a surrogate pair, which UTF-8 cannot encode: a node would receive U+FFFD instead. */
 export const loneSurrogate = /\p{Cs}/u;
-const surrogateRule = 'must not contain half of a surrogate pair';
+const surrogateMessage = 'must not contain half of a surrogate pair';
+
+const surrogatePairs = /[\uD800-\uDBFF][\uDC00-\uDFFF]/g;
 
 /** Counts characters, not UTF-16 units. */
-export const lengthOf = (text: string): number =>
-  text.length - (text.match(/[\uD800-\uDBFF][\uDC00-\uDFFF]/g)?.length ?? 0);
+export function countCodePoints(text: string): number {
+  const pairCount = text.match(surrogatePairs)?.length ?? 0;
+  return text.length - pairCount;
+}
 
 /** Returns why a filter cannot have this text, or null. */
-export const problemWithSearchText = (text: string): string | null =>
-  loneSurrogate.test(text) ? surrogateRule : null;
+export const findSearchTextProblem = (text: string): string | null =>
+  loneSurrogate.test(text) ? surrogateMessage : null;
 
-/** Returns why a text cannot be stored, or null. */
+/** Returns why a string cannot be stored, or null. The limits apply to its normalized form. */
 export function problemWithText(given: string, { min, max, isMultiline, keepsEnds }: Limits): string | null {
-  const [shortest, longest] = [min ?? 0, max ?? Infinity];
-  if (given.length >= shortest && given.length <= longest && isPlain.test(given)) return null;
-  if (loneSurrogate.test(given)) return surrogateRule;
-  const text = keepsEnds ? untrimmedText(given) : normalText(given);
-  if (text === '' && given !== '' && shortest > 0) return 'must not be blank';
-  // A character has two UTF-16 units at most.
-  const length = text.length > 2 * longest ? Infinity : lengthOf(text);
-  if (length < shortest || length > longest) return lengthRule(shortest, max);
-  const [char] = control.exec(isMultiline ? text.replace(allowedInLines, '') : text) ?? [];
+  const minLength = min ?? 0;
+  const maxLength = max ?? Infinity;
+  // The fast path for most strings.
+  if (given.length >= minLength && given.length <= maxLength && trimmedAscii.test(given)) return null;
+  if (loneSurrogate.test(given)) return surrogateMessage;
+
+  const text = keepsEnds ? normalizeWithoutTrimming(given) : normalText(given);
+  const isBlank = text === '' && given !== '';
+  if (isBlank && minLength > 0) return 'must not be blank';
+
+  // A character has at most two UTF-16 units, so a string beyond twice the limit need not be counted.
+  const length = text.length > 2 * maxLength ? Infinity : countCodePoints(text);
+  if (length < minLength || length > maxLength) return describeLengthLimits(minLength, max);
+
+  return findControlCharacterProblem(isMultiline ? text.replace(newlinesAndTabs, '') : text);
+}
+
+/** Returns an error message about the first control character in a string, or null if it has no such character. */
+function findControlCharacterProblem(text: string): string | null {
+  const char = controlCharacter.exec(text)?.[0];
   if (char === undefined) return null;
-  if (char !== '\n' && char !== '\t') {
-    const code = char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
-    return `must not contain the control character U+${code}`;
+
+  if (char === '\n' || char === '\t') {
+    const name = char === '\n' ? 'a line break' : 'a tab';
+    return `must not contain ${name}: that needs a field with multiline: true`;
   }
-  const name = char === '\n' ? 'a line break' : 'a tab';
-  return `must not contain ${name}: that needs a field with multiline: true`;
+  const code = char.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  return `must not contain the control character U+${code}`;
 }
 
-/** The same for a text that is stored as it is given. */
-export function problemWithVerbatimText(text: string, { min, max }: Limits): string | null {
-  if (loneSurrogate.test(text)) return surrogateRule;
-  const length = lengthOf(text);
+/** Returns why a string cannot be stored in a field that does not normalize its values, or null. */
+export function findVerbatimTextProblem(text: string, { min, max }: Limits): string | null {
+  if (loneSurrogate.test(text)) return surrogateMessage;
+  const length = countCodePoints(text);
   if (length >= (min ?? 0) && length <= (max ?? Infinity)) return null;
-  return lengthRule(min, max);
+  return describeLengthLimits(min, max);
 }
 
-function lengthRule(min: number | null, max: number | null): string {
-  const upTo = max === null ? ' or more' : ` to ${max}`;
-  return `must be ${min}${min === max ? '' : upTo} characters long`;
+function describeLengthLimits(min: number | null, max: number | null): string {
+  if (min === max) return `must be ${min} characters long`;
+  if (max === null) return `must be ${min} or more characters long`;
+  return `must be ${min} to ${max} characters long`;
 }
