@@ -2,14 +2,19 @@ import { GraphQLError } from 'graphql';
 import type { InputError } from '../../base/errors.js';
 import type { Space, SpaceField } from './space.js';
 
+/*
+ * The errors of reading and writing rows. A "space" is a Tarantool table, and a "node" is a Tarantool server.
+ * docs/errors.md explains the codes to clients.
+ */
+
 type Details = Readonly<Record<string, unknown>>;
 
-/** Clients get its code, message and details. */
-export class StoreError<Known extends Details = Details> extends Error {
+/** An error whose code, message and details are sent to the client. */
+export class StoreError<SpecificDetails extends Details = Details> extends Error {
   readonly code: string;
-  readonly details: Known;
+  readonly details: SpecificDetails;
 
-  constructor(code: string, message: string, details: Known) {
+  constructor(code: string, message: string, details: SpecificDetails) {
     super(message);
     this.name = new.target.name;
     this.code = code;
@@ -17,10 +22,12 @@ export class StoreError<Known extends Details = Details> extends Error {
   }
 }
 
-/** `field` is the input that caused it, such as `input.employees[3].id`. `errors` also has the others of the same write. */
+/** The details of a `RecordError`. */
 type Conflict = {
+  /** The path of the input that caused the conflict, such as `input.employees[3].id`. */
   readonly field: string;
   readonly id: string | null;
+  /** All errors of the write, including this conflict. */
   readonly errors: readonly InputError[];
 };
 
@@ -28,12 +35,12 @@ type Conflict = {
 export class RecordError extends StoreError<Conflict> {
   constructor(message: string, { code, field, id, errors }: Conflict & { readonly code: string }) {
     super(code, message, { field, id, errors });
-    // Resolver classes can catch it.
+    // Custom resolvers that catch this error can read the details as its properties.
     Object.assign(this, this.details);
   }
 }
 
-/** Messages of `RecordError` by the suffix of its code. They follow the type and the id of the row. */
+/** The messages of `RecordError` by the suffix of its code. Each completes a sentence such as `Employee 7 …`. */
 export const recordErrorMessages = {
   _EXISTS: 'exists already',
   _NOT_FOUND: 'does not exist',
@@ -45,7 +52,7 @@ export const recordErrorMessages = {
 
 /** Every code that `RecordError` has for a space. */
 export const recordErrorCodesOf = ({ names }: Space): readonly string[] =>
-  Object.keys(recordErrorMessages).map((end) => names.code + end);
+  Object.keys(recordErrorMessages).map((suffix) => names.code + suffix);
 
 /** The key was used with another operation or other arguments. Nothing was applied now. */
 export class IdempotencyKeyReusedError extends StoreError {
@@ -54,7 +61,7 @@ export class IdempotencyKeyReusedError extends StoreError {
   }
 }
 
-/** An earlier attempt was applied. */
+/** An earlier attempt with this idempotency key was applied, but its stored result has been erased. */
 export class ResultErasedError extends StoreError {
   constructor() {
     super('RESULT_ERASED', 'The stored result of this idempotency key was erased', { applied: true });
@@ -71,14 +78,18 @@ export class RejectedMutationError extends Error {
   }
 }
 
-/** The error of the other mutations of a transaction. `failed` has response keys. */
+/**
+ * The error of a mutation that was not applied because other mutations of its transaction failed. Takes their response
+ * keys (names or aliases), and reports the first.
+ */
 export class TransactionAbortedError extends StoreError {
-  constructor([failed]: Iterable<string>) {
+  constructor(failedResponseKeys: Iterable<string>) {
+    const [failed] = failedResponseKeys;
     super('TRANSACTION_ABORTED', `Nothing was applied, because ${failed} has failed`, { failed });
   }
 }
 
-/** `on_remove` would change more rows than one transaction may. Nothing was applied. */
+/** A removal would cascade to more rows than one transaction may change. Nothing was applied. */
 export class TooManyDependentsError extends StoreError {
   constructor(limit: 'dependentRows' | 'dependentBytes', max: number) {
     const amount = `${max} ${limit === 'dependentRows' ? 'rows' : 'bytes of rows'}`;
@@ -87,7 +98,7 @@ export class TooManyDependentsError extends StoreError {
   }
 }
 
-/** The rows that an own mutation reads have changed during each of its runs. Nothing was applied. */
+/** The rows that a custom mutation reads have changed during each of its attempts. Nothing was applied. */
 export class ConflictError extends StoreError {
   constructor(name: string) {
     super('CONFLICT', `Other writes kept changing what ${name} reads; nothing was applied`, {});
@@ -105,14 +116,21 @@ export class UnconfirmedWriteError extends StoreError {
 /** The transaction of a serializable mutation cannot check one of its reads. Nothing was applied. */
 export class ReadNotRepeatableError extends StoreError {
   constructor({ reason, space, max }: { reason: 'shard' | 'engine' | 'scan'; space: string; max: number }) {
-    const [cause, fix] = {
-      shard: ['needs another shard than its other reads and writes', 'read by the sharding key of its rows'],
-      engine: ['needs another engine than its other reads and writes', 'use only memtx or only vinyl'],
-      scan: [
-        `is too long: its reads can examine ${max} rows together`,
-        'narrow the filter, index its fields',
-      ],
-    }[reason];
+    const explanations = {
+      shard: {
+        cause: 'needs another shard than its other reads and writes',
+        fix: 'read by the sharding key of its rows',
+      },
+      engine: {
+        cause: 'needs another engine than its other reads and writes',
+        fix: 'use only memtx or only vinyl',
+      },
+      scan: {
+        cause: `is too long: its reads can examine ${max} rows together`,
+        fix: 'narrow the filter, index its fields',
+      },
+    };
+    const { cause, fix } = explanations[reason];
     const message = `This mutation is serializable, but its read of ${space} ${cause}: ${fix}, or declare isolation: 'none'`;
     super('NOT_AVAILABLE', message, {});
   }
@@ -125,8 +143,9 @@ export class IdsExhaustedError extends StoreError {
   }
 }
 
-/** Nothing was applied. `groups` has the places of the rows in the request, from 0, for each shard. */
+/** The rows of one mutation belong to different shards. Nothing was applied. */
 export class SeveralShardsError extends GraphQLError {
+  /** For each shard, the zero-based indexes of its rows in the request. */
   readonly groups: readonly (readonly number[])[];
 
   constructor(groups: readonly (readonly number[])[], { isList }: { isList: boolean }) {
@@ -149,32 +168,36 @@ export class MutationOutcomeUnknownError extends StoreError<{ readonly idempoten
   }
 }
 
-const narrowing = 'narrow the filter with eq, in, startsWith or a range';
+const narrowFilterAdvice = 'narrow the filter with eq, in, startsWith or a range';
 
 /** The deadline passed before a scan was complete. */
 export class ScanUnfinishedError extends StoreError {
   constructor() {
-    super('DEADLINE_EXCEEDED', `The deadline passed while rows were being examined: ${narrowing}`, {});
+    super(
+      'DEADLINE_EXCEEDED',
+      `The deadline passed while rows were being examined: ${narrowFilterAdvice}`,
+      {},
+    );
   }
 }
 
 /** A linearizable list or count needs to examine more rows than one call may. */
 export class ScanTooLongError extends StoreError {
   constructor(max: number) {
-    const message = `With LINEARIZABLE at most ${max} rows are examined: ${narrowing}, or read with LEADER`;
+    const message = `With LINEARIZABLE at most ${max} rows are examined: ${narrowFilterAdvice}, or read with LEADER`;
     super('LIMIT_EXCEEDED', message, { limit: 'examinedRows', max });
   }
 }
 
-/** The gateway has read too many rows to test the relations of a list. */
+/** The gateway has read too many rows to evaluate a filter by related rows. */
 export class TooManyRelatedRowsError extends StoreError {
   constructor(max: number) {
-    const message = `The gateway reads ${max} rows at most to test the relations of a list: ${narrowing}, on either side of a relation`;
+    const message = `The gateway reads ${max} rows at most to test the relations of a list: ${narrowFilterAdvice}, on either side of a relation`;
     super('LIMIT_EXCEEDED', message, { limit: 'relatedRows', max });
   }
 }
 
-/** The relations in the rules of a write lead to more rows than a transaction may examine. Nothing was applied. */
+/** The access rules of a write depend on more related rows than a transaction may examine. Nothing was applied. */
 export class RuleTooExpensiveError extends StoreError {
   constructor(max: number) {
     const message = `The rules of a write may examine ${max} rows at most: index the fields that their relations test`;
@@ -182,40 +205,54 @@ export class RuleTooExpensiveError extends StoreError {
   }
 }
 
-const wordsAdvice = {
+const searchAdvice = {
   common: 'search for a rarer word, or select fewer rows by a field with an index',
   unindexed:
     'its words have no index, as in an existing space or while one is built; select fewer rows by a field with an index',
 } as const;
 
-/** What config.yaml needs: one index over all fields for an order, otherwise one for each. */
+/**
+ * Returns what to add to config.yaml for a missing index: one composite index for an order, otherwise an index per
+ * field.
+ */
 export const declarationOfIndex = (index: { fields: readonly string[]; is_order: boolean }): string =>
   index.is_order ? `indexes: [[${index.fields.join(', ')}]]` : `index: true for ${index.fields.join(', ')}`;
 
-/** A list or count has spent its budget of rows. Takes `too_expensive` of a node, which has the names of config.yaml. */
+/** The `too_expensive` reply of a node. The space and the fields have their names in config.yaml. */
+interface TooExpensiveReply {
+  space: string;
+  fields: readonly string[];
+  /** True if an index on `fields` would help. */
+  can_index: boolean;
+  /** True if the order is expensive, false if the filter is. */
+  is_order: boolean;
+  /** Why a full-text search is expensive. Absent if the search is not the cause. */
+  words?: keyof typeof searchAdvice | undefined;
+}
+
+function suggestCheaperRead(reply: TooExpensiveReply): string {
+  if (reply.words) return searchAdvice[reply.words];
+  if (reply.can_index) return `declare ${declarationOfIndex(reply)} in config.yaml, or narrow the filter`;
+
+  const names = reply.fields.join(', ');
+  const onFields = names === '' ? '' : ` on ${names}`;
+  return `no index can serve it${onFields}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
+}
+
+/** A list or count has examined more rows than its budget allows. */
 export class FilterTooExpensiveError extends GraphQLError {
-  constructor(refusal: {
-    space: string;
-    fields: readonly string[];
-    can_index: boolean;
-    is_order: boolean;
-    words?: keyof typeof wordsAdvice | undefined;
-  }) {
-    const { space, fields, can_index: canIndex, is_order: isOrder, words } = refusal;
-    const names = fields.join(', ');
-    const advice = canIndex
-      ? `declare ${declarationOfIndex(refusal)} in config.yaml, or narrow the filter`
-      : `no index can serve it${names && ` on ${names}`}; select fewer rows with eq, in, startsWith or a range on a field with an index`;
-    super(
-      `This ${isOrder ? 'order' : 'filter'} examines too many rows of ${space}: ${words ? wordsAdvice[words] : advice}`,
-      {
-        extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
-      },
-    );
+  constructor(reply: TooExpensiveReply) {
+    const { space, fields } = reply;
+    const subject = reply.is_order ? 'order' : 'filter';
+    super(`This ${subject} examines too many rows of ${space}: ${suggestCheaperRead(reply)}`, {
+      extensions: { code: 'FILTER_TOO_EXPENSIVE', space, fields },
+    });
   }
 }
 
-const byteRules = {
+const bytesPerMiB = 2 ** 20;
+
+const byteLimitMessages = {
   rowBytes: (max: string) => `A row may have ${max} at most`,
   mutationBytes: (max: string) => `The rows of a mutation may have ${max} at most; nothing was applied`,
   replyBytes: (max: string) => `The rows of a list that is read with LINEARIZABLE may have ${max} at most`,
@@ -224,9 +261,9 @@ const byteRules = {
 
 /** Rows are larger than a limit in bytes allows: docs/errors.md#limits. Nothing was applied. */
 export class BytesExceededError extends GraphQLError {
-  constructor(limit: keyof typeof byteRules, max: number) {
-    const text = max % 2 ** 20 === 0 ? `${max / 2 ** 20} MiB` : `${max} bytes`;
-    super(byteRules[limit](text), { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
+  constructor(limit: keyof typeof byteLimitMessages, max: number) {
+    const text = max % bytesPerMiB === 0 ? `${max / bytesPerMiB} MiB` : `${max} bytes`;
+    super(byteLimitMessages[limit](text), { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
   }
 }
 

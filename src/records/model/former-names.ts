@@ -3,64 +3,80 @@ import { avoiding, camelCase, capitalize } from './names.js';
 import { declaredOf, isId, relationNameOf, type Space, type SpaceField } from './space.js';
 
 /*
- * What the former name of a renamed field or space stands for. GraphQL, exports, imports, the history and custom code all ask here.
- * A former name gives way to any present one.
+ * A renamed field or space (table) stays usable under its former name. This module translates between former and
+ * present names for GraphQL, exports, imports, the history and custom code. If a former name equals a present name, the
+ * present name wins.
  */
 
-/** The field with the names that it had before it was renamed; itself if it was not. */
-export const formerOf = (field: SpaceField): SpaceField =>
-  field.renamedFrom === null || isId(field)
-    ? field
-    : { ...field, name: field.renamedFrom, graphqlName: avoiding(camelCase(field.renamedFrom), ['id']) };
+/**
+ * Returns a copy of a renamed field with its former names. Returns the field itself if it was not renamed, or is `id`
+ * in GraphQL.
+ */
+export function formerOf(field: SpaceField): SpaceField {
+  if (field.renamedFrom === null || isId(field)) return field;
+  const graphqlName = avoiding(camelCase(field.renamedFrom), ['id']);
+  return { ...field, name: field.renamedFrom, graphqlName };
+}
 
-/** A relation by a reference: to its row, or with `isList` from that row back. */
+/** A GraphQL field that follows a foreign key. */
 interface NamedRelation {
   readonly name: string;
+  /** The foreign key, such as `department_id`. */
   readonly field: SpaceField;
+  /** False for the referenced row (`Employee.department`), true for the referring rows (`Department.employees`). */
   readonly isList: boolean;
 }
 
-/** The name of a relation before its reference was renamed. The name of a list has that of the reference only if it ends in `By…`. */
+/** Returns the name that a relation had before its foreign key was renamed, or the present name if it had no other. */
 export function formerRelationName({ name, field, isList }: NamedRelation): string {
-  const former = formerOf(field);
-  if (!former.graphqlName.endsWith('Id')) return name;
-  if (!isList) return relationNameOf(former);
-  const ending = `By${capitalize(relationNameOf(field))}`;
-  return name.endsWith(ending)
-    ? `${name.slice(0, -ending.length)}By${capitalize(relationNameOf(former))}`
-    : name;
+  const formerField = formerOf(field);
+  // Relations are named after a foreign key without its `Id`.
+  if (!formerField.graphqlName.endsWith('Id')) return name;
+  if (!isList) return relationNameOf(formerField);
+
+  // The name of a list depends on the foreign key only if it has a suffix, as `tasksByAuthor` does.
+  const presentSuffix = `By${capitalize(relationNameOf(field))}`;
+  if (!name.endsWith(presentSuffix)) return name;
+  const formerSuffix = `By${capitalize(relationNameOf(formerField))}`;
+  return name.slice(0, -presentSuffix.length) + formerSuffix;
 }
 
-const knownNames = new WeakMap<Space, ReadonlyMap<string, string>>();
+const formerNameCache = new WeakMap<Space, ReadonlyMap<string, string>>();
 
-/** The present GraphQL name for each former one, of the fields and relations of a space. */
+/** Returns a map from former to present GraphQL names, for the fields and relations of a space. */
 export function formerNamesIn(space: Space): ReadonlyMap<string, string> {
-  const names = knownNames.get(space) ?? collectFormerNames(space);
-  knownNames.set(space, names);
+  const names = formerNameCache.get(space) ?? collectFormerNames(space);
+  formerNameCache.set(space, names);
   return names;
 }
 
-function collectFormerNames({ fields, referrers }: Space): ReadonlyMap<string, string> {
-  const relations: readonly NamedRelation[] = [
-    ...fields
-      .filter(({ references }) => references !== null)
-      .map((field) => ({ name: relationNameOf(field), field, isList: false })),
-    ...referrers.map(({ graphqlName, field }) => ({ name: graphqlName, field, isList: true })),
-  ];
-  const members = [
-    ...fields.map((field) => ({ present: field.graphqlName, former: formerOf(field).graphqlName })),
-    ...relations.map((relation) => ({ present: relation.name, former: formerRelationName(relation) })),
-  ];
-  const taken = new Set(members.map(({ present }) => present));
-  return new Map(
-    members.filter(({ former }) => !taken.has(former)).map(({ present, former }) => [former, present]),
-  );
+function listRelations({ fields, referrers }: Space): readonly NamedRelation[] {
+  const foreignKeys = fields.filter(({ references }) => references !== null);
+  const outgoing = foreignKeys.map((field) => ({ name: relationNameOf(field), field, isList: false }));
+  const incoming = referrers.map(({ graphqlName, field }) => ({ name: graphqlName, field, isList: true }));
+  return [...outgoing, ...incoming];
 }
 
-/** Returns any other GraphQL name as it is. */
+function collectFormerNames(space: Space): ReadonlyMap<string, string> {
+  const fieldNames = space.fields.map((field) => ({
+    present: field.graphqlName,
+    former: formerOf(field).graphqlName,
+  }));
+  const relationNames = listRelations(space).map((relation) => ({
+    present: relation.name,
+    former: formerRelationName(relation),
+  }));
+  const allNames = [...fieldNames, ...relationNames];
+
+  const presentNames = new Set(allNames.map(({ present }) => present));
+  const renamed = allNames.filter(({ former }) => !presentNames.has(former));
+  return new Map(renamed.map(({ present, former }) => [former, present]));
+}
+
+/** Translates the former GraphQL name of a field or relation to its present name. Returns any other name unchanged. */
 export const presentName = (space: Space, name: string): string => formerNamesIn(space).get(name) ?? name;
 
-/** The field that a user means: by its name in GraphQL or in config.yaml, present or former. */
+/** Finds a field by its name in GraphQL or in config.yaml, present or former. */
 export function findFieldByAnyName({ fields }: Space, name: string): SpaceField | undefined {
   return (
     fields.find((field) => field.graphqlName === name) ??
@@ -69,13 +85,14 @@ export function findFieldByAnyName({ fields }: Space, name: string): SpaceField 
   );
 }
 
-type Entries = Readonly<Record<string, unknown>>;
+type InputObject = Readonly<Record<string, unknown>>;
 
 /**
- * An object whose keys are GraphQL names of a space, with only the present names.
- * @throws BadInputError if it has both names of a field. With a null `path`, the present name wins instead.
+ * Returns an input object in which keys that are former GraphQL names are replaced by the present names.
+ * @param path names the object in errors. With null, nothing is thrown, and the value under the present name wins.
+ * @throws BadInputError if the object has values under both names of a field
  */
-export function withPresentKeys(space: Space, given: Entries, path: string | null): Entries {
+export function withPresentKeys(space: Space, given: InputObject, path: string | null): InputObject {
   let result = given;
   for (const [former, present] of formerNamesIn(space)) {
     if (!Object.hasOwn(given, former)) continue;
@@ -90,13 +107,13 @@ export function withPresentKeys(space: Space, given: Entries, path: string | nul
 export const bothNamesError = (path: string, present: string): BadInputError =>
   new BadInputError(path, `must not be given together with ${present}, its new name`);
 
-/** Returns any other name of a space as it is. */
+/** Translates the former name of a space to its present name. Returns any other name unchanged. */
 export const presentSpaceName = (name: string, spaces: readonly Space[]): string =>
   declaredOf(spaces).find(({ renamedFrom }) => renamedFrom === name)?.name ?? name;
 
-/** The name of a space, and its other name if it was renamed or keeps a former API. */
+/** Returns the name of a space, and for a renamed space also its other name, former or present. */
 export const listSpaceNames = ({ name, renamedFrom, renamedTo }: Space): readonly string[] =>
-  [name, renamedFrom, renamedTo].filter((each) => each !== null);
+  [name, renamedFrom, renamedTo].filter((spaceName) => spaceName !== null);
 
 export const isNameOfSpace = (name: unknown, space: Space): boolean =>
-  listSpaceNames(space).some((each) => each === name);
+  listSpaceNames(space).some((spaceName) => spaceName === name);

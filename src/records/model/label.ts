@@ -2,7 +2,12 @@ import { isIntegerType } from '../values/field-types.js';
 import { snakeCase } from './names.js';
 import type { Space, SpaceField } from './space.js';
 
-/** Names of fields by which people usually know a row, the best first. Each pattern of an entry needs a field. */
+/* The label of a row is the name under which people see it, such as an employee's first and last name. */
+
+/**
+ * Patterns for the usual names of label fields, the best first. An entry applies only if each of its patterns matches a
+ * field.
+ */
 const usualNames: readonly (readonly RegExp[])[] = [
   [/^(first_?name|given_?name|forename)$/, /^(last_?name|family_?name|surname)$/],
   [/^((full|display)_?)?name$/],
@@ -12,30 +17,41 @@ const usualNames: readonly (readonly RegExp[])[] = [
   [/_(number|no)$/],
 ];
 
-/** Many rows share these, and they name none of them. */
+/** Matches names such as `street_name` or `phone_number`, which look like labels, but do not identify a row. */
 const addressPart =
   /(^|_)(address|street|house|city|town|state|region|country|zip|postal|postcode|phone|fax)(\d|_|$)/;
 
-const isText = ({ type, values }: SpaceField): boolean => type === 'string' && values === null;
+const isFreeText = ({ type, values }: SpaceField): boolean => type === 'string' && values === null;
 const isInteger = ({ type }: SpaceField): boolean => isIntegerType(type);
 
-/** The fields that name a row for a client: the declared ones that it can read, or a guess. Empty if the id must do. */
+function canBeLabel(field: SpaceField): boolean {
+  if (!isFreeText(field) && !isInteger(field)) return false;
+  // A value from the writer's token (`preset`) and a foreign key describe something other than this row.
+  if (field.preset !== null || field.references !== null) return false;
+  // An access rule would hide the label in some rows.
+  if (field.readRule !== null) return false;
+  return !addressPart.test(snakeCase(field.name));
+}
+
+/** Chooses fields with a usual name, or else the first string field, preferably a single-line one. */
+function guessLabelFields(candidates: readonly SpaceField[]): readonly SpaceField[] {
+  const findByName = (pattern: RegExp) => candidates.find(({ name }) => pattern.test(snakeCase(name)));
+  for (const patterns of usualNames) {
+    const fields = patterns.map(findByName);
+    if (fields.every((field) => field !== undefined)) return fields;
+  }
+
+  const textFields = candidates.filter(isFreeText);
+  const fallback = textFields.find(({ isMultiline }) => !isMultiline) ?? textFields[0];
+  return fallback === undefined ? [] : [fallback];
+}
+
+/**
+ * Returns the label fields that a client can read: the declared ones, or else a guess. Empty if only the id can name a
+ * row.
+ */
 export function labelOf(space: Space, canRead: (field: SpaceField) => boolean): readonly SpaceField[] {
   if (space.label !== null) return space.label.filter(canRead);
-  const candidates = space.fields.filter(
-    (field) =>
-      (isText(field) || isInteger(field)) &&
-      field.preset === null &&
-      field.references === null &&
-      // A rule hides it in some rows.
-      field.readRule === null &&
-      !addressPart.test(snakeCase(field.name)) &&
-      canRead(field),
-  );
-  for (const patterns of usualNames) {
-    const found = patterns.flatMap((each) => candidates.find(({ name }) => each.test(snakeCase(name))) ?? []);
-    if (found.length === patterns.length) return found;
-  }
-  const texts = candidates.filter(isText);
-  return [...texts.filter(({ isMultiline }) => !isMultiline), ...texts].slice(0, 1);
+  const candidates = space.fields.filter((field) => canBeLabel(field) && canRead(field));
+  return guessLabelFields(candidates);
 }

@@ -3,7 +3,10 @@ import { fieldScalars, fieldTypes, type TypeName } from '../values/field-types.j
 import { jsonScalar } from '../values/json.js';
 import { base64Scalar } from '../values/scalars.js';
 
-/* Derives the GraphQL names of declared spaces. The nodes check them in declaration/names.lua. */
+/*
+ * Derives the GraphQL names of declared spaces (tables), and resolves conflicts between names. The Tarantool nodes
+ * check the same names in declaration/names.lua.
+ */
 
 /** `userID`, `User_Id` and `USER_ID` -> `user_id`. All GraphQL names derive from this form. */
 export const snakeCase = (name: string): string => name.replace(/([a-z]\d*)([A-Z])/g, '$1_$2').toLowerCase();
@@ -17,7 +20,7 @@ export const capitalize = (name: string): string => name.charAt(0).toUpperCase()
 /** `office_room` -> `OfficeRoom` */
 export const pascalCase = (name: string): string => capitalize(camelCase(name));
 
-/** The names of the space `employees` are in the comments. */
+/** The GraphQL names of a space. The examples are for the space `employees`. */
 export interface SpaceNames {
   /** `employee` */
   readonly one: string;
@@ -35,18 +38,24 @@ export interface SpaceNames {
   readonly changedRow: string;
 }
 
-interface Owner {
+/** The definition that uses a name. */
+interface NameOwner {
   /** Where the name is defined, for messages. */
   readonly place?: string;
-  /** Owners with the same meaning share a name. */
+  /** Identifies what the name stands for. Owners with the same meaning can share a name. */
   readonly meaning?: string | undefined;
+}
+
+interface AllocationOptions extends NameOwner {
+  /** Lists all names that a candidate would occupy, such as a type and its filter. The default is only the candidate. */
+  readonly needs?: (candidate: string) => readonly string[];
 }
 
 /** The taken names of a schema: types, and fields as `Type.field`. Every name is claimed or allocated here. */
 export class Names {
-  readonly #owners: Map<string, Owner>;
+  readonly #owners: Map<string, NameOwner>;
 
-  /** `taken`: by the gateway. */
+  /** @param taken the names that the gateway itself uses */
   constructor(taken: Iterable<string>) {
     this.#owners = new Map(Array.from(taken, (name) => [name, {}]));
   }
@@ -55,33 +64,38 @@ export class Names {
     return this.#owners.has(name);
   }
 
-  /** For a name that cannot change. Returns the place of the owner that it conflicts with, or null. */
-  claim(name: string, owner: Owner): string | null {
-    const known = this.#owners.get(name);
-    if (known === undefined) this.#owners.set(name, owner);
-    return this.#isFree(known, owner) ? null : (known?.place ?? 'the gateway');
+  /** Registers exactly this name. Returns null on success, or the place of the definition that it conflicts with. */
+  claim(name: string, owner: NameOwner): string | null {
+    if (!this.#isAvailable(name, owner)) return this.#owners.get(name)?.place ?? 'the gateway';
+    if (!this.#owners.has(name)) this.#owners.set(name, owner);
+    return null;
   }
 
   /**
-   * For a name that a later version generates. It gives way to the taken ones, with `_` at its end, so that a valid project stays
-   * valid. `needs` has the names that it takes.
+   * Registers and returns the wanted name, with `_` appended until it is available. Names that a new gateway version
+   * generates are allocated, so that they cannot break a project that already uses them.
    */
-  allocate(
-    wanted: string,
-    { needs = (name) => [name], ...owner }: Owner & { needs?: (name: string) => readonly string[] } = {},
-  ): string {
+  allocate(wanted: string, options: AllocationOptions = {}): string {
+    const { needs, ...owner } = options;
+    const listNeededNames = needs ?? ((candidate: string) => [candidate]);
+    const canUse = (candidate: string) =>
+      listNeededNames(candidate).every((needed) => this.#isAvailable(needed, owner));
+
     let name = wanted;
-    while (!needs(name).every((each) => this.#isFree(this.#owners.get(each), owner))) name += '_';
-    for (const each of needs(name)) this.#owners.set(each, owner);
+    while (!canUse(name)) name += '_';
+
+    for (const needed of listNeededNames(name)) this.#owners.set(needed, owner);
     return name;
   }
 
-  #isFree(known: Owner | undefined, { meaning }: Owner): boolean {
-    return known === undefined || (meaning !== undefined && known.meaning === meaning);
+  #isAvailable(name: string, { meaning }: NameOwner): boolean {
+    const currentOwner = this.#owners.get(name);
+    if (currentOwner === undefined) return true;
+    return meaning !== undefined && currentOwner.meaning === meaning;
   }
 }
 
-/** A single name among others that do not change. */
+/** Returns the name, with `_` appended until it differs from all taken names. */
 export const avoiding = (name: string, taken: readonly string[]): string => new Names(taken).allocate(name);
 
 export const namesOf = ({ plural, singular }: { plural: string; singular: string }): SpaceNames => ({
@@ -90,7 +104,9 @@ export const namesOf = ({ plural, singular }: { plural: string; singular: string
   type: pascalCase(singular),
   types: pascalCase(plural),
   code: snakeCase(singular).toUpperCase(),
+  // The gateway has a subscription of this name.
   changed: avoiding(`${camelCase(singular)}Changed`, ['leadershipChanged']),
+  // Every change event has fields of these names.
   changedRow: avoiding(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
 });
 
@@ -114,6 +130,10 @@ export const namesOfScalar = ({ name }: { readonly name: string }) => [
   `Nullable${name}Filter`,
 ];
 
+/** These scalars reserve their names only if a field needs them, so that projects that use the names stay valid. */
+const optionalScalars: readonly unknown[] = [jsonScalar, base64Scalar, dateScalar];
+const reservedScalars = [...fieldScalars].filter((scalar) => !optionalScalars.includes(scalar));
+
 /** The names that the gateway uses itself. */
 export const builtInNames: readonly string[] = [
   'ClusterNode',
@@ -132,12 +152,10 @@ export const builtInNames: readonly string[] = [
   'Topology',
   'Query.leadershipHistory',
   'Query.topology',
-  ...[...fieldScalars]
-    .filter((scalar) => ![jsonScalar, base64Scalar, dateScalar].some((newer) => newer === scalar))
-    .flatMap(namesOfScalar),
+  ...reservedScalars.flatMap(namesOfScalar),
 ];
 
-/** `JSON`, `Base64` and `Date` are taken only if a field needs them, so that older declarations stay valid. */
+/** Returns the built-in names, and the names of the scalars that these fields need. */
 export const builtInNamesWith = (fields: readonly { readonly type: TypeName }[]): readonly string[] => [
   ...builtInNames,
   ...fields.flatMap(({ type }) => namesOfScalar(fieldTypes[type].scalar)),
@@ -148,15 +166,16 @@ interface NamedSpace {
   readonly fields: readonly { readonly type: TypeName }[];
 }
 
-/** The query for all shards, which is newer than declared spaces. */
-export const topologiesQueryOf = (spaces: readonly NamedSpace[]): string =>
-  avoiding(
-    'topologies',
-    spaces.flatMap(({ names }) => [names.one, names.many]),
-  );
+/** Returns the name of the built-in query for the topologies of all shards. A space with the same name takes precedence. */
+export function topologiesQueryOf(spaces: readonly NamedSpace[]): string {
+  const spaceQueries = spaces.flatMap(({ names }) => [names.one, names.many]);
+  return avoiding('topologies', spaceQueries);
+}
 
-/** The names that never give way. Any further name is allocated. */
-export const fixedNamesOf = (spaces: readonly NamedSpace[]): readonly string[] => [
-  ...new Set(builtInNamesWith(spaces.flatMap(({ fields }) => fields))),
-  ...spaces.flatMap(({ names }) => graphqlNamesOf(names)),
-];
+/** Returns the names that are never changed to resolve a conflict. All other names come from `NameRegistry.allocate`. */
+export function fixedNamesOf(spaces: readonly NamedSpace[]): readonly string[] {
+  const allFields = spaces.flatMap(({ fields }) => fields);
+  const gatewayNames = new Set(builtInNamesWith(allFields));
+  const spaceNames = spaces.flatMap(({ names }) => graphqlNamesOf(names));
+  return [...gatewayNames, ...spaceNames];
+}

@@ -1,77 +1,116 @@
-import { decideRule, partsOf, type Permissions } from './rule.js';
+import { decideRule, partsOf, type Permissions, type Rule } from './rule.js';
 import type { Space, SpaceField } from './space.js';
+
+/*
+ * The permissions that a caller needs for spaces (tables) and their fields. Before an operation runs, row-level rules
+ * are checked like permissions, through two pseudo-permissions: `all of <rule path>` and `some of <rule path>`. These
+ * cannot conflict with real permissions, which contain no blanks.
+ */
 
 export type { Permissions };
 
 export const readOf = (space: string): string => `${space}:read`;
 export const writeOf = (space: string): string => `${space}:write`;
-/** Not `history:read`, which a space can have. */
+/** The permission to see the change history. `history:read` would conflict with a space named `history`. */
 export const historyPermission = 'history:view';
 
-/* Before an execution, a rule is checked like a permission. These stand for it; no real permission has a space. */
-export const inAllRows = (rule: string | null): readonly string[] =>
-  rule === null ? [] : [`all of ${rule}`];
-export const inSomeRows = (rule: string | null): readonly string[] =>
-  rule === null ? [] : [`some of ${rule}`];
+/** Returns the pseudo-permission of callers for whom a rule matches every row. Empty if there is no rule. */
+export const inAllRows = (rulePath: string | null): readonly string[] =>
+  rulePath === null ? [] : [`all of ${rulePath}`];
 
-/** Those that fields declare as `permission`. */
+/** Returns the pseudo-permission of callers for whom a rule can match a row. Empty if there is no rule. */
+export const inSomeRows = (rulePath: string | null): readonly string[] =>
+  rulePath === null ? [] : [`some of ${rulePath}`];
+
+/** Returns the permissions that these fields declare as `permission`. */
 export const fieldPermissionsOf = (fields: readonly SpaceField[]): readonly string[] =>
   fields.flatMap(({ permission }) => permission ?? []);
 
-/** They are required wherever a response can reveal the value of a field in any row. */
+/**
+ * Returns the permissions needed where a response can reveal the values of these fields in any row, as a filter or an
+ * order can.
+ */
 export const privatePermissionsOf = (fields: readonly SpaceField[]): readonly string[] => [
   ...fieldPermissionsOf(fields),
   ...fields.flatMap(({ readRule }) => inAllRows(readRule)),
 ];
 
-/** They are required to select a field. Its rule can still hide it in a row. */
+/** Returns the permissions needed to select a field. The field's rule can still hide its value in some rows. */
 export const selectPermissionsOf = (field: SpaceField): readonly string[] => [
   ...fieldPermissionsOf([field]),
   ...inSomeRows(field.readRule),
 ];
 
-/** Every permission that the declaration of these spaces names or implies. */
+const listPermissionsInRule = (rule: Rule): readonly string[] =>
+  partsOf(rule)
+    .filter((part) => part.kind === 'permission')
+    .map(({ permission }) => permission);
+
+/** Returns every permission that the declaration of these spaces names or implies. */
 export function permissionsOfSpaces(spaces: readonly Space[]): readonly string[] {
-  const named = spaces.flatMap(({ fields, rules }) => [
-    ...fieldPermissionsOf(fields),
-    ...[...rules.values()]
-      .flatMap(partsOf)
-      .flatMap((part) => (part.kind === 'permission' ? part.permission : [])),
-  ]);
-  const names = spaces.flatMap(({ name, renamedFrom }) =>
-    renamedFrom === null ? name : [name, renamedFrom],
+  const spaceNames = spaces.flatMap(({ name, renamedFrom }) =>
+    renamedFrom === null ? [name] : [name, renamedFrom],
   );
-  return [...new Set([...names.flatMap((name) => [readOf(name), writeOf(name)]), ...named])];
+  const implied = spaceNames.flatMap((name) => [readOf(name), writeOf(name)]);
+
+  const declared = spaces.flatMap(({ fields, rules }) => {
+    const rulePermissions = [...rules.values()].flatMap(listPermissionsInRule);
+    return [...fieldPermissionsOf(fields), ...rulePermissions];
+  });
+  return [...new Set([...implied, ...declared])];
 }
 
-/** Makes the function by which each name of a renamed space gives the permissions of the other. */
+/**
+ * Creates a function that extends a caller's permissions, so that a permission for a renamed space counts under both of
+ * its names.
+ */
 export function createFormerPermissions(spaces: readonly Space[]): (given: Permissions) => Permissions {
-  const others = new Map<string, string>();
+  const aliases = new Map<string, string>();
   for (const { name, renamedFrom } of spaces) {
     if (renamedFrom === null) continue;
-    for (const of of [readOf, writeOf]) others.set(of(name), of(renamedFrom)).set(of(renamedFrom), of(name));
+    for (const toPermission of [readOf, writeOf]) {
+      aliases.set(toPermission(name), toPermission(renamedFrom));
+      aliases.set(toPermission(renamedFrom), toPermission(name));
+    }
   }
-  return (given) =>
-    others.size === 0 ? given : { has: (name) => given.has(name) || given.has(others.get(name) ?? name) };
+
+  return (given) => {
+    if (aliases.size === 0) return given;
+    return { has: (name) => given.has(name) || given.has(aliases.get(name) ?? name) };
+  };
 }
 
-/** Makes the function that adds what stands for rules to the permissions of a caller. */
+/** Creates a function that extends a caller's permissions by the pseudo-permissions of rules. */
 export function createRulePermissions(spaces: readonly Space[]): (given: Permissions) => Permissions {
-  const tests = new Map<string, (given: Permissions) => boolean>();
+  const pseudoPermissionTests = new Map<string, (given: Permissions) => boolean>();
   for (const [path, rule] of spaces.flatMap(({ rules }) => [...rules])) {
-    for (const name of inAllRows(path)) tests.set(name, (given) => decideRule(rule, given) === true);
-    for (const name of inSomeRows(path)) tests.set(name, (given) => decideRule(rule, given) !== false);
+    // `decideRule` returns null if the result depends on the row.
+    const matchesAllRows = (given: Permissions) => decideRule(rule, given) === true;
+    const canMatchRow = (given: Permissions) => decideRule(rule, given) !== false;
+    for (const name of inAllRows(path)) pseudoPermissionTests.set(name, matchesAllRows);
+    for (const name of inSomeRows(path)) pseudoPermissionTests.set(name, canMatchRow);
   }
-  return (given) => ({ has: (name) => tests.get(name)?.(given) ?? given.has(name) });
+
+  return (given) => ({
+    has: (name) => {
+      const test = pseudoPermissionTests.get(name);
+      return test === undefined ? given.has(name) : test(given);
+    },
+  });
 }
 
-/** The message and the extensions of an error about a missing permission. */
+const pseudoPermissionPattern = /^(all|some) of (.*)/;
+
+/** Returns the message and the extensions of the error for a missing permission. `coordinate` is like `Employee.salary`. */
 export function refusalOf(coordinate: string, permission: string) {
-  const [, rows, rule] = /^(all|some) of (.*)/.exec(permission) ?? [];
+  const [, quantifier, rule] = pseudoPermissionPattern.exec(permission) ?? [];
   if (rule === undefined) {
     const extensions = { code: 'FORBIDDEN', coordinate, permission };
     return { message: `${coordinate} needs the permission ${permission}`, extensions };
   }
-  const message = `${coordinate} needs a token for which the rule ${rule} ${rows === 'all' ? 'matches every row, such as by a permission that it names' : 'can match a row'}`;
+
+  const requirement =
+    quantifier === 'all' ? 'matches every row, such as by a permission that it names' : 'can match a row';
+  const message = `${coordinate} needs a token for which the rule ${rule} ${requirement}`;
   return { message, extensions: { code: 'FORBIDDEN', coordinate, rule } };
 }

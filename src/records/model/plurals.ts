@@ -1,8 +1,13 @@
-/* English singulars and plurals, for the names of spaces. */
+/*
+ * English singulars and plurals, by which the name of a space (table) such as `employees` gives the GraphQL type
+ * `Employee`. Clients depend on the derived names, so some imperfect results are kept for compatibility with version
+ * 0.3.0.
+ */
 
 /**
- * Pairs of a plural ending and its singular; the first match is used. `^` is the start of a word. Singulars of version 0.3.0 that
- * are English words stay, such as `leave` for `leaves`. The nodes have the same list.
+ * Pairs of a plural ending and its singular; the first match is used. `^` marks the start of a word. Where version
+ * 0.3.0 derives another English word, such as `leave` from `leaves`, there is no entry. declaration/names.lua has the
+ * same list.
  */
 const endings = `
   people person  children child  women woman  ^men man  smen sman  ^mice mouse  ^geese goose  ^feet foot  ^teeth tooth
@@ -27,8 +32,16 @@ const endings = `
   xes x  ches ch  shes sh
 `;
 
-const rules = [...endings.matchAll(/(\S+) +(\S+)/g)].map(([, plural = '', singular = '']) => ({
-  plural: new RegExp(`${plural.replace('^', '(?<![a-z0-9])')}$`),
+/** A pattern for the start of a word. Unlike `\b`, it also matches after `_`. */
+const wordStart = '(?<![a-z0-9])';
+
+/** Builds a pattern for names whose last word matches one of these alternatives. */
+const buildLastWordPattern = (...alternatives: readonly string[]): RegExp =>
+  new RegExp(`${wordStart}(?:${alternatives.join('|')})$`);
+
+const endingPairs = [...endings.matchAll(/(\S+) +(\S+)/g)];
+const rules = endingPairs.map(([, plural = '', singular = '']) => ({
+  plural: new RegExp(`${plural.replace('^', wordStart)}$`),
   singular,
 }));
 
@@ -38,34 +51,50 @@ export function singularOf(name: string): string {
   return name.replace(rule.plural, rule.singular);
 }
 
-/** As version 0.3.0 derived it: `movies` -> `movy`. */
-export const formerSingularOf = (name: string): string =>
-  /[^aeiou]ies$/.test(name) ? `${name.slice(0, -3)}y` : name.replace(/(?<=ss|x|[cs]h)es$|s$/, '');
-
-/** For a space whose name is a singular: `user` -> `users`, `category` -> `categories`. */
-export function pluralOf(name: string): string {
-  if (/[^aeiou]y$/.test(name)) return `${name.slice(0, -1)}ies`;
-  return /([sxz]|[cs]h)$/.test(name) ? `${name}es` : `${name}s`;
+/** Returns the singular by the simpler rules of version 0.3.0: `boxes` -> `box`, but `movies` -> `movy`. */
+export function formerSingularOf(name: string): string {
+  if (/[^aeiou]ies$/.test(name)) return name.replace(/ies$/, 'y');
+  if (/(ss|x|ch|sh)es$/.test(name)) return name.replace(/es$/, '');
+  return name.replace(/s$/, '');
 }
 
-/** Singular words that end like plurals. Version 0.3.0 served them without their `s`, so they keep that name. */
-const noPlurals =
-  /(?:sis|ss|us|(?<![a-z0-9])(?:alias|atlas|axis|bias|canvas|chaos|gas|iris|lens|means|news|series|species))$/;
-const pluralsInUs = /(?:menus|skus|gurus|(?<![a-z0-9])(?:cpus|gpus|emus))$/;
+/** Returns the plural of a singular: `user` -> `users`, `category` -> `categories`, `box` -> `boxes`. */
+export function pluralOf(name: string): string {
+  if (/[^aeiou]y$/.test(name)) return name.replace(/y$/, 'ies');
+  return /(s|x|z|ch|sh)$/.test(name) ? `${name}es` : `${name}s`;
+}
 
-/** False for `status`, whose singular is not `statu`. */
-export const hasCertainSingular = (name: string): boolean => !noPlurals.test(name) || pluralsInUs.test(name);
-
-/** More words that are no plurals: abbreviations without a vowel, subjects, and others. Their released names stay, too. */
-const unlikelyPlurals = new RegExp(
-  `(?<![a-z0-9])(?:[b-df-hj-np-tv-xz]+s|[a-z]*(?:lytics|istics|nomics|matics|physics|tronics|ethics|politics|genetics|itis|polis)|${[
-    'os|ios|macos|aws|gis|pos|sos|qos|cors|ddos|nas|saas|paas|iaas|ais|ups|redis|postgres|kubernetes|jenkins|devops',
-    'diabetes|rabies|measles|kudos|cosmos|ethos|thermos|asbestos|tennis|pelvis|debris|cannabis|christmas|mars|headquarters',
-  ].join('|')})$`,
+// Singulars that end in `s`. `singularize` still removes that letter, for compatibility.
+const singularEndings = /(?:sis|ss|us)$/;
+const singularWords = buildLastWordPattern(
+  'alias|atlas|axis|bias|canvas|chaos|gas|iris|lens|means|news|series|species',
 );
-const abbreviatedPlurals =
-  /(?<![a-z0-9])(?:cds|dvds|pdfs|csvs|svgs|tvs|pcs|vms|dbs|prs|jwts|nfts|txs|txns|msgs|pkgs)$/;
 
-/** True if the singular that {@link singularOf} derives is likely no word: `sm` of `sms`. */
-export const hasDoubtfulSingular = (name: string): boolean =>
-  !hasCertainSingular(name) || (unlikelyPlurals.test(name) && !abbreviatedPlurals.test(name));
+// Real plurals that end in `us`.
+const pluralEndingsInUs = /(?:menus|skus|gurus)$/;
+const pluralWordsInUs = buildLastWordPattern('cpus|gpus|emus');
+
+/** False if the name is a known singular that ends in `s`, such as `status`, whose singular is not `statu`. */
+export function hasCertainSingular(name: string): boolean {
+  if (pluralEndingsInUs.test(name) || pluralWordsInUs.test(name)) return true;
+  return !singularEndings.test(name) && !singularWords.test(name);
+}
+
+/** Matches further words that end in `s`, but are probably not plurals. `singularize` removes their `s` too. */
+const unlikelyPlurals = buildLastWordPattern(
+  // Abbreviations without a vowel, such as `sms`.
+  '[b-df-hj-np-tv-xz]+s',
+  '[a-z]*(?:lytics|istics|nomics|matics|physics|tronics|ethics|politics|genetics|itis|polis)',
+  'os|ios|macos|aws|gis|pos|sos|qos|cors|ddos|nas|saas|paas|iaas|ais|ups|redis|postgres|kubernetes|jenkins|devops',
+  'diabetes|rabies|measles|kudos|cosmos|ethos|thermos|asbestos|tennis|pelvis|debris|cannabis|christmas|mars|headquarters',
+);
+/** Matches abbreviations without a vowel that are real plurals. */
+const abbreviatedPlurals = buildLastWordPattern(
+  'cds|dvds|pdfs|csvs|svgs|tvs|pcs|vms|dbs|prs|jwts|nfts|txs|txns|msgs|pkgs',
+);
+
+/** True if the result of `singularize` is probably not a word, such as `sm` for `sms`. */
+export function hasDoubtfulSingular(name: string): boolean {
+  if (!hasCertainSingular(name)) return true;
+  return unlikelyPlurals.test(name) && !abbreviatedPlurals.test(name);
+}

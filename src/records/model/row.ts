@@ -12,134 +12,172 @@ import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import { hasType } from './values.js';
 
 /**
- * A row, with a property for each field under its GraphQL name. Values stay in the array from the node until a client selects
- * them, so an invalid value fails one field, not the page.
+ * A row of a space (table). Each space has a subclass with a getter for each field, under its GraphQL name. The methods
+ * are static, because a field could have the name of a method. Values stay in the array from the Tarantool node until a
+ * client selects them, so an invalid value fails one field, not the whole page.
  */
 export class Row {
   readonly #values: readonly unknown[];
-  #used: Set<number> | null = null;
-  #hidden: readonly SpaceField[] | null = null;
+  /** Collects the indexes of the fields that are read. Null unless the row is a copy by `observed`. */
+  #usedIndexes: Set<number> | null = null;
+  /** The fields whose values were removed. Null unless the row is a copy by `without`. */
+  #hiddenFields: readonly SpaceField[] | null = null;
 
   constructor(values: unknown) {
     if (!Array.isArray(values)) throw new TypeError('A row that is no list');
     this.#values = values;
   }
 
-  /** A number if the nodes generate it, otherwise the text of the key. */
+  /**
+   * The id: a number if the nodes generate it, otherwise the primary key as a string. This getter reads a generated id
+   * from the first field; subclasses override it for other keys.
+   */
   get id(): number | string {
-    const id = Row.#valueOf(this, 0);
+    const id = Row.#readAndTrack(this, 0);
     if (typeof id === 'number') return id;
     throw new TypeError('A row whose id is no number');
   }
 
-  /** A copy that adds the index of each field that is read to `used`. */
+  /** Returns a copy of a row that adds the index of each field that is read to `used`. */
   static observed(space: Space, row: Row, used: Set<number>): Row {
-    const copy = new (rowClassOf(space))(row.#values);
-    copy.#used = used;
+    const SpaceRow = rowClassOf(space);
+    const copy = new SpaceRow(row.#values);
+    copy.#usedIndexes = used;
     return copy;
   }
 
-  /** A copy that lacks the values of these fields. They read as null, also if they have a default. */
+  /** Returns a copy of a row without the values of the hidden fields. They read as null, even if they have a default. */
   static without(space: Space, row: Row, hidden: readonly SpaceField[]): Row {
     const values = [...row.#values];
     for (const { index } of hidden) values[index] = null;
-    const copy = new (rowClassOf(space))(values);
-    copy.#used = row.#used;
-    copy.#hidden = hidden;
+    const SpaceRow = rowClassOf(space);
+    const copy = new SpaceRow(values);
+    copy.#usedIndexes = row.#usedIndexes;
+    copy.#hiddenFields = hidden;
     return copy;
   }
 
   /** True if the row is a copy without the value of this field. */
   static hides(row: Row, { index }: SpaceField): boolean {
-    return row.#hidden !== null && row.#hidden.some((field) => field.index === index);
+    return row.#hiddenFields !== null && row.#hiddenFields.some((field) => field.index === index);
   }
 
-  static #valueOf(row: Row, index: number): unknown {
-    row.#used?.add(index);
+  static #readAndTrack(row: Row, index: number): unknown {
+    row.#usedIndexes?.add(index);
     return row.#values[index];
   }
 
-  /** A function that reads a field without a look-up of its name. */
+  /** Returns a function that reads a field or its default, faster than a property lookup by name. */
   static readerOf(field: SpaceField): (row: Row) => unknown {
     const { index, type, default: defaultValue } = field;
     if (fieldTypes[type].read !== undefined) return (row) => Row.readOrDefault(row, field);
-    return (row) => Row.#valueOf(row, index) ?? defaultValue;
+    return (row) => Row.#readAndTrack(row, index) ?? defaultValue;
   }
 
-  /** The value of a field as the node has sent it; null without one. Static, because a field could have the name of a method. */
+  /** Returns the stored value of a field, after the conversion that its type defines. Null if the row has no value. */
   static read(row: Row, { index, type }: SpaceField): unknown {
-    const value = Row.#valueOf(row, index) ?? null;
+    const value = Row.#readAndTrack(row, index) ?? null;
     return value === null ? null : (fieldTypes[type].read?.(value) ?? value);
   }
 
-  /** The same without a conversion, which can round. */
+  /** Returns the value of a field exactly as the node sent it, or null. Unlike `read`, this never rounds a large number. */
   static raw(row: Row, { index }: SpaceField): unknown {
-    return Row.#valueOf(row, index) ?? null;
+    return Row.#readAndTrack(row, index) ?? null;
   }
 
-  /** The value that clients see: a row that is older than a field has its default. */
+  /** Like `read`, but returns the field's default for a missing value, as in a row that is older than the field. */
   static readOrDefault(row: Row, field: SpaceField): unknown {
     return Row.read(row, field) ?? (Row.hides(row, field) ? null : field.default);
   }
 
-  /** The value of a key field or a reference, for the nodes. @throws InvalidStoredValueError */
+  /**
+   * Returns the value of a primary key field or a foreign key, in the form that is sent to the nodes. Null if the value
+   * is missing or hidden.
+   * @throws InvalidStoredValueError
+   */
   static idPart(row: Row, field: SpaceField): StoredValue {
     if (Row.hides(row, field)) return null;
-    const value = Row.#valueOf(row, field.index) ?? field.default;
-    if (value === null || (field.isSerial && !field.isExisting && typeof value === 'number')) return value;
+    const value = Row.#readAndTrack(row, field.index) ?? field.default;
+    if (value === null) return null;
+
+    // A generated id needs no check, unless another program writes the space.
+    const isTrustedId = field.isSerial && !field.isExisting;
+    if (isTrustedId && typeof value === 'number') return value;
+
     if (!fits(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
     return toIdPart(field, value);
   }
 }
 
-/** True if a value from `Row.read` has the declared type. */
-export const fits = (value: unknown, { type }: SpaceField): boolean =>
-  typeof value === 'bigint' ? fieldTypes[type].wide?.accepts(String(value)) === true : hasType(value, type);
+/** True if a value from `Row.read` has the declared type of its field. */
+export function fits(value: unknown, { type }: SpaceField): boolean {
+  if (typeof value !== 'bigint') return hasType(value, type);
+  const bigIntType = fieldTypes[type].wide;
+  return bigIntType !== undefined && bigIntType.accepts(String(value));
+}
 
-/** True if `outputOf` has nothing to check or convert. */
+/** True if the stored values of a field can go to clients without a check or a conversion. */
 export function isSentAsStored(field: SpaceField): boolean {
   const { scalar } = fieldTypeOf(field);
+  // Another program can have stored anything in an existing space, and an enum can have lost a value.
   if (field.isExisting || field.values !== null) return false;
-  return scalar !== jsonScalar && (scalar !== GraphQLID || field.isSerial);
+  if (scalar === GraphQLID) return field.isSerial;
+  return scalar !== jsonScalar;
 }
 
-/** The value of a field for its scalar. @throws InvalidStoredValueError */
+/** Returns the value of a field, checked and converted for its GraphQL scalar. @throws InvalidStoredValueError */
 export function outputOf(row: Row, field: SpaceField): unknown {
   if (Row.hides(row, field)) return null;
+
   const value = Row.readOrDefault(row, field);
-  if (value === null && field.defaultsToNow) throw new InvalidStoredValueError(field, 'has no time yet');
-  if (isSentAsStored(field) || (value === null && (field.isNullable || field.type === 'any'))) return value;
+  if (value === null) {
+    if (field.defaultsToNow) throw new InvalidStoredValueError(field, 'has no time yet');
+    if (field.isNullable || field.type === 'any') return null;
+  }
+  if (isSentAsStored(field)) return value;
+
   const { scalar, accepts } = fieldTypeOf(field);
-  if (field.values !== null && !accepts(value))
+  const isEnum = field.values !== null;
+  if (isEnum && !accepts(value))
     throw new InvalidStoredValueError(field, `is not among the values of ${scalar.name}`);
-  if (!fits(value, field) || (scalar === GraphQLInt && !isAcceptedBy(scalar, value)))
-    throw new InvalidStoredValueError(field);
+  if (!fits(value, field)) throw new InvalidStoredValueError(field);
+  const overflowsInt = scalar === GraphQLInt && !isAcceptedBy(scalar, value);
+  if (overflowsInt) throw new InvalidStoredValueError(field);
+
   if (scalar === jsonScalar) return parseStoredJson(String(value));
-  return scalar === GraphQLID && !field.isSerial ? formatId(Row.idPart(row, field)) : value;
+  if (scalar === GraphQLID && !field.isSerial) return formatId(Row.idPart(row, field));
+  return value;
 }
 
-/** @throws InvalidStoredValueError */
+/** Returns the primary key of a row: one value, or a list for a composite key. @throws InvalidStoredValueError */
 export const idOf = ({ key }: Space, row: Row): Id =>
   key.length === 1 ? Row.idPart(row, key[0]) : key.map((field) => Row.idPart(row, field));
 
-/** Nodes send rows in their stored order. If that is not the declared one, they say where each field is, from 1; or 0 for nowhere. */
+/**
+ * For each declared field, its position in the rows that a node sends: counted from 1, or 0 if the field is not stored.
+ * Undefined if the stored order is the declared order.
+ */
 export type Columns = readonly number[] | undefined;
 
+/** Turns the arrays of values in a node's reply into rows. @throws TypeError if the reply is malformed */
 export function parseRows(space: Space, rows: unknown, columns?: Columns): readonly Row[] {
   if (!Array.isArray(rows)) throw new TypeError(`A reply without rows of ${space.name}`);
   const SpaceRow = rowClassOf(space);
   if (columns === undefined) return rows.map((values) => new SpaceRow(values));
-  return rows.map(
-    (values) => new SpaceRow(Array.isArray(values) && columns.map((at): unknown => values[at - 1])),
-  );
+
+  return rows.map((values) => {
+    if (!Array.isArray(values)) throw new TypeError('A row that is no list');
+    const inDeclaredOrder = columns.map((position): unknown => values[position - 1]);
+    return new SpaceRow(inDeclaredOrder);
+  });
 }
 
 const rowClasses = new WeakMap<Space, typeof Row>();
 
-/** The class of the rows of a space, with a property for each field. For type-graphql it is an object type, whose fields are added later. */
+/** Returns the subclass of `Row` for a space, which is created once. */
 export function rowClassOf(space: Space): typeof Row {
-  const known = rowClasses.get(space);
-  if (known !== undefined) return known;
+  const cached = rowClasses.get(space);
+  if (cached !== undefined) return cached;
   const created = createRowClass(space);
   rowClasses.set(space, created);
   return created;
@@ -148,18 +186,29 @@ export function rowClassOf(space: Space): typeof Row {
 function createRowClass(space: Space): typeof Row {
   const { names, description, fields } = space;
   const SpaceRow = class extends Row {};
-  ObjectType(names.type, description === null ? {} : { description })(SpaceRow);
-  const define = (name: string, read: (row: Row) => unknown) =>
+  // Applies the decorator of type-graphql. The GraphQL fields of the type are added later.
+  const registerObjectType = ObjectType(names.type, description === null ? {} : { description });
+  registerObjectType(SpaceRow);
+
+  const defineGetter = (name: string, read: (row: Row) => unknown) =>
     Object.defineProperty(SpaceRow.prototype, name, {
       get(this: Row) {
         return read(this);
       },
     });
+
   // Tells graphql-js the type of a row in an interface or a union.
-  define('__typename', () => names.type);
-  if (!hasSerialIds(space)) define('id', (row) => formatId(idOf(space, row)));
-  else if (space.key[0].index > 0) define('id', Row.readerOf(space.key[0]));
-  for (const field of fields) if (!isId(field)) define(field.graphqlName, (row) => outputOf(row, field));
-  for (const [former, present] of formerNamesIn(space)) define(former, (row) => Reflect.get(row, present));
+  defineGetter('__typename', () => names.type);
+
+  // The inherited getter only covers a generated id in the first field.
+  if (!hasSerialIds(space)) defineGetter('id', (row) => formatId(idOf(space, row)));
+  else if (space.key[0].index > 0) defineGetter('id', Row.readerOf(space.key[0]));
+
+  for (const field of fields) {
+    if (!isId(field)) defineGetter(field.graphqlName, (row) => outputOf(row, field));
+  }
+  // A renamed field stays readable under its former name.
+  for (const [former, present] of formerNamesIn(space))
+    defineGetter(former, (row) => Reflect.get(row, present));
   return SpaceRow;
 }

@@ -1,8 +1,11 @@
 import type { StoredValue } from '../values/stored-value.js';
 
-/* Rules by row: docs/row-rules.md. A rule is known by its path in config.yaml, such as `spaces.articles.read`. */
+/*
+ * Row-level rules decide which rows a caller may read or write (docs/row-rules.md). A rule is identified by its path in
+ * config.yaml, such as `spaces.articles.read`.
+ */
 
-/** Those that a caller has. */
+/** The permissions that a caller has. */
 export type Permissions = Pick<ReadonlySet<string>, 'has'>;
 
 /** A filter that depends on the caller. Fields have their names in the declaration. */
@@ -11,6 +14,7 @@ export type Rule =
   | { readonly kind: 'and' | 'or'; readonly rules: readonly Rule[] }
   | { readonly kind: 'not'; readonly rule: Rule }
   | { readonly kind: 'permission'; readonly permission: string }
+  /** Matches if the field equals a claim of the caller's token. */
   | { readonly kind: 'claim'; readonly field: string; readonly claim: string }
   | {
       readonly kind: 'condition';
@@ -18,30 +22,52 @@ export type Rule =
       readonly operator: string;
       readonly operand: StoredValue | readonly StoredValue[];
     }
+  /** Matches if a related row in the table `space` matches `rule`. */
   | {
       readonly kind: 'relation';
       readonly space: string;
+      /** The foreign key: a field of the related row if `isList`, otherwise of the tested row. */
       readonly by: string;
       readonly isList: boolean;
       readonly rule: Rule;
     };
 
-/** A rule, and all rules inside it. */
+/** Returns a rule and all rules nested in it, except for the constants true and false. */
 export function partsOf(rule: Rule): readonly Exclude<Rule, boolean>[] {
   if (typeof rule === 'boolean') return [];
-  return [rule, ...('rules' in rule ? rule.rules : 'rule' in rule ? [rule.rule] : []).flatMap(partsOf)];
+  if ('rules' in rule) return [rule, ...rule.rules.flatMap(partsOf)];
+  if ('rule' in rule) return [rule, ...partsOf(rule.rule)];
+  return [rule];
 }
 
-/** Whether a rule matches, if the permissions alone decide that. Null if it depends on the row or on claims. */
+/** Returns whether a rule matches, if the permissions alone decide that. Null if it depends on the row or on claims. */
 export function decideRule(rule: Rule, permissions: Permissions): boolean | null {
   if (typeof rule === 'boolean') return rule;
-  if (rule.kind === 'permission') return permissions.has(rule.permission);
-  if ('rules' in rule) {
-    const [results, decisive] = [rule.rules.map((each) => decideRule(each, permissions)), rule.kind === 'or'];
-    if (results.includes(decisive)) return decisive;
-    return results.includes(null) ? null : !decisive;
+
+  switch (rule.kind) {
+    case 'permission':
+      return permissions.has(rule.permission);
+    case 'and': {
+      const results = rule.rules.map((part) => decideRule(part, permissions));
+      if (results.includes(false)) return false;
+      return results.includes(null) ? null : true;
+    }
+    case 'or': {
+      const results = rule.rules.map((part) => decideRule(part, permissions));
+      if (results.includes(true)) return true;
+      return results.includes(null) ? null : false;
+    }
+    case 'not': {
+      const result = decideRule(rule.rule, permissions);
+      return result === null ? null : !result;
+    }
+    case 'relation':
+      // Even if the inner rule is always true, the result depends on whether a related row exists.
+      return decideRule(rule.rule, permissions) === false ? false : null;
+    case 'claim':
+    case 'condition':
+      return null;
+    default:
+      return rule satisfies never;
   }
-  const inner = 'rule' in rule ? decideRule(rule.rule, permissions) : null;
-  if (rule.kind === 'not') return inner === null ? null : !inner;
-  return inner === false ? false : null;
 }

@@ -3,26 +3,36 @@ import type { Limits, StoredValue } from '../values/stored-value.js';
 import { avoiding, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
 
+/*
+ * The model of the spaces (Tarantool's tables) that config.yaml declares. A "reference" is a foreign key. A "rule" is a
+ * row-level access rule, identified by its path in config.yaml. A "bucket" is the unit in which rows are distributed
+ * over shards.
+ */
+
+/** A declared field. An option that is not declared is null. */
 export interface SpaceField extends Required<Limits> {
-  /** In the declaration, and in calls to the nodes. */
+  /** The name in config.yaml, and in calls to the Tarantool nodes. */
   readonly name: string;
-  /** The API has this name too, deprecated. */
+  /** The former name of the field, which the API keeps as deprecated. */
   readonly renamedFrom: string | null;
-  /** Why clients should no longer use it. */
+  /** The reason why clients should no longer use the field. */
   readonly deprecation: string | null;
-  /** In GraphQL; `id` only if the field is the whole primary key. */
+  /** The name in GraphQL. It is `id` only if the field is the whole primary key. */
   readonly graphqlName: string;
   /** The position in a row, from 0. */
   readonly index: number;
   readonly type: TypeName;
   readonly isNullable: boolean;
-  /** True if it is the primary key, or a part of it. */
+  /** True if the field is the primary key, or a part of it. */
   readonly isKey: boolean;
-  /** True if it has the ids that the nodes generate, from 1 to 2^53 - 1: such a primary key, or a reference to one. */
+  /** True if the field holds ids that the nodes generate, from 1 to 2^53 - 1, as a primary key or as a reference. */
   readonly isSerial: boolean;
-  /** As of its space: stored values can have another type, and texts are not normalized. */
+  /**
+   * True if another program owns the field's space. Stored values can then have another type, and strings are not
+   * normalized.
+   */
   readonly isExisting: boolean;
-  /** True if it has an index of its own, or is the first of the primary key. */
+  /** True if the field has an index of its own, or is the first field of the primary key. */
   readonly isIndexed: boolean;
   readonly isUnique: boolean;
   /** The name of the space that the field refers to. */
@@ -37,17 +47,19 @@ export interface SpaceField extends Required<Limits> {
   readonly values: readonly string[] | null;
   /** The GraphQL type of a field with `values`. */
   readonly enumName: string | null;
+  /** The permission that a caller needs to see the field. */
   readonly permission: string | null;
-  /** The paths of its rules, which its space has. */
+  /** The path of the rule for reading the field: a key of `Space.rules`. */
   readonly readRule: string | null;
+  /** The path of the rule for writing the field: a key of `Space.rules`. */
   readonly writeRule: string | null;
-  /** The claim whose value a new row gets if none is given. */
+  /** The claim of the caller's token that fills the field of a new row if the input has no value. */
   readonly preset: string | null;
   readonly description: string | null;
-  /** Null if the field has no default, or that is the time of the leader. */
+  /** The constant default value. Null if there is no default, or with `defaultsToNow`. */
   readonly default: StoredValue;
   readonly defaultsToNow: boolean;
-  /** True if each update sets it to the time of the leader. No client can set it. */
+  /** True if each update sets the field to the current time on the leader node. No client can set it. */
   readonly isUpdateTime: boolean;
 }
 
@@ -59,26 +71,36 @@ export type Fields = readonly [SpaceField, ...SpaceField[]];
 export interface Space {
   readonly name: string;
   readonly names: SpaceNames;
+  /** The former name of a renamed space, otherwise null. */
   readonly renamedFrom: string | null;
-  /** Set if this is not declared, but keeps the former API of a renamed space. The nodes take either name. */
+  /**
+   * Null for a declared space. A renamed space can have an alias, a second `Space` that keeps its former API; the alias
+   * has the present name here. The nodes accept either name.
+   */
   readonly renamedTo: string | null;
-  /** For both of these: the `names.code` of the other. */
+  /** For a renamed space, the error code prefix (`names.code`) of its alias, and vice versa. */
   readonly otherCode?: string;
-  /** Of the declaration, by which the nodes serve its requests. Without it, they assume the stored order of the fields. */
+  /**
+   * Tells the nodes by which version of the declaration to serve requests. If absent, they assume the stored order of
+   * the fields.
+   */
   readonly declarationHash?: string;
   readonly description: string | null;
-  /** True if another program owns it: it is never created or altered. */
+  /** True for an "existing" space, which another program owns. The gateway never creates or alters it. */
   readonly isExisting: boolean;
   readonly isReadOnly: boolean;
-  /** False if the API has no generated mutations for it. */
+  /** False if the API has no generated mutations for the space. */
   readonly hasMutations: boolean;
-  /** The input of an update that has the amounts to add. It gives way to a field. */
+  /** The name of the update input that holds amounts to add. It is chosen so that it conflicts with no field. */
   readonly incrementName: string;
-  /** Those of the space and of its fields, by their paths. */
+  /** The rules of the space and of its fields, by their paths. */
   readonly rules: ReadonlyMap<string, Rule>;
-  /** True if the nodes refuse calls that say nothing about rules. Also for `read: { permission }`, which is kept as `permission`. */
+  /**
+   * True if any rule is declared, so that the nodes refuse calls without access information. A field's `read: {
+   * permission }` counts too, although it is kept in `SpaceField.permission` and not in `rules`.
+   */
   readonly hasRules: boolean;
-  /** With any, the space is closed. Each begins with its path. */
+  /** Messages about invalid rules, each beginning with the rule's path. If there are any, access to the space is refused. */
   readonly ruleMistakes: readonly string[];
   /** False if writes are acknowledged before a majority of the nodes has them. */
   readonly isSync: boolean;
@@ -89,15 +111,18 @@ export interface Space {
   readonly indexes: readonly Fields[];
   /** The unique keys over several fields. */
   readonly unique: readonly Fields[];
-  /** The texts in which a filter can search for words. Empty if it cannot. */
+  /** The string fields that full-text search covers. Empty if the space cannot be searched. */
   readonly search: readonly SpaceField[];
-  /** If not, `search` has the texts that every reader sees, and the nodes keep no index of their words. */
+  /**
+   * False if `search` is the default: the string fields that every reader may see. The nodes then keep no index of
+   * words.
+   */
   readonly isSearchDeclared: boolean;
-  /** The fields by which people know a row, if they are declared. See label.ts. */
+  /** The fields that make up the display name of a row. Null if they are not declared: label.ts then guesses them. */
   readonly label: Fields | null;
   /** The fields that decide on the bucket of a row. Null if the space is not sharded. */
   readonly shardingKey: Fields | null;
-  /** Where an existing sharded space has the bucket of a row. The node fills it. */
+  /** The field in which an existing sharded space stores the bucket of a row, otherwise null. The node fills it. */
   readonly bucketField: SpaceField | null;
   /** The fields that refer to this space. */
   readonly referrers: readonly Referrer[];
@@ -111,11 +136,11 @@ export interface Referrer {
   readonly graphqlName: string;
 }
 
-/** Without those that only keep a former API. */
+/** Returns the spaces without the aliases of renamed spaces. */
 export const declaredOf = (spaces: readonly Space[]): readonly Space[] =>
   spaces.filter(({ renamedTo }) => renamedTo === null);
 
-/** A former name leads to the former API of a renamed space, or to the present API if that has kept its names. */
+/** Finds a space by name. A former name finds the alias of a renamed space, or the space itself if it has no alias. */
 export const lookUpSpace = (name: string, spaces: readonly Space[]): Space | undefined =>
   spaces.find((space) => space.name === name) ?? spaces.find(({ renamedFrom }) => renamedFrom === name);
 
@@ -136,7 +161,7 @@ export function findField(name: string, space: Space): SpaceField {
 export const ruleKinds = ['read', 'write', 'add', 'update', 'remove'] as const;
 export type RuleKind = (typeof ruleKinds)[number];
 
-/** Null if the space has no such rule. */
+/** Returns the path of a space's rule of this kind, or null if the space has no such rule. */
 export function rulePathOf({ name, rules }: Space, kind: RuleKind): string | null {
   const path = `spaces.${name}.${kind}`;
   return rules.has(path) ? path : null;
@@ -148,7 +173,7 @@ export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'i
 /** True if the ids are numbers that the nodes generate. */
 export const hasSerialIds = ({ key: [first] }: Space): boolean => first.isSerial && isId(first);
 
-/** True if the bucket of a row is in a generated id. Otherwise it is a hash, as always in an existing space. */
+/** True if the bucket of a row is encoded in a generated id. Otherwise the bucket is a hash of the sharding key. */
 export const isShardedById = (shardingKey: Fields | null): boolean =>
   shardingKey?.length === 1 && shardingKey[0].isSerial && !shardingKey[0].isExisting;
 
@@ -160,62 +185,72 @@ export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceFie
 export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
   inputFieldsOf(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
 
-/** The fields that `expected` can have. */
+/** Returns the fields that a write can compare with `expected` values, for optimistic locking. */
 export const comparableFieldsOf = (space: Space): readonly SpaceField[] => {
   const changeable = changeableFieldsOf(space);
   return space.fields.filter((field) => field.isUpdateTime || changeable.includes(field));
 };
 
-/** The numbers that an update can add to. */
-export const incrementableFieldsOf = (space: Space): readonly SpaceField[] =>
-  changeableFieldsOf(space).filter(
-    (field) => fieldTypes[field.type].limits?.of === 'value' && field.references === null,
-  );
+const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
 
-/** A space whose fields are all in its key has nothing to update. */
+/** Returns the numeric fields that an update can add an amount to. */
+export const incrementableFieldsOf = (space: Space): readonly SpaceField[] =>
+  changeableFieldsOf(space).filter((field) => isNumeric(field) && field.references === null);
+
+/** Returns the names of the basic mutations of a space. There is no update if no field can change. */
 export function mutationNamesOf(space: Space): readonly string[] {
+  if (!space.hasMutations) return [];
+
   const { type, types } = space.names;
   const update = changeableFieldsOf(space).length > 0 ? [`update${type}`] : [];
-  return space.hasMutations ? [`add${type}`, `add${types}`, ...update, `remove${type}`] : [];
+  return [`add${type}`, `add${types}`, ...update, `remove${type}`];
 }
 
-/** Every set of fields whose values only one row can have. */
-export const uniqueKeysOf = ({ fields, key, unique }: Space): readonly Fields[] => [
-  ...(key.length > 1 ? [key] : []),
-  ...fields.filter(({ isUnique }) => isUnique).map((field): Fields => [field]),
-  ...unique,
-];
+/** Returns every set of fields whose values only one row can have. */
+export function uniqueKeysOf({ fields, key, unique }: Space): readonly Fields[] {
+  const compositePrimaryKeys = key.length > 1 ? [key] : [];
+  // A primary key of one field is among these.
+  const singleFieldKeys = fields.filter(({ isUnique }) => isUnique).map((field): Fields => [field]);
+  return [...compositePrimaryKeys, ...singleFieldKeys, ...unique];
+}
 
-/** True if a new row can omit this key field. Only the nodes know whether an existing space has a sequence. */
+/** True if the field is a primary key that the nodes may generate, so that a new row can omit it. */
 export function canBeGenerated({ key, shardingKey }: Space, field: SpaceField): boolean {
-  if (!field.isKey || key.length > 1 || field.references !== null) return false;
-  const isInteger = isIntegerType(field.type);
-  // The sequences of two shards would give the same ids.
-  return field.isSerial || field.type === 'uuid' || (field.isExisting && isInteger && shardingKey === null);
+  const isWholeKey = field.isKey && key.length === 1;
+  if (!isWholeKey || field.references !== null) return false;
+  if (field.isSerial || field.type === 'uuid') return true;
+
+  // Only the nodes know whether an existing space has a sequence.
+  const mayHaveSequence = field.isExisting && isIntegerType(field.type);
+  // The sequences of two shards would generate the same ids.
+  return mayHaveSequence && shardingKey === null;
 }
 
-/** True if the input of a new row must have a value. */
-export const isRequired = (space: Space, field: SpaceField): boolean =>
-  !field.isNullable &&
-  !hasDefault(field) &&
-  field.preset === null &&
-  field !== space.bucketField &&
-  !canBeGenerated(space, field);
+/** True if the input of a new row must have a value for the field. */
+export function isRequired(space: Space, field: SpaceField): boolean {
+  if (field.isNullable || hasDefault(field) || field.preset !== null) return false;
+  const isFilledByNode = field === space.bucketField || canBeGenerated(space, field);
+  return !isFilledByNode;
+}
 
-/** The value of `orderBy.field` for a field with an index. */
+/** Returns the enum value that names a field in `orderBy`, such as `HIRED_AT`. `ID` is reserved for the primary key. */
 export const orderNameOf = (field: SpaceField): string =>
   isId(field) ? 'ID' : avoiding(snakeCase(field.name).toUpperCase(), ['ID']);
 
 /** The name of the relation that a reference makes: `department` for `department_id`. */
 export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);
 
+/** False if a reference from or to this space can dangle: another program writes the space, or it is sharded. */
+const hasReferentialIntegrity = ({ isExisting, shardingKey }: Space): boolean =>
+  !isExisting && shardingKey === null;
+
 /**
- * True if the schema promises a row for this reference: the relation is then null only with an error. Whatever lets a
- * reference dangle, or hides its row from some clients, must make this false.
+ * True if the GraphQL schema promises a row of `target` for this reference: the relation is then null only with an
+ * error. Any feature that lets a reference dangle, or hides its row from some clients, must make this false.
  */
-export const alwaysHasTarget = (space: Space, field: SpaceField, target: Space): boolean =>
-  !field.isNullable &&
-  field.permission === null &&
-  field.readRule === null &&
-  rulePathOf(target, 'read') === null &&
-  [space, target].every(({ isExisting, shardingKey }) => !isExisting && shardingKey === null);
+export function alwaysHasTarget(space: Space, field: SpaceField, target: Space): boolean {
+  const canHideField = field.permission !== null || field.readRule !== null;
+  const canHideTarget = rulePathOf(target, 'read') !== null;
+  if (field.isNullable || canHideField || canHideTarget) return false;
+  return hasReferentialIntegrity(space) && hasReferentialIntegrity(target);
+}

@@ -6,18 +6,15 @@ import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import type { SpaceField } from './space.js';
 
 /*
- * Applies the rules of field-types.ts to values. The nodes check the same limits to protect the data; the gateway checks them first, so
- * that the client gets the field and the reason.
+ * Validates input values by the types of their fields, and converts them for the Tarantool nodes. The nodes check the
+ * same limits to protect the data; the gateway checks them first, so that the client learns the field and the reason.
+ * `path` names the input in errors, such as `input.salary`.
  */
-
-function assertValid(path: string, problem: string | null): void {
-  if (problem !== null) throw new BadInputError(path, problem);
-}
 
 const checkType = (value: StoredValue, { type }: SpaceField): string | null =>
   hasType(value, type) ? null : `must be of type ${type}`;
 
-/** Checks a value that is to be stored. @throws BadInputError */
+/** Validates and converts a value that is to be stored. @throws BadInputError */
 export function parseValue(given: unknown, field: SpaceField, path: string): StoredValue {
   const value = toStoredIn(field, given);
   if (value === null) {
@@ -26,28 +23,34 @@ export function parseValue(given: unknown, field: SpaceField, path: string): Sto
       requiredInput(path),
     ]);
   }
+
   const { check = checkType, write } = fieldTypeOf(field);
   const problem = check(value, field);
-  // A select without a choice sends ''. The limits of an id would mean nothing to its user.
-  if (problem !== null && value === '' && field.references !== null)
+  if (problem === null) return write?.(value) ?? value;
+
+  // An HTML <select> without a choice sends '' for a foreign key. A message about the range of ids would not help its user.
+  if (value === '' && field.references !== null)
     throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
-  assertValid(path, problem === null ? null : problem + adviceForEmptyText(value, field));
-  return write?.(value) ?? value;
+  throw new BadInputError(path, problem + suggestNullForBlank(value, field));
 }
 
-/** Forms send an empty string for an input without a value. Returns '' for any other mistake. */
-function adviceForEmptyText(value: StoredValue, field: SpaceField): string {
+/**
+ * Returns advice to append to the error if a client has sent a blank string in place of null, as forms do. Otherwise
+ * returns ''.
+ */
+function suggestNullForBlank(value: StoredValue, field: SpaceField): string {
   const isFreeText = field.type === 'string' && field.values === null && field.references === null;
   const isEmpty = typeof value === 'string' && value.trim() === '';
   return field.isNullable && isFreeText && isEmpty ? ': send null for no value, or declare min: 0' : '';
 }
 
-/** Checks a value of a filter. @throws BadInputError */
+/** Validates and converts a value that a filter compares a field with. @throws BadInputError */
 export function parseOperand(given: unknown, field: SpaceField, path: string): StoredValue {
   const value = toStored(given);
   if (value === null) return null;
   const { checkOperand = checkType, write } = fieldTypeOf(field);
-  assertValid(path, checkOperand(value, field));
+  const problem = checkOperand(value, field);
+  if (problem !== null) throw new BadInputError(path, problem);
   return write?.(value) ?? value;
 }
 
@@ -59,7 +62,7 @@ export function toStored(value: unknown): StoredValue {
   throw new TypeError('A value of an unknown type');
 }
 
-/** The same for an input of a field, which can be JSON. */
+/** Like `toStored`, but serializes the value if the field holds JSON. */
 export const toStoredIn = (field: SpaceField, given: unknown): StoredValue =>
   given !== null && fieldTypeOf(field).scalar === jsonScalar ? JSON.stringify(given) : toStored(given);
 
@@ -67,28 +70,32 @@ export const toStoredIn = (field: SpaceField, given: unknown): StoredValue =>
 export const hasType = (value: unknown, type: TypeName): value is StoredValue =>
   fieldTypes[type].accepts(value);
 
-/** The value as the nodes store it. */
+/** Returns a value in the form in which the nodes store it, such as a trimmed string. */
 export const toNormal = (value: StoredValue, field: SpaceField): StoredValue =>
   value === null ? null : (storedTypeOf(field).normalize?.(value) ?? value);
 
-/** The same text for equal values of a field. */
+/**
+ * Returns a string that is identical for equal values of a field, such as the decimals `1.5` and `1.50`. Ignores
+ * collations.
+ */
 export function keyOfValue(value: StoredValue, field: SpaceField): string {
   const text = String(toNormal(value, field));
   return fieldTypes[field.type].key?.(text) ?? text;
 }
 
 /**
- * Makes a function that returns the same text for rows with equal values in these fields. It returns null if one has no value:
- * such rows never conflict.
+ * Creates a function for detecting duplicates: it returns the same string for rows that have equal values in these
+ * fields. It returns null if any of the values is null, because such rows never violate a unique key.
  */
 export function keyMakerOf(fields: readonly SpaceField[]): (row: readonly StoredValue[]) => string | null {
-  const firstSpellingOf = firstSpellings();
+  // Maps strings that differ only in case and accents to one spelling.
+  const unifySpelling = firstSpellings();
   return (row) => {
     const keys = fields.map((field) => {
       const value = row[field.index] ?? field.default;
       if (value === null) return null;
       const key = keyOfValue(value, field);
-      return field.collation === null ? key : firstSpellingOf(key);
+      return field.collation === null ? key : unifySpelling(key);
     });
     return keys.includes(null) ? null : JSON.stringify(keys);
   };
