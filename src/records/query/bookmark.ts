@@ -3,16 +3,20 @@ import { decodeList, encodeList } from './cursor.js';
 import { isIdempotencyKey } from './idempotency-keys.js';
 
 /*
- * A bookmark identifies a write that a later read must include. It has the id of the stored outcome, and the position of the write
- * in the commit order, which is used after the outcome has expired. A retry returns the same bookmark. Opaque to clients.
+ * A bookmark is an opaque token that a mutation returns. A client passes it to a later read, which then includes that
+ * write even on a replica. A retry of the mutation returns the same bookmark.
  */
 
 /** The write that a read must include. */
 export interface Bookmark {
+  /** The idempotency key of the write, under which the Tarantool nodes store its outcome for a limited time. */
   readonly requestId: string;
-  /** Increases with each write, also across a failover. A position, not a time. */
+  /**
+   * The position of the write in the commit order, used after the stored outcome has expired. It increases with each
+   * write, also across a failover.
+   */
   readonly appliedAt: number;
-  /** The shard that has applied it. Absent for the home shard's own spaces, and without sharding. */
+  /** The shard that has applied the write. Absent if the written table is not sharded. */
   readonly shard?: string | undefined;
 }
 
@@ -32,8 +36,9 @@ export function decodeBookmark(text: string, field: string): Bookmark {
 }
 
 function parseBookmark(text: string): Bookmark | null {
+  // The version is skipped here. `decodeBookmark` checks it by encoding the bookmark again.
   const [, appliedAt, requestId, shard] = decodeList(text);
-  const isTime = typeof appliedAt === 'number' && Number.isSafeInteger(appliedAt) && appliedAt >= 0;
-  if (!isTime || !isIdempotencyKey(requestId)) return null;
+  const isValidPosition = typeof appliedAt === 'number' && Number.isSafeInteger(appliedAt) && appliedAt >= 0;
+  if (!isValidPosition || !isIdempotencyKey(requestId)) return null;
   return typeof shard === 'string' ? { requestId, appliedAt, shard } : { requestId, appliedAt };
 }

@@ -4,74 +4,108 @@ import { findField, findSpace, type Space, type SpaceField } from '../model/spac
 import { parseItems, parseNewRows, parseRemoval, parseUpdate, type Input } from './inputs.js';
 import { asChild, maxSequenceSteps, type Step, type StepKind } from './write.js';
 
-/* The children of a row are the rows that refer to it. Its input has them under the name of their list. */
+/*
+ * Parses nested mutations. The children of a row are the rows that refer to it, such as the employees of a department.
+ * The input of a row can contain inputs for its children, to any depth. Each row becomes one `Step` of a single
+ * transaction.
+ */
 
 /** The input of one row, before it is checked. */
 export interface GivenRow {
   readonly kind: StepKind;
   readonly space: Space;
   readonly input: Input;
+  /** Names the input in errors, such as `input.employees[3]`. */
   readonly path: string;
 }
 
+/** A relation from a parent to its children. */
 export interface Children {
-  /** Of the list. */
+  /** The GraphQL name of the parent's list of children, such as `employees`. */
   readonly name: string;
+  /** The space (table) of the children. */
   readonly space: Space;
-  /** It refers to the parent. */
+  /** The foreign key by which a child refers to its parent. */
   readonly field: SpaceField;
 }
 
-export const childrenOf = (
-  { referrers, incrementName }: Space,
-  spaces: readonly Space[],
-): readonly Children[] =>
-  referrers.flatMap(({ graphqlName: name, space: other, field }) => {
-    const space = findSpace(other, spaces);
-    return space.isReadOnly || name === incrementName
-      ? []
-      : { name, space, field: findField(field.name, space) };
-  });
+/** Returns the relations whose children can be written together with a row of `parent`. */
+export function childrenOf(parent: Space, spaces: readonly Space[]): readonly Children[] {
+  const relations: Children[] = [];
+  for (const referrer of parent.referrers) {
+    const name = referrer.graphqlName;
+    const space = findSpace(referrer.space, spaces);
+    const isInputNameTaken = name === parent.incrementName;
+    if (space.isReadOnly || isInputNameTaken) continue;
+    relations.push({ name, space, field: findField(referrer.field.name, space) });
+  }
+  return relations;
+}
 
-/** Children of one kind. `place` is that of their parent among all rows of the mutation. */
-interface ChildList extends Omit<Children, 'name'>, Pick<GivenRow, 'kind' | 'path'> {
+/** The inputs of the children that one parent adds, updates or removes in one relation. */
+interface ChildList {
+  readonly kind: StepKind;
+  readonly space: Space;
+  /** The foreign key by which a child refers to its parent. */
+  readonly field: SpaceField;
   readonly inputs: readonly unknown[];
-  readonly place: number;
+  readonly path: string;
+  /** The index of the parent in `InputTree.rows`. */
+  readonly parentIndex: number;
+}
+
+/** The nested input of a mutation, flattened. */
+interface InputTree {
+  /** The top-level rows, followed by the rows of each of the `lists`. */
+  readonly rows: readonly GivenRow[];
+  readonly lists: readonly ChildList[];
 }
 
 /** Removals come first, so that the other children can take their unique values. */
 export const childKinds = ['remove', 'update', 'add'] as const;
 
-function listsIn(
-  { kind, space, input, path }: GivenRow,
-  place: number,
-  spaces: readonly Space[],
-): ChildList[] {
-  if (space.referrers.every(({ graphqlName }) => input[graphqlName] == null)) return [];
-  return childrenOf(space, spaces).flatMap(({ name, ...children }) => {
-    const listOf = (of: StepKind, inputs: unknown, at: string) =>
-      Array.isArray(inputs) && inputs.length > 0 ? [{ ...children, kind: of, inputs, path: at, place }] : [];
-    if (kind === 'add') return listOf(kind, input[name], `${path}.${name}`);
-    const changes = asObject(kind === 'update' ? input[name] : null);
-    return childKinds.flatMap((of) => listOf(of, changes[of], `${path}.${name}.${of}`));
-  });
+/** Returns the non-empty lists of direct children in the input of a row. */
+function findChildLists(parent: GivenRow, parentIndex: number, spaces: readonly Space[]): ChildList[] {
+  const hasChildren = parent.space.referrers.some(({ graphqlName }) => parent.input[graphqlName] != null);
+  if (!hasChildren) return [];
+
+  const lists: ChildList[] = [];
+  for (const { name, space, field } of childrenOf(parent.space, spaces)) {
+    const addList = (kind: StepKind, inputs: unknown, path: string): void => {
+      if (Array.isArray(inputs) && inputs.length > 0)
+        lists.push({ kind, space, field, inputs, path, parentIndex });
+    };
+
+    // A new parent has a plain list of new children. An updated parent has `{ remove, update, add }`.
+    if (parent.kind === 'add') {
+      addList('add', parent.input[name], `${parent.path}.${name}`);
+    } else if (parent.kind === 'update') {
+      const inputsByKind = asObject(parent.input[name]);
+      for (const kind of childKinds) addList(kind, inputsByKind[kind], `${parent.path}.${name}.${kind}`);
+    }
+  }
+  return lists;
 }
 
-/** The rows of a mutation with their children, level by level. Ends soon after the limit of rows. */
-export function treeOf(roots: readonly GivenRow[], spaces: readonly Space[]) {
+/** Returns the rows of a list. An oversized list is cut one row beyond the limit, which is enough to reject it later. */
+function listChildRows({ kind, space, inputs, path }: ChildList): readonly GivenRow[] {
+  return inputs
+    .slice(0, maxSequenceSteps + 1)
+    .map((input, index) => ({ kind, space, input: asObject(input), path: `${path}[${index}]` }));
+}
+
+/** Collects the top-level rows of a mutation and their descendants, breadth-first. Stops once there are too many rows. */
+export function treeOf(roots: readonly GivenRow[], spaces: readonly Space[]): InputTree {
   const lists: ChildList[] = [];
   if (roots.every(({ space }) => space.referrers.length === 0)) return { rows: roots, lists };
+
   const rows = [...roots];
-  for (const [place, row] of rows.entries()) {
-    for (const list of rows.length > maxSequenceSteps ? [] : listsIn(row, place, spaces)) {
+  // The loop also visits the rows that it appends.
+  for (const [index, row] of rows.entries()) {
+    if (rows.length > maxSequenceSteps) break;
+    for (const list of findChildLists(row, index, spaces)) {
       lists.push(list);
-      for (const [at, input] of list.inputs.slice(0, maxSequenceSteps + 1).entries())
-        rows.push({
-          kind: list.kind,
-          space: list.space,
-          input: asObject(input),
-          path: `${list.path}[${at}]`,
-        });
+      rows.push(...listChildRows(list));
     }
   }
   return { rows, lists };
@@ -80,26 +114,35 @@ export function treeOf(roots: readonly GivenRow[], spaces: readonly Space[]) {
 export const tooManyRows = (): BadInputError =>
   new BadInputError('input', `would change more than ${maxSequenceSteps} rows`);
 
-const parseList = ({ kind, space, field, inputs, path }: ChildList): readonly Step[] =>
-  kind === 'add'
-    ? parseNewRows(space, inputs, path, field)
-    : parseItems(space, inputs, path, kind === 'update' ? parseUpdate : parseRemoval);
+function parseChildList({ kind, space, field, inputs, path }: ChildList): readonly Step[] {
+  if (kind === 'add') return parseNewRows(space, inputs, path, field);
+  const parseItem = kind === 'update' ? parseUpdate : parseRemoval;
+  return parseItems(space, inputs, path, parseItem);
+}
 
-/** The steps of the roots, then those of each list of children. @throws BadInputError */
+/**
+ * Returns lists of steps: first that of the top-level rows, then one for each list of children, linked to their
+ * parents.
+ * @throws BadInputError with the errors of all rows
+ */
 export function parseTree(
-  { rows, lists }: ReturnType<typeof treeOf>,
+  { rows, lists }: InputTree,
   parseRoots: () => readonly Step[],
 ): readonly (readonly Step[])[] {
   if (lists.length === 0) return [parseRoots()];
-  const [roots, parsed] = parseBoth(parseRoots, () =>
-    parseEach(lists, (list) => ({ ...list, steps: parseList(list) })),
-  );
+
+  const parseChildren = () => parseEach(lists, (list) => ({ list, steps: parseChildList(list) }));
+  const [rootSteps, parsedLists] = parseBoth(parseRoots, parseChildren);
   if (rows.length > maxSequenceSteps) throw tooManyRows();
-  const all = [...roots];
-  const attach = ({ steps, place, field }: (typeof parsed)[number]) => {
-    const first = all.length;
-    for (const step of steps) all.push(asChild(step, { place, field }, all));
-    return all.slice(first);
-  };
-  return [roots, ...parsed.map(attach)];
+
+  const stepLists = [rootSteps];
+  // The steps are in the order of `rows`, so a `parentIndex` is valid here too.
+  const allSteps = [...rootSteps];
+  for (const { list, steps } of parsedLists) {
+    const parent = { place: list.parentIndex, field: list.field };
+    const listStart = allSteps.length;
+    for (const step of steps) allSteps.push(asChild(step, parent, allSteps));
+    stepLists.push(allSteps.slice(listStart));
+  }
+  return stepLists;
 }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import { BadInputError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
-import { parseKey, type Key, type Order } from './order.js';
+import type { SpaceField } from '../model/space.js';
+import { parseSortKey, type Key, type Order } from './order.js';
 
 /*
- * A cursor has the key of a row, the order, and a fingerprint of the filter. Unlike an offset, it stays valid when rows are added
- * or removed, including its own row.
+ * A pagination cursor encodes a label of the list's order, a fingerprint of its filter, and the sort key of a row.
+ * Unlike an offset, it stays valid when rows are added or removed, including its own row.
  */
 
 /** The list that a cursor belongs to, in either direction. */
@@ -14,32 +15,44 @@ export interface CursorScope {
   readonly filterFingerprint: string;
 }
 
-/** A short hash is enough: it detects mistakes, and a forged cursor reveals nothing. */
+/** Hashes a filter. Eight characters are enough: the hash only detects mistakes, and a forged cursor reveals nothing. */
 export function fingerprintOf(filter: object): string {
   return createHash('sha256').update(JSON.stringify(filter)).digest('base64url').slice(0, 8);
 }
 
-/** Such as `position,-salary`. The former name of a field is the one that the gateways before and after a release know. */
-function labelOf(
-  { field, thenBy = [] }: Order,
-  nameOf = (of: Order['field']) => of.renamedFrom ?? of.name,
-): string {
-  return [nameOf(field), ...thenBy.map((next) => (next.isReversed ? '-' : '') + nameOf(next.field))].join();
+/** Cursors use the former name of a renamed field, because gateways from before and after the rename both know it. */
+const getStableName = (field: SpaceField): string => field.renamedFrom ?? field.name;
+const getPresentName = (field: SpaceField): string => field.name;
+
+/** Returns a label such as `position,-salary`. A minus marks a field that is sorted against the direction of the first. */
+function formatOrderLabel(order: Order, getName: (field: SpaceField) => string): string {
+  const names = [getName(order.field)];
+  for (const { field, isReversed } of order.thenBy ?? []) {
+    names.push(isReversed ? `-${getName(field)}` : getName(field));
+  }
+  return names.join();
 }
+
+const isLabelForOrder = (label: string, order: Order): boolean =>
+  label === formatOrderLabel(order, getStableName) || label === formatOrderLabel(order, getPresentName);
 
 export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope): string {
-  return encodeList([labelOf(order), filterFingerprint, ...key]);
+  return encodeList([formatOrderLabel(order, getStableName), filterFingerprint, ...key]);
 }
 
-/** @throws BadInputError for anything that `encodeCursor` did not make for this list. */
+/**
+ * Returns the sort key in a cursor. `field` names the argument in errors.
+ * @throws BadInputError for anything that `encodeCursor` did not make for this list
+ */
 export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' | 'before'): Key {
-  const [order, filterFingerprint, ...parts] = decodeList(cursor);
-  if (typeof order !== 'string' || typeof filterFingerprint !== 'string') {
+  const [orderLabel, filterFingerprint, ...keyValues] = decodeList(cursor);
+  if (typeof orderLabel !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   }
-  if (order !== labelOf(scope.order) && order !== labelOf(scope.order, ({ name }) => name))
+  if (!isLabelForOrder(orderLabel, scope.order))
     throw new BadInputError(field, 'must be a cursor from the same order');
-  const key = parseKey(parts, scope.order);
+
+  const key = parseSortKey(keyValues, scope.order);
   if (key === null) throw new BadInputError(field, 'must be a cursor from edges or pageInfo');
   if (filterFingerprint !== scope.filterFingerprint) {
     throw new BadInputError(field, 'must be a cursor from the same filter');
@@ -50,7 +63,7 @@ export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' 
 export const encodeList = (list: readonly unknown[]): string =>
   Buffer.from(JSON.stringify(list)).toString('base64url');
 
-/** Empty for anything that `encodeList` did not make. */
+/** The inverse of `encodeList`. Returns an empty list for invalid input. */
 export function decodeList(cursor: string): readonly unknown[] {
   const value = parseJson(Buffer.from(cursor, 'base64url').toString());
   return Array.isArray(value) ? value : [];

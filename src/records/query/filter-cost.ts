@@ -1,37 +1,64 @@
 import { asObject } from '../../base/json.js';
 import { withPresentKeys } from '../model/former-names.js';
 import { findSpace, type Space } from '../model/space.js';
-import { filterKeysOf } from './filter-keys.js';
+import { filterKeysOf, type FilterKey } from './filter-keys.js';
 import { filterLimits } from './parse-filter.js';
 
-// A relation reads a second space for the rows of the first: twice the cost of a list.
-const relation = 20;
-// A search reads the index of words, too.
-const search = 10;
+/** A filter by related rows reads a second space (table) for the rows of the first: twice the cost of a list. */
+const relationCost = 20;
+/** A full-text search also reads the index of words. */
+const searchCost = 10;
+const nestedFilterCost = 1;
+/** In a nested filter, this many values of `in` cost one unit. */
 const valuesPerUnit = 10;
 
-/** The cost of the filters inside a filter. The value is not validated yet. Counting stops where the resolver will refuse it. */
-export function filterCostOf(given: unknown, root: Space, spaces: readonly Space[]): number {
-  let left: number = filterLimits.filters;
-  function costInside(filter: unknown, space: Space): number {
-    const keys = withPresentKeys(space, asObject(filter), null);
-    let sum = 0;
+/**
+ * Estimates what the argument `filter` adds to the cost of a GraphQL operation. Conditions on fields are free at the
+ * top level; searches, relations and nested filters are not. The argument is not validated yet, so it can have any
+ * shape.
+ */
+export function filterCostOf(rootFilter: unknown, rootSpace: Space, spaces: readonly Space[]): number {
+  // Nested filters beyond this limit are not counted, because the resolver will reject the argument.
+  let remainingFilters: number = filterLimits.filters;
+
+  function estimateFilter(filter: unknown, space: Space): number {
+    const input = withPresentKeys(space, asObject(filter), null);
+    let cost = 0;
     for (const key of filterKeysOf(space)) {
-      const value = keys[key.name];
-      if (value == null) continue;
-      if (key.kind === 'relation') sum += relation + costOf(value, findSpace(key.space, spaces));
-      else if (key.kind === 'search') sum += search;
-      else if (key.kind !== 'field' && key.kind !== 'id') sum += costOf(value, space);
-      else if (filter !== given) sum += lengthOf(asObject(value)['in']) / valuesPerUnit;
+      const value = input[key.name];
+      const isFree = filter === rootFilter && isConditionKey(key);
+      if (value != null && !isFree) cost += estimateKey(key, value, space);
     }
-    return sum;
+    return cost;
   }
-  function costOf(value: unknown, space: Space): number {
-    const filters = (Array.isArray(value) ? value : [value]).slice(0, left);
-    left -= filters.length;
-    return filters.reduce((sum: number, filter) => sum + 1 + costInside(filter, space), 0);
+
+  function estimateKey(key: FilterKey, value: unknown, space: Space): number {
+    if (isConditionKey(key)) return countListValues(value) / valuesPerUnit;
+    if (key.kind === 'search') return searchCost;
+    if (key.kind === 'relation')
+      return relationCost + chargeNestedFilters(value, findSpace(key.space, spaces));
+    // The key is `and`, `or` or `not`.
+    return chargeNestedFilters(value, space);
   }
-  return costInside(given, root);
+
+  /** Returns the cost of one nested filter or a list of them, and deducts their number from `remainingFilters`. */
+  function chargeNestedFilters(value: unknown, space: Space): number {
+    const filters = Array.isArray(value) ? value : [value];
+    const countedFilters = filters.slice(0, remainingFilters);
+    remainingFilters -= countedFilters.length;
+    return countedFilters.reduce(
+      (sum: number, filter) => sum + nestedFilterCost + estimateFilter(filter, space),
+      0,
+    );
+  }
+
+  return estimateFilter(rootFilter, rootSpace);
 }
 
-const lengthOf = (list: unknown): number => (Array.isArray(list) ? list.length : 0);
+const isConditionKey = ({ kind }: FilterKey): boolean => kind === 'field' || kind === 'id';
+
+/** Returns the number of values of the operator `in` among the conditions on a field. */
+function countListValues(conditions: unknown): number {
+  const values = asObject(conditions)['in'];
+  return Array.isArray(values) ? values.length : 0;
+}

@@ -4,45 +4,61 @@ import { formerOf } from '../model/former-names.js';
 import { isId, relationNameOf, type Space, type SpaceField } from '../model/space.js';
 import { fieldTypeOf } from '../values/field-types.js';
 
-/** A filter by the rows of another space, or of the same. */
+/*
+ * The keys that a filter object can have for a space (table): its fields, its relations, `id`, `and`, `or`, `not` and
+ * `search`.
+ */
+
+/** A key that filters by related rows, such as `department` in a filter of employees. */
 export interface RelationKey {
   readonly kind: 'relation';
   readonly name: string;
   /** The name of the other space. */
   readonly space: string;
-  /** The reference: a field of the other space if `isList`, otherwise of this one. */
+  /** The foreign key: a field of the other space if `isList`, otherwise of the filtered space. */
   readonly field: SpaceField;
   readonly isList: boolean;
 }
 
-/** A key of the filter of a space. The kind `id` is for a space whose id is no field. */
+/** A key of a filter. The kind `id` exists only if no field is named `id` in GraphQL, as with a composite primary key. */
 export type FilterKey =
   | { readonly kind: 'field'; readonly name: string; readonly field: SpaceField }
   | { readonly kind: 'id' | 'search' | 'and' | 'or' | 'not'; readonly name: string }
   | RelationKey;
 
-const knownKeys = new WeakMap<Space, readonly FilterKey[]>();
+const keysBySpace = new WeakMap<Space, readonly FilterKey[]>();
 
-/** Fields come first, as declared: the fingerprints in cursors depend on the order. */
+/**
+ * Returns the filter keys of a space. Their order must not change: cursors contain a hash of their filter, which
+ * depends on it.
+ */
 export function filterKeysOf(space: Space): readonly FilterKey[] {
-  const known = knownKeys.get(space);
-  if (known !== undefined) return known;
-  const keys: FilterKey[] = [
-    ...space.fields.map((field) => ({ kind: 'field', name: field.graphqlName, field }) as const),
-    ...(space.fields.some(isId) ? [] : [{ kind: 'id', name: 'id' } as const]),
-    ...relationKeysOf(space),
-  ];
-  const taken = keys.map(({ name }) => name);
-  for (const kind of ['and', 'or', 'not'] as const) keys.push({ kind, name: avoiding(kind, taken) });
-  if (space.search.length > 0) {
-    const former = space.fields.map((field) => formerOf(field).graphqlName);
-    keys.push({ kind: 'search', name: avoiding('search', [...taken, ...former]) });
-  }
-  knownKeys.set(space, keys);
+  const cached = keysBySpace.get(space);
+  if (cached !== undefined) return cached;
+
+  const keys = buildFilterKeys(space);
+  keysBySpace.set(space, keys);
   return keys;
 }
 
-function* relationKeysOf({ fields, referrers }: Space): Iterable<RelationKey> {
+function buildFilterKeys(space: Space): readonly FilterKey[] {
+  const keys = space.fields.map((field): FilterKey => ({ kind: 'field', name: field.graphqlName, field }));
+  if (!space.fields.some(isId)) keys.push({ kind: 'id', name: 'id' });
+  keys.push(...listRelationKeys(space));
+
+  // If a field or relation has the name of a built-in key, the built-in key gets a suffix.
+  const takenNames = keys.map(({ name }) => name);
+  for (const kind of ['and', 'or', 'not'] as const) keys.push({ kind, name: avoiding(kind, takenNames) });
+
+  if (space.search.length > 0) {
+    const formerNames = space.fields.map((field) => formerOf(field).graphqlName);
+    keys.push({ kind: 'search', name: avoiding('search', [...takenNames, ...formerNames]) });
+  }
+  return keys;
+}
+
+/** Yields a key for each foreign key of the space, and then for each foreign key that refers to the space. */
+function* listRelationKeys({ fields, referrers }: Space): Iterable<RelationKey> {
   for (const field of fields) {
     if (field.references !== null)
       yield { kind: 'relation', name: relationNameOf(field), space: field.references, field, isList: false };
@@ -51,11 +67,11 @@ function* relationKeysOf({ fields, referrers }: Space): Iterable<RelationKey> {
     yield { kind: 'relation', name: graphqlName, space, field, isList: true };
 }
 
-/** GraphQL has no filter for JSON. */
+/** Returns the keys that the GraphQL schema offers: all but the JSON fields, which have no operators. */
 export const graphqlFilterKeysOf = (space: Space): readonly FilterKey[] =>
   filterKeysOf(space).filter((key) => key.kind !== 'field' || fieldTypeOf(key.field).operators.length > 0);
 
-/** The first field of the primary key, with the type `ID`. */
+/** Returns a copy of the first primary key field that is named `id`, which gives it the GraphQL type `ID`. */
 export const idFieldOf = ({ key }: Space): SpaceField => ({ ...key[0], graphqlName: 'id' });
 
 export const hasIdType = (field: SpaceField): boolean => fieldTypeOf(field).scalar === GraphQLID;

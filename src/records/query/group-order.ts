@@ -6,6 +6,11 @@ import { storedTypeOf } from '../values/field-types.js';
 import { totalKinds, type Group, type Grouping, type NamedKey, type TotalKind } from './grouping.js';
 import { maxOrderFields } from './order.js';
 
+/*
+ * Sorts the groups of an aggregation: by their number of rows, by a key that they are grouped `by`, or by a total (the
+ * sum, average, minimum or maximum of a field).
+ */
+
 /** The argument `orderBy` of groups. */
 export type GroupOrderBy = { readonly [Kind in TotalKind | 'by']?: string | null } & {
   readonly count?: boolean | null;
@@ -13,13 +18,17 @@ export type GroupOrderBy = { readonly [Kind in TotalKind | 'by']?: string | null
   readonly thenBy?: GroupOrderBy | null;
 };
 
+/** One sort criterion. `sign` is 1 for ascending and -1 for descending. `keyIndex` is an index into `Grouping.by`. */
 export type GroupOrderStep = { readonly sign: number } & (
   | { readonly kind: 'count' }
-  | { readonly kind: 'by'; readonly place: number }
+  | { readonly kind: 'by'; readonly keyIndex: number }
   | { readonly kind: TotalKind; readonly field: SpaceField }
 );
 
-/** Ends with the keys, ascending, so that no two groups are equal. @throws BadInputError */
+/**
+ * Parses `orderBy` and its chain of `thenBy`. Appends the group keys in ascending order, so that no two groups tie.
+ * @throws BadInputError
+ */
 export function parseGroupOrder(
   space: Space,
   given: GroupOrderBy | null | undefined,
@@ -29,76 +38,121 @@ export function parseGroupOrder(
   for (let step = given; step != null; step = step.thenBy) {
     if (steps.length === maxOrderFields)
       throw new BadInputError('orderBy', `must have ${maxOrderFields} values at most`);
-    steps.push(parseStep(step, { space, by, path: `orderBy${'.thenBy'.repeat(steps.length)}` }));
+    const path = `orderBy${'.thenBy'.repeat(steps.length)}`;
+    steps.push(parseStep(step, { space, by, path }));
   }
-  return [...steps, ...by.map((_, place) => ({ kind: 'by', place, sign: 1 }) as const)];
+
+  const tieBreakers = by.map((_, keyIndex): GroupOrderStep => ({ kind: 'by', keyIndex, sign: 1 }));
+  return [...steps, ...tieBreakers];
 }
+
+const stepKinds = ['by', 'count', ...totalKinds] as const;
 
 function parseStep(
   given: GroupOrderBy,
   { space, by, path }: { space: Space; by: readonly NamedKey[]; path: string },
 ): GroupOrderStep {
   const sign = given.direction === 'DESC' ? -1 : 1;
-  const [kind, ...others] = (['by', 'count', ...totalKinds] as const).filter((each) => given[each]);
-  if (kind === undefined || others.length > 0)
+  const givenKinds = stepKinds.filter((candidate) => given[candidate]);
+  const [kind] = givenKinds;
+  if (kind === undefined || givenKinds.length > 1)
     throw new BadInputError(path, 'must have exactly one of by, count: true, sum, average, min and max');
   if (kind === 'count') return { kind, sign };
-  const field = space.fields.find((each) => orderNameOf(each) === given[kind]);
-  if (kind !== 'by' && field !== undefined) return { kind, field, sign };
-  const place = by.findIndex(({ name }) => name === given.by);
-  if (place === -1) throw new BadInputError(`${path}.by`, 'must be one of the fields in the argument by');
-  return { kind: 'by', place, sign };
+
+  if (kind !== 'by') {
+    const field = space.fields.find((candidate) => orderNameOf(candidate) === given[kind]);
+    if (field !== undefined) return { kind, field, sign };
+  }
+
+  const keyIndex = by.findIndex(({ name }) => name === given.by);
+  if (keyIndex === -1) throw new BadInputError(`${path}.by`, 'must be one of the fields in the argument by');
+  return { kind: 'by', keyIndex, sign };
 }
 
 type Compare<T = unknown> = (a: T, b: T) => number;
 
-/** The order of a list, for values that are not null. */
+/**
+ * Returns the comparator for the non-null values of a field. Types without an order of their own are compared as
+ * strings.
+ */
 export function comparisonOf(field: SpaceField): Compare {
   const { compare, operators } = storedTypeOf(field);
   return operators.includes('range') ? compare : (a, b) => compareBytes(String(a), String(b));
 }
 
-/** Null is the smallest value; one that does not fit its field is the next. */
-const rankOf = (value: unknown): number => (value === null ? 0 : typeof value === 'object' ? 1 : 2);
+/** Null sorts first, then stored values that do not fit their field, then all valid values. */
+const ranks = { null: 0, invalid: 1, valid: 2 } as const;
 
-function byValue(valueOf: (group: Group) => unknown, compare: Compare): Compare<Group> {
-  return (one, other) => {
-    const [a, b] = [valueOf(one), valueOf(other)];
-    return rankOf(a) - rankOf(b) || (a === b || rankOf(a) < 2 ? 0 : compare(a, b));
+function rankValue(value: unknown): number {
+  if (value === null) return ranks.null;
+  // Tarantool nodes send `{}` in place of a value that does not fit its field.
+  return typeof value === 'object' ? ranks.invalid : ranks.valid;
+}
+
+/** Creates a comparator of groups by one of their values. `compare` only gets valid values. */
+function compareGroupsBy(getValue: (group: Group) => unknown, compare: Compare): Compare<Group> {
+  return (groupA, groupB) => {
+    const a = getValue(groupA);
+    const b = getValue(groupB);
+    const rankDifference = rankValue(a) - rankValue(b);
+    if (rankDifference !== 0) return rankDifference;
+    if (a === b || rankValue(a) !== ranks.valid) return 0;
+    return compare(a, b);
   };
 }
 
-function comparisonOfStep(step: GroupOrderStep, grouping: Grouping): Compare<Group> {
+/** Creates the ascending comparator for one sort criterion. */
+function createStepComparator(step: GroupOrderStep, grouping: Grouping): Compare<Group> {
   if (step.kind === 'count') return (a, b) => a.count - b.count;
+
   if (step.kind === 'by') {
-    const key = grouping.by[step.place];
-    return byValue(
-      ({ by }) => by[step.place],
-      key?.period === null ? comparisonOf(key.field) : compareExactly,
-    );
+    const key = grouping.by[step.keyIndex];
+    // A key with a period (day, month or year) has numbers such as 202601 in place of the field's values.
+    const compareKeys = key?.period === null ? comparisonOf(key.field) : compareExactly;
+    return compareGroupsBy((group) => group.by[step.keyIndex], compareKeys);
   }
+
   const { kind, field } = step;
-  const place = grouping[kind === 'average' ? 'sum' : kind].indexOf(field);
-  return byValue(
-    (group) => group[kind][place],
-    kind === 'min' || kind === 'max' ? comparisonOf(field) : compareExactly,
-  );
+  // A group has an average for each of its sums.
+  const totaledFields = kind === 'average' ? grouping.sum : grouping[kind];
+  const totalIndex = totaledFields.indexOf(field);
+  const compareTotals = kind === 'min' || kind === 'max' ? comparisonOf(field) : compareExactly;
+  return compareGroupsBy((group) => group[kind][totalIndex], compareTotals);
 }
 
-/** The first `limit` groups in an order. Most groups of a top list are compared only with its last. */
+/** Creates a comparator in which the first criterion that tells two groups apart decides. */
+function createOrderComparator(order: readonly GroupOrderStep[], grouping: Grouping): Compare<Group> {
+  const steps = order.map((step) => ({ sign: step.sign, compare: createStepComparator(step, grouping) }));
+  return (a, b) => {
+    let difference = 0;
+    for (const { sign, compare } of steps) {
+      difference = sign * compare(a, b);
+      if (difference) break;
+    }
+    return difference;
+  };
+}
+
+/**
+ * Returns the first `limit` groups in an order, without sorting all groups. Whenever the candidates reach twice the
+ * limit, the better half is kept. Most later groups are then ruled out by one comparison with the last of that half.
+ */
 export function firstGroups(
   groups: readonly Group[],
   { order, grouping, limit }: { order: readonly GroupOrderStep[]; grouping: Grouping; limit: number },
 ): readonly Group[] {
-  const steps = order.map((step) => ({ sign: step.sign, compare: comparisonOfStep(step, grouping) }));
-  const compare: Compare<Group> = (a, b) =>
-    steps.reduce((found, step) => found || step.sign * step.compare(a, b), 0);
-  let [kept, last]: [Group[], Group | undefined] = [[], undefined];
+  const compare = createOrderComparator(order, grouping);
+  let candidates: Group[] = [];
+  let cutoff: Group | undefined;
+
   for (const group of groups) {
-    if (last !== undefined && compare(group, last) >= 0) continue;
-    if (kept.push(group) < 2 * limit) continue;
-    kept = kept.toSorted(compare).slice(0, limit);
-    last = kept.at(-1);
+    if (cutoff !== undefined && compare(group, cutoff) >= 0) continue;
+
+    candidates.push(group);
+    if (candidates.length >= 2 * limit) {
+      candidates = candidates.toSorted(compare).slice(0, limit);
+      cutoff = candidates.at(-1);
+    }
   }
-  return kept.toSorted(compare).slice(0, limit);
+  return candidates.toSorted(compare).slice(0, limit);
 }

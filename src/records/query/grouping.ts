@@ -4,9 +4,15 @@ import { isId, orderNameOf, relationNameOf, type Space, type SpaceField } from '
 import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
 import type { Offsets, Period } from '../values/periods.js';
 
+/*
+ * Describes an aggregation, like GROUP BY in SQL. The rows of a space (table) are grouped by keys. Each group has a
+ * count and "totals": the sums, averages, minimums and maximums of fields.
+ */
+
 /** What the rows of a group have in common: the value of a field, or its period. */
 export interface GroupKey {
   readonly field: SpaceField;
+  /** The day, month or year by which a date or time is grouped. Null to group by the value itself. */
   readonly period: Period | null;
 }
 
@@ -23,11 +29,14 @@ export interface Grouping {
   readonly offsets: Offsets;
 }
 
-/** Values are as a `Row` has them, in the order of the `Grouping`. A total is null if no row has a value. */
+/**
+ * The result for one group. Each list parallels the list of the same name in the `RowGrouping`, and `average` parallels
+ * `sum`. Values have the same form as in a `Row`. A total is null if no row has a value.
+ */
 export interface Group {
   readonly by: readonly unknown[];
   readonly count: number;
-  /** Texts, unless the field is a float. */
+  /** The sums as exact decimal strings, or as numbers for a float field. */
   readonly sum: readonly (string | number | null)[];
   readonly average: readonly (string | number | null)[];
   readonly min: readonly unknown[];
@@ -43,18 +52,21 @@ export const fieldsOfGrouping = ({ by, sum, min, max }: Grouping): readonly Spac
   ...max,
 ];
 
-/** A key with its names in GraphQL: the value of the argument `by`, and the field of the result. */
+/** A group key with its names in GraphQL. */
 export interface NamedKey extends GroupKey {
+  /** The enum value in the argument `by`, such as `HIRED_AT_MONTH`. */
   readonly name: string;
+  /** The field in the result, such as `hiredAtMonth`. */
   readonly graphqlName: string;
 }
 
-/** Long texts, bytes and JSON are neither keys nor totals. */
-const isShort = (field: SpaceField): boolean =>
-  !isId(field) &&
-  !field.isMultiline &&
-  !fieldTypes[field.type].isBinary &&
-  fieldTypes[field.type].operators.length > 0;
+/** False for the id, multiline strings, bytes and JSON, which can be neither keys nor totals. */
+function canAggregate(field: SpaceField): boolean {
+  if (isId(field) || field.isMultiline) return false;
+  const { isBinary, operators } = fieldTypes[field.type];
+  const isJson = operators.length === 0;
+  return !isBinary && !isJson;
+}
 
 export const nameKey = ({ field, period }: GroupKey): NamedKey => ({
   field,
@@ -63,33 +75,43 @@ export const nameKey = ({ field, period }: GroupKey): NamedKey => ({
   graphqlName: field.graphqlName + capitalize(period ?? ''),
 });
 
-/** The names of periods give way to those of fields and relations. */
+/** Returns all keys by which a space can be grouped: its fields, and then the periods of its dates and times. */
 export function groupKeysOf(space: Space): readonly NamedKey[] {
-  const fields = space.fields.filter(isShort);
-  const plain = fields.map((field) => nameKey({ field, period: null }));
-  const relations = fields.flatMap((field) => (field.references === null ? [] : relationNameOf(field)));
-  const names = new Names([...plain.flatMap(({ name, graphqlName }) => [name, graphqlName]), ...relations]);
-  const periods = fields.flatMap((field) =>
-    (fieldTypes[field.type].periods ?? []).map((period) => {
+  const fields = space.fields.filter(canAggregate);
+  const keys = fields.map((field) => nameKey({ field, period: null }));
+
+  // If a field or relation already has the name of a period's key, that key gets a suffix.
+  const fieldNames = keys.flatMap(({ name, graphqlName }) => [name, graphqlName]);
+  const relationNames = fields.filter(({ references }) => references !== null).map(relationNameOf);
+  const names = new Names([...fieldNames, ...relationNames]);
+
+  for (const field of fields) {
+    for (const period of fieldTypes[field.type].periods ?? []) {
       const { name, graphqlName } = nameKey({ field, period });
-      return { field, period, name: names.allocate(name), graphqlName: names.allocate(graphqlName) };
-    }),
-  );
-  return [...plain, ...periods];
+      keys.push({ field, period, name: names.allocate(name), graphqlName: names.allocate(graphqlName) });
+    }
+  }
+  return keys;
 }
 
-/** The fields that have a kind of total. Ids and references have none. */
+/** True if the GraphQL type of a field has an order. False for ids and foreign keys. */
+const isOrdered = (field: SpaceField): boolean => fieldTypeOf(field).operators.includes('range');
+const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
+
+/** Returns the fields for which this kind of total can be computed. */
 export function totalFieldsOf({ fields }: Space, kind: TotalKind): readonly SpaceField[] {
-  const ordered = fields.filter((field) => isShort(field) && fieldTypeOf(field).operators.includes('range'));
-  return kind === 'min' || kind === 'max'
-    ? ordered
-    : ordered.filter(({ type }) => fieldTypes[type].limits?.of === 'value');
+  const orderedFields = fields.filter((field) => canAggregate(field) && isOrdered(field));
+  if (kind === 'min' || kind === 'max') return orderedFields;
+  return orderedFields.filter(isNumeric);
 }
 
-/** @throws BadInputError for too many keys, or one that is repeated */
+/**
+ * Looks up the names of the argument `by` among the available `keys`.
+ * @throws BadInputError if there are too many names, or a name is repeated
+ */
 export function parseGroupKeys(names: readonly string[], keys: readonly NamedKey[]): readonly NamedKey[] {
   if (names.length > maxGroupKeys) throw new BadInputError('by', `must have ${maxGroupKeys} fields at most`);
-  const repeated = names.find((name, at) => names.indexOf(name) < at);
+  const repeated = names.find((name, index) => names.indexOf(name) < index);
   if (repeated !== undefined) throw new BadInputError('by', `must not repeat ${repeated}`);
   return names.flatMap((name) => keys.filter((key) => key.name === name));
 }

@@ -1,7 +1,10 @@
 import type { Id } from '../model/ids.js';
 
-/** Who has made a write through a gateway. The change log keeps it. */
+/* Types for reading the history of a space (table), newest first. Each shard keeps a change log of numbered entries. */
+
+/** The user and the operation behind a write through a gateway, as the change log records them. */
 export interface Author {
+  /** The subject of the user's token. */
   readonly subject: string;
   /** The name of the mutation, `@transaction`, `import` or `undo`. */
   readonly operation: string;
@@ -16,19 +19,23 @@ export interface HistoryFilter {
   readonly operation?: string | undefined;
 }
 
-/** By the name of a shard: only its entries with lower numbers are left. A shard that is missing begins at its newest. */
+/**
+ * Where the next page begins: an entry number for each shard name. The page has only entries with lower numbers. A
+ * shard that is missing begins at its newest entry.
+ */
 export type HistoryCursor = ReadonlyMap<string, number>;
 
 export interface HistoryRead {
   readonly filter: HistoryFilter;
   readonly limit: number;
+  /** Null for the first page. */
   readonly after: HistoryCursor | null;
 }
 
 /** How far back a log goes. */
 export interface Reach {
-  /** It has all changes after this time. */
+  /** The log has all changes after this time. */
   readonly at: Date;
-  /** True if the recording began then, so that no entry is lost. */
+  /** True if the recording began at `at`, so that no older entry has been discarded. */
   readonly isWhole: boolean;
 }

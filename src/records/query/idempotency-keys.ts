@@ -3,7 +3,7 @@ import { BadInputError } from '../../base/errors.js';
 
 const maxKeyLength = 128;
 
-/** Visible ASCII, so that it survives an HTTP header. */
+/** True for a valid key. Only visible ASCII is allowed, so that a key can be sent in an HTTP header. */
 export function isIdempotencyKey(value: unknown): value is string {
   return typeof value === 'string' && value.length <= maxKeyLength && /^[\x21-\x7e]+$/.test(value);
 }
@@ -19,13 +19,16 @@ export function parseIdempotencyKey(value: unknown, field: string): string {
  * mutations, and returns the stored results of the others. All versions of the gateway must derive the same keys.
  */
 export class IdempotencyKeys {
-  /** The response keys of the mutations that the leader has applied. */
+  /**
+   * The response keys (names or aliases) of the mutations that were applied. The code that runs a mutation adds to this
+   * set.
+   */
   readonly applied = new Set<string | number>();
-  /** From the client, or generated on first use. */
+  /** The key of the whole operation. If the client has sent no key, this is null until one is generated. */
   #operationKey: string | null;
   #isOperationKeyUsed = false;
 
-  /** `header`: the value of `Idempotency-Key`. */
+  /** @param header the value of the HTTP header `Idempotency-Key`, or null */
   constructor(header: string | null) {
     this.#operationKey = header;
   }
@@ -36,7 +39,7 @@ export class IdempotencyKeys {
   }
 
   /**
-   * Checks the key of the operation, to be called before any of its mutations.
+   * Validates and stores the key of the operation. Must be called before any of its mutations.
    * @param given `extensions.idempotencyKey` of the request, which wins over the header
    * @param responseKeys the names or aliases of the mutations, in order
    * @throws BadInputError
@@ -45,19 +48,22 @@ export class IdempotencyKeys {
     const field = given == null ? 'Idempotency-Key' : 'extensions.idempotencyKey';
     const sent = given ?? this.#operationKey;
     const key = sent === null ? randomUUID() : parseIdempotencyKey(sent, field);
-    const longest = Math.max(0, ...responseKeys.slice(1).map(({ length }) => length));
-    const max = maxKeyLength - 1;
-    if (longest > 0 && key.length + longest > max) {
+
+    // Each mutation after the first derives `key:responseKey`, which must not be too long either.
+    const suffixLengths = responseKeys.slice(1).map(({ length }) => length);
+    const longestSuffix = Math.max(0, ...suffixLengths);
+    const max = maxKeyLength - ':'.length;
+    if (longestSuffix > 0 && key.length + longestSuffix > max) {
       throw new BadInputError(
         field,
-        `and the longest name or alias of a mutation must have at most ${max} characters together, not ${key.length} and ${longest}`,
+        `and the longest name or alias of a mutation must have at most ${max} characters together, not ${key.length} and ${longestSuffix}`,
       );
     }
     this.#operationKey = key;
   }
 
   /**
-   * The key of the next mutation: its own, or one derived from the operation's key.
+   * Returns the key of the next mutation: the `given` key, or one derived from the operation's key.
    * Call it first in each mutation, so that a retried operation gets the same keys.
    * @throws BadInputError
    */
@@ -67,7 +73,9 @@ export class IdempotencyKeys {
     field = 'input.idempotencyKey',
   ): string {
     if (given != null) return parseIdempotencyKey(given, field);
-    const key = (this.#operationKey ??= randomUUID());
+
+    this.#operationKey ??= randomUUID();
+    const key = this.#operationKey;
     if (this.#isOperationKeyUsed) return `${key}:${responseKey}`;
     this.#isOperationKeyUsed = true;
     return key;

@@ -15,108 +15,153 @@ import { fieldTypeOf } from '../values/field-types.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { maxSteps, type FieldValues, type Step } from './write.js';
 
-/** An input object: its fields are those of the declaration. */
+/*
+ * Parses the inputs of mutations into steps, each of which adds, updates or removes one row of a space (table). `path`
+ * names an input in errors, such as `input.employees[3]`. `parseEach` and `parseBoth` continue after an invalid part,
+ * so the functions here throw one BadInputError that lists all problems.
+ */
+
+/** A GraphQL input object. Fields have their GraphQL names. */
 export type Input = Readonly<Record<string, unknown>>;
 
+/** A new row while it is being parsed. */
 interface NewRow {
-  /** An invalid value leaves a hole. */
+  /** The parsed values by field index. An invalid value leaves a hole in the array. */
   readonly values: StoredValue[];
   readonly path: string;
-  /** The field by which a child refers to its parent, which gives the value. */
-  readonly reference: SpaceField | undefined;
+  /** For a row nested in the input of a parent row: the foreign key to that parent, which is filled in later. */
+  readonly parentReference: SpaceField | undefined;
 }
 
-/** `path` names the input in errors. @throws BadInputError with all errors, like the other functions here */
-export const parseNewRow = (space: Space, input: Input, path: string, reference?: SpaceField): Step<'add'> =>
-  fillRow(space, input, { values: [], path, reference });
+export const parseNewRow = (
+  space: Space,
+  input: Input,
+  path: string,
+  parentReference?: SpaceField,
+): Step<'add'> => fillRow(space, input, { values: [], path, parentReference });
 
-function fillRow(space: Space, input: Input, { values, path, reference }: NewRow): Step<'add'> {
+/** Parses the input into the array `values`, and returns the step that adds the row. */
+function fillRow(space: Space, input: Input, { values, path, parentReference }: NewRow): Step<'add'> {
   parseEach(space.fields, (field, index) => {
-    const value =
-      field === space.bucketField || field.isUpdateTime ? null : (input[field.graphqlName] ?? null);
-    // The node chooses the id and the bucket, and stores the default.
-    const isOmitted = field === reference || (value === null && !isRequired(space, field));
-    const place = `${path}.${field.graphqlName}`;
-    // GraphQL cannot require an input that has two names.
-    if (!isOmitted && value === null && field.renamedFrom !== null)
-      throw new BadInputError(place, 'is required', [requiredInput(place)]);
-    values[index] = isOmitted ? null : parseValue(value, field, place);
+    const isSetByDatabase = field === space.bucketField || field.isUpdateTime;
+    const value = isSetByDatabase ? null : (input[field.graphqlName] ?? null);
+    const isOmitted = value === null && !isRequired(space, field);
+    if (isOmitted || field === parentReference) {
+      // The database fills in generated values and defaults.
+      values[index] = null;
+      return;
+    }
+
+    const fieldPath = `${path}.${field.graphqlName}`;
+    // A renamed field can be given under either name, so the GraphQL schema cannot require it.
+    if (value === null && field.renamedFrom !== null)
+      throw new BadInputError(fieldPath, 'is required', [requiredInput(fieldPath)]);
+    values[index] = parseValue(value, field, fieldPath);
   });
   return { kind: 'add', space, path, values };
 }
 
+/** Parses a list of new rows, and checks that no two of them have the same values in a unique key. */
 export function parseNewRows(
   space: Space,
   inputs: unknown,
   path: string,
-  reference?: SpaceField,
+  parentReference?: SpaceField,
 ): readonly Step<'add'>[] {
-  const rows = itemsOf(space, inputs, path).map((item) => ({ ...item, values: [], reference }));
-  return parseBoth(
+  const rows = readListItems(space, inputs, path).map((item) => ({ ...item, values: [], parentReference }));
+  const assertUniqueKey = (key: Fields): void => {
+    // All rows of the list have the same parent, so only the other fields can tell them apart.
+    const [first, ...others] = key.filter((field) => field !== parentReference);
+    if (first !== undefined) assertNoDuplicates(rows, [first, ...others]);
+  };
+
+  // The check for duplicates reads the values that `fillRow` has left in `rows`, even if some rows are invalid.
+  const [steps] = parseBoth(
     () => parseEach(rows, (row) => fillRow(space, row.input, row)),
-    () =>
-      parseEach(uniqueKeysOf(space), (key) => {
-        const [first, ...others] = key.filter((field) => field !== reference);
-        if (first !== undefined) assertDifferent(rows, [first, ...others]);
-      }),
-  )[0];
+    () => parseEach(uniqueKeysOf(space), assertUniqueKey),
+  );
+  return steps;
 }
 
-function itemsOf({ names }: Space, inputs: unknown, path: string): readonly { input: Input; path: string }[] {
+/** Checks the length of a list input, and returns each item with its path. */
+function readListItems(
+  { names }: Space,
+  inputs: unknown,
+  path: string,
+): readonly { input: Input; path: string }[] {
   const list = Array.isArray(inputs) ? inputs : [];
   if (list.length === 0 || list.length > maxSteps)
     throw new BadInputError(path, `must hold 1 to ${maxSteps} ${names.many}, not ${list.length}`);
   return list.map((input, index) => ({ input: asObject(input), path: `${path}[${index}]` }));
 }
 
-/** Rejects duplicates within a request. The node's error would name a row that was rolled back. */
-function assertDifferent(rows: readonly NewRow[], fields: Fields): void {
-  const orOthers = fields
-    .slice(1)
-    .map(({ graphqlName }) => `, or ${graphqlName} must`)
-    .join('');
-  const keyOf = keyMakerOf(fields);
-  const paths = new Map<string, string>();
+/**
+ * Rejects rows of one request that are equal in these fields. The database's own error would name a row that was rolled
+ * back.
+ */
+function assertNoDuplicates(rows: readonly NewRow[], fields: Fields): void {
+  const [firstField, ...otherFields] = fields;
+  // Ends a message such as "input[1].room must differ from input[0].room, or floor must".
+  const messageSuffix = otherFields.map(({ graphqlName }) => `, or ${graphqlName} must`).join('');
+  const buildKey = keyMakerOf(fields);
+  const pathsByKey = new Map<string, string>();
+
   parseEach(rows, ({ values, path }) => {
-    const key = fields.every(({ index }) => index in values) ? keyOf(values) : null;
+    const hasValidValues = fields.every(({ index }) => index in values);
+    const key = hasValidValues ? buildKey(values) : null;
     if (key === null) return;
-    const own = `${path}.${fields[0].graphqlName}`;
-    const other = paths.get(key);
-    if (other !== undefined) throw duplicate(own, other + orOthers);
-    paths.set(key, own);
+
+    const fieldPath = `${path}.${firstField.graphqlName}`;
+    const earlierPath = pathsByKey.get(key);
+    if (earlierPath !== undefined) throw createDuplicateError(fieldPath, earlierPath + messageSuffix);
+    pathsByKey.set(key, fieldPath);
   });
 }
 
-const duplicate = (field: string, other: string): BadInputError =>
+const createDuplicateError = (field: string, other: string): BadInputError =>
   new BadInputError(field, `must differ from ${other}`, [
     { field, code: 'INVALID', reason: 'is already in the list' },
   ]);
 
-const idIn = (space: Space, { id }: Input, path: string) => parseId(space, String(id), `${path}.id`);
+const parseInputId = (space: Space, { id }: Input, path: string) => parseId(space, String(id), `${path}.id`);
 
-export function parseRemoval(space: Space, input: Input, path: string): Step<'remove'> {
+/** Parses which row to update or remove, and the values that it is expected to have. */
+function parseTargetRow(space: Space, input: Input, path: string) {
   const [id, expected] = parseBoth(
-    () => idIn(space, input, path),
+    () => parseInputId(space, input, path),
     () => parseExpected(space, input['expected'], path),
   );
+  return { id, expected };
+}
+
+export function parseRemoval(space: Space, input: Input, path: string): Step<'remove'> {
+  const { id, expected } = parseTargetRow(space, input, path);
   return { kind: 'remove', space, path, id, expected };
 }
 
 export function parseUpdate(space: Space, input: Input, path: string): Step<'update'> {
-  const name = space.incrementName;
-  const [{ id, expected }, [increment, changes]] = parseBoth(
-    () => parseRemoval(space, input, path),
-    () => {
-      const amounts = parseIncrement(space, asObject(input[name]), input, `${path}.${name}`);
-      const hasOthers =
-        amounts !== undefined || space.referrers.some((each) => input[each.graphqlName] != null);
-      return [amounts, (hasOthers ? parseNewValues : parseChanges)(space, input, path)] as const;
-    },
+  const [{ id, expected }, { changes, increment }] = parseBoth(
+    () => parseTargetRow(space, input, path),
+    () => parseChangesAndIncrement(space, input, path),
   );
   return { kind: 'update', space, path, id, changes, increment, expected };
 }
 
-/** `changes` has the fields that the same update sets. Undefined without an amount. Only the node knows whether a sum is valid. */
+function parseChangesAndIncrement(space: Space, input: Input, path: string) {
+  const amounts = asObject(input[space.incrementName]);
+  const increment = parseIncrement(space, amounts, input, `${path}.${space.incrementName}`);
+
+  // An update must set a field, unless it increments one or writes nested child rows.
+  const hasOtherEffect =
+    increment !== undefined || space.referrers.some(({ graphqlName }) => input[graphqlName] != null);
+  const changes = hasOtherEffect ? parseNewValues(space, input, path) : parseChanges(space, input, path);
+  return { changes, increment };
+}
+
+/**
+ * Parses the amounts that an update adds to fields, or returns undefined if there are no amounts. `changes` has the
+ * fields that the same update sets. Limits are not checked, because only the database knows the resulting sums.
+ */
 export function parseIncrement(
   space: Space,
   amounts: Input,
@@ -134,40 +179,42 @@ export function parseIncrement(
 
 export type ParseStep = (space: Space, input: Input, path: string) => Step;
 
-/** The items of a mutation that updates or removes rows: each row once. */
+/** Parses the items of a mutation that updates or removes several rows. Rejects an id that occurs twice. */
 export function parseItems(
   space: Space,
   inputs: unknown,
   listPath: string,
   parse: ParseStep,
 ): readonly Step[] {
-  const paths = new Map<string | number, string>();
-  const assertFirst = (input: Input, path: string): void => {
-    const key = keyOfId(space, idIn(space, input, path));
-    const other = paths.get(key);
-    if (other !== undefined) throw duplicate(`${path}.id`, `${other}.id`);
-    paths.set(key, path);
+  const pathsById = new Map<string | number, string>();
+  const registerUniqueId = (input: Input, path: string): void => {
+    const idKey = keyOfId(space, parseInputId(space, input, path));
+    const earlierPath = pathsById.get(idKey);
+    if (earlierPath !== undefined) throw createDuplicateError(`${path}.id`, `${earlierPath}.id`);
+    pathsById.set(idKey, path);
   };
-  return parseEach(
-    itemsOf(space, inputs, listPath),
-    ({ input, path }) =>
-      parseBoth(
-        () => assertFirst(input, path),
-        () => parse(space, input, path),
-      )[1],
-  );
+
+  return parseEach(readListItems(space, inputs, listPath), ({ input, path }) => {
+    const [, step] = parseBoth(
+      () => registerUniqueId(input, path),
+      () => parse(space, input, path),
+    );
+    return step;
+  });
 }
 
+/** Parses the values that an update sets. The result can be empty. */
 export const parseNewValues = (space: Space, input: Input, path: string): FieldValues =>
   valuesIn(space, input, (value, field) =>
-    // A copy of a row has it.
+    // The automatic update time is ignored and not rejected, because the input can be a copy of a row.
     field.isUpdateTime ? undefined : parseValue(value, field, `${path}.${field.graphqlName}`),
   );
 
-/** The changes of an update: at least one field. */
+/** Like `parseNewValues`, but requires at least one value. */
 export function parseChanges(space: Space, input: Input, path = 'input'): FieldValues {
   const changes = parseNewValues(space, input, path);
   if (Object.keys(changes).length > 0) return changes;
+
   const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
   // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
   const list = new Intl.ListFormat('en-GB').format(names);
@@ -175,11 +222,16 @@ export function parseChanges(space: Space, input: Input, path = 'input'): FieldV
   throw new BadInputError(path, `must have at least one of ${list}${amount}`);
 }
 
-/** Limits are not checked: a stored value can be older than its limit. */
+/**
+ * Parses `expected`, the values that a row must still have for a write to apply (optimistic locking). Limits are not
+ * checked, because a stored value can be older than its limit.
+ */
 export function parseExpected(space: Space, given: unknown, path = 'input'): FieldValues {
   return valuesIn(space, asObject(given), (value, field) => {
     // Null is ignored for a field that is not nullable.
     if (value === null) return field.isNullable ? null : undefined;
+
+    // Times, and ids other than generated numbers, must be converted to their stored form.
     const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;
     return isIdText || field.type === 'datetime'
       ? parseOperand(value, field, `${path}.expected.${field.graphqlName}`)
@@ -187,7 +239,10 @@ export function parseExpected(space: Space, given: unknown, path = 'input'): Fie
   });
 }
 
-/** The fields that an input object gives, by their names in the declaration. */
+/**
+ * Parses each field that an input gives, except for the primary key, and returns the values by their declared names.
+ * Omits a field for which `parse` returns undefined.
+ */
 export function valuesIn(
   { fields }: Space,
   input: Input,
@@ -196,7 +251,8 @@ export function valuesIn(
   const values: Record<string, StoredValue> = {};
   parseEach(fields, (field) => {
     const given = input[field.graphqlName];
-    const value = given === undefined || field.isKey ? undefined : parse(given, field);
+    if (given === undefined || field.isKey) return;
+    const value = parse(given, field);
     if (value !== undefined) values[field.name] = value;
   });
   return values;

@@ -3,9 +3,20 @@ import { formatId, toIdPart } from '../model/ids.js';
 import { Row } from '../model/row.js';
 import { hasDefault, orderNameOf, type Space, type SpaceField } from '../model/space.js';
 import { hasType, toStored } from '../model/values.js';
-import { isFloat, idTypeOf } from '../values/field-types.js';
+import { isFloat, getIdFieldType } from '../values/field-types.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { everyRow, noRow, type RowFilter } from './filter.js';
+
+/*
+ * The sort orders of a space (table), and the sort keys that cursors store. An index must serve the first field of an
+ * order. A composite index on (status, date) serves the order by date only if the filter fixes the status.
+ */
+
+interface SortField {
+  readonly field: SpaceField;
+  /** True if the field is sorted against the direction of the order's first field. */
+  readonly isReversed: boolean;
+}
 
 /** An order that an index serves. */
 export interface Order {
@@ -14,11 +25,14 @@ export interface Order {
   readonly field: SpaceField;
   /** The fields before `field` in the index: the filter must have `eq` on them. */
   readonly fixed: readonly SpaceField[];
-  /** The fields behind it. Null unless the index is one of `indexes` or `unique`. */
+  /**
+   * The fields after `field` in a composite secondary index, which break ties. Null for other indexes, and with
+   * `thenBy`.
+   */
   readonly following: readonly SpaceField[] | null;
-  /** The fields that order equal values, in place of `following`. `isReversed`: against the direction of `field`. */
-  readonly thenBy?: readonly { readonly field: SpaceField; readonly isReversed: boolean }[];
-  /** The fields of a `Key`. */
+  /** The fields that break ties, if the client asks for another order than that of the index. */
+  readonly thenBy?: readonly SortField[];
+  /** The fields whose values make up the sort key of a row. */
   readonly parts: readonly SpaceField[];
 }
 
@@ -33,35 +47,47 @@ export const keyOrderOf = ({ key }: Space): Order => ({
   parts: key,
 });
 
-/** The orders by one field. A list uses the first that its filter allows. */
+/**
+ * Returns the orders by a field, one for each index that can serve it. A list uses the first order that its filter
+ * allows.
+ */
 export function ordersBy(space: Space, field: SpaceField): readonly Order[] {
   const { key, indexes, unique } = space;
   const name = orderNameOf(field);
   if (field === key[0]) return [{ ...keyOrderOf(space), name }];
   if (field.isIndexed) return [{ name, field, fixed: [], following: null, parts: [field, ...key] }];
-  return [...indexes, ...unique].flatMap((index) => {
-    const place = index.indexOf(field);
-    const [fixed, following] = [index.slice(0, place), index.slice(place + 1)];
-    return place === -1 ? [] : { name, field, fixed, following, parts: [field, ...following, ...key] };
+
+  const compositeIndexes = [...indexes, ...unique].filter((index) => index.includes(field));
+  return compositeIndexes.map((index) => {
+    const position = index.indexOf(field);
+    const fixed = index.slice(0, position);
+    const following = index.slice(position + 1);
+    return { name, field, fixed, following, parts: [field, ...following, ...key] };
   });
 }
 
-const knownOrders = new WeakMap<Space, ReadonlyMap<string, readonly Order[]>>();
+const ordersBySpace = new WeakMap<Space, ReadonlyMap<string, readonly Order[]>>();
 
-/** All orders of a space, by name. */
+/** Returns all orders of a space, grouped by name. */
 export function ordersOf(space: Space): ReadonlyMap<string, readonly Order[]> {
-  const known = knownOrders.get(space);
-  if (known !== undefined) return known;
-  const all = [keyOrderOf(space), ...space.fields.flatMap((field) => ordersBy(space, field))];
-  const orders = new Map(all.map(({ name }) => [name, all.filter((order) => order.name === name)]));
-  knownOrders.set(space, orders);
-  return orders;
+  const cached = ordersBySpace.get(space);
+  if (cached !== undefined) return cached;
+
+  const fieldOrders = space.fields.flatMap((field) => ordersBy(space, field));
+  const ordersByName = new Map<string, readonly Order[]>();
+  for (const order of [keyOrderOf(space), ...fieldOrders]) {
+    const earlierOrders = ordersByName.get(order.name) ?? [];
+    ordersByName.set(order.name, [...earlierOrders, order]);
+  }
+  ordersBySpace.set(space, ordersByName);
+  return ordersByName;
 }
 
-/** What a filter needs for one of these orders, such as `eq on status`. Null if every filter will do. */
+/** Describes what a filter needs to allow one of these orders, such as `eq on status`. Null if any filter will do. */
 export function conditionOf(orders: readonly Order[]): string | null {
-  const needs = orders.map(({ fixed }) => fixed.map(({ graphqlName }) => graphqlName).join(' and '));
-  return needs.includes('') ? null : `eq on ${needs.join(', or on ')}`;
+  if (orders.some(({ fixed }) => fixed.length === 0)) return null;
+  const alternatives = orders.map(({ fixed }) => fixed.map(({ graphqlName }) => graphqlName).join(' and '));
+  return `eq on ${alternatives.join(', or on ')}`;
 }
 
 /** The argument `orderBy`. */
@@ -73,31 +99,54 @@ export interface OrderBy {
 
 export const maxOrderFields = 4;
 
-/** @throws BadInputError if no index serves the first field with this filter and the caller's rule, or for too many or repeated fields */
+/**
+ * Parses the argument `orderBy`. The default is the order of the primary key. `rule` is the filter that access rules
+ * impose on the caller.
+ * @throws BadInputError if no index serves the first field with these filters, or for too many or repeated fields
+ */
 export function parseOrder(
   space: Space,
   given: OrderBy | null | undefined,
   filter: RowFilter,
   rule = everyRow,
 ): Order {
-  const first = findOrder(space, given?.field ?? 'ID', { filter, rule });
-  if (given?.thenBy == null) return first;
-  const isReversedBy = new Map<SpaceField, boolean>();
-  for (const { field: name, direction } of stepsOf(given)) {
-    for (const field of name === 'ID' ? space.key : space.fields.filter((one) => orderNameOf(one) === name))
-      if (!isReversedBy.has(field)) isReversedBy.set(field, direction !== given.direction);
-    // No two rows are equal from here on.
-    if (space.key.every((field) => isReversedBy.has(field))) break;
-  }
-  const all = [...isReversedBy].map(([field, isReversed]) => ({ field, isReversed }));
-  // The index has this order already, so no rows need to be sorted.
-  if (all.every(({ field, isReversed }, at) => field === first.parts[at] && !isReversed)) {
-    if ((first.following?.length ?? 0) < all.length) return first;
-  }
-  return { ...first, following: null, thenBy: all.slice(1), parts: [...isReversedBy.keys(), ...space.key] };
+  const indexOrder = findOrder(space, given?.field ?? 'ID', { filter, rule });
+  if (given?.thenBy == null) return indexOrder;
+
+  const sortFields = resolveSortFields(space, given);
+  if (isSortedByIndex(sortFields, indexOrder)) return indexOrder;
+
+  const fields = sortFields.map(({ field }) => field);
+  return { ...indexOrder, following: null, thenBy: sortFields.slice(1), parts: [...fields, ...space.key] };
 }
 
-function stepsOf(given: OrderBy): readonly OrderBy[] {
+/** Returns the distinct fields that `orderBy` sorts by. `ID` stands for all fields of the primary key. */
+function resolveSortFields(space: Space, given: OrderBy): readonly SortField[] {
+  const sortFields = new Map<SpaceField, SortField>();
+  for (const { field: name, direction } of flattenOrderBy(given)) {
+    const fields = name === 'ID' ? space.key : space.fields.filter((field) => orderNameOf(field) === name);
+    const isReversed = direction !== given.direction;
+    for (const field of fields) {
+      if (!sortFields.has(field)) sortFields.set(field, { field, isReversed });
+    }
+    // The whole primary key leaves no ties for further fields to break.
+    if (space.key.every((field) => sortFields.has(field))) break;
+  }
+  return [...sortFields.values()];
+}
+
+/** True if the index already has exactly the requested order, so that no rows need to be sorted. */
+function isSortedByIndex(sortFields: readonly SortField[], { parts, following }: Order): boolean {
+  const followsIndex = sortFields.every(
+    ({ field, isReversed }, position) => field === parts[position] && !isReversed,
+  );
+  // An index with further fields would break ties by those, and not by the primary key.
+  const indexFieldCount = 1 + (following?.length ?? 0);
+  return followsIndex && sortFields.length >= indexFieldCount;
+}
+
+/** Turns the chain of `thenBy` into a list. @throws BadInputError for too many or repeated fields */
+function flattenOrderBy(given: OrderBy): readonly OrderBy[] {
   const steps: OrderBy[] = [];
   for (let step: OrderBy['thenBy'] = given; step != null; step = step.thenBy) {
     const name = step.field;
@@ -110,6 +159,7 @@ function stepsOf(given: OrderBy): readonly OrderBy[] {
   return steps;
 }
 
+/** Returns the first order of this name whose leading index fields are fixed by the filter or by the access rule. */
 function findOrder(
   space: Space,
   name: string,
@@ -117,40 +167,62 @@ function findOrder(
 ): Order {
   const orders = ordersOf(space).get(name);
   if (orders === undefined) throw new Error(`There is no order ${name}`);
-  const isFixed = ({ name: key }: SpaceField): boolean =>
-    (filter[key]?.['eq'] ?? rule[key]?.['eq'] ?? rule[key]?.['in']) !== undefined || rule === noRow;
+
+  const isFixed = (field: SpaceField): boolean => {
+    // A caller who may see no rows gets an empty list in any order.
+    if (rule === noRow) return true;
+    const filterOperand = filter[field.name]?.['eq'];
+    const ruleOperand = rule[field.name]?.['eq'] ?? rule[field.name]?.['in'];
+    return (filterOperand ?? ruleOperand) !== undefined;
+  };
   const found = orders.find(({ fixed }) => fixed.every(isFixed));
   if (found !== undefined) return found;
   throw new BadInputError('orderBy.field', `can be ${name} only if the filter has ${conditionOf(orders)}`);
 }
 
-/** An index has null for a row that is older than a default. The fields of `thenBy` are compared as clients see them. */
+/** Returns the sort key of a row in an order. */
 export const keyOf = (row: Row, { parts, thenBy }: Order): Key =>
-  parts.map((field, at) => {
+  parts.map((field, position) => {
     if (field.isKey) return Row.idPart(row, field);
-    return toStored(thenBy !== undefined && at > 0 ? Row.readOrDefault(row, field) : Row.read(row, field));
+
+    // A row that is older than a field's default has null in an index, but `thenBy` sorts it by the default.
+    const isThenByField = thenBy !== undefined && position > 0;
+    return toStored(isThenByField ? Row.readOrDefault(row, field) : Row.read(row, field));
   });
 
-function isValueOf(value: StoredValue, field: SpaceField): boolean {
-  const { type, isKey, isSerial, isExisting, isNullable } = field;
-  // A row that is older than a field with a default can have null.
-  if (value === null) return !isKey && (isNullable || isExisting || hasDefault(field));
-  if (!isKey) return hasType(value, type) || (isFloat(type) && typeof value === 'number');
-  if (isSerial) return Number.isSafeInteger(value) && Number(value) >= 0;
-  return idTypeOf(field).checkOperand?.(formatId(value), field) === null && toIdPart(field, value) === value;
+/** True if a sort key can have this value for the field. */
+function isValidSortValue(value: StoredValue, field: SpaceField): boolean {
+  if (field.isKey) return value !== null && isValidPrimaryKeyValue(value, field);
+  // Null also occurs in a space that another program writes, and in a row that is older than a field with a default.
+  if (value === null) return field.isNullable || field.isExisting || hasDefault(field);
+  // A stored float can be NaN or infinite, which `hasType` rejects.
+  if (isFloat(field.type) && typeof value === 'number') return true;
+  return hasType(value, field.type);
 }
 
-const notFinite: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
+function isValidPrimaryKeyValue(value: StoredValue, field: SpaceField): boolean {
+  if (field.isSerial) return Number.isSafeInteger(value) && Number(value) >= 0;
+  const problem = getIdFieldType(field).checkOperand?.(formatId(value), field);
+  // The value must already be in its stored form.
+  return problem === null && toIdPart(field, value) === value;
+}
 
-/** A key for JSON, which would turn NaN and infinity into null. */
+const nonFiniteStrings: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
+
+/** Prepares a sort key for JSON: NaN and infinity become strings, because JSON would turn them into null. */
 export const formatKey = (key: Key): Key =>
   key.map((value) => (typeof value === 'number' && !Number.isFinite(value) ? String(value) : value));
 
-/** The inverse of `formatKey`. Returns null if the values are not a key of this order. */
-export function parseKey(given: readonly unknown[], { parts }: Order): Key | null {
-  const values = parts.map(({ type }, at) =>
-    isFloat(type) && notFinite.includes(given[at]) ? Number(given[at]) : given[at],
-  );
-  if (given.length !== parts.length || !values.every(isStoredValue)) return null;
-  return parts.every((field, index) => isValueOf(values[index] ?? null, field)) ? values : null;
+/** The inverse of `formatSortKey`. Returns null if the values are not a sort key of this order. */
+export function parseSortKey(given: readonly unknown[], { parts }: Order): Key | null {
+  if (given.length !== parts.length) return null;
+
+  const key: StoredValue[] = [];
+  for (const [position, field] of parts.entries()) {
+    const encoded = given[position];
+    const value = isFloat(field.type) && nonFiniteStrings.includes(encoded) ? Number(encoded) : encoded;
+    if (!isStoredValue(value) || !isValidSortValue(value, field)) return null;
+    key.push(value);
+  }
+  return key;
 }

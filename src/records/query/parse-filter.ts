@@ -8,7 +8,7 @@ import { parseOperand } from '../model/values.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { lengthOf, normalText, problemWithSearchText } from '../values/texts.js';
+import { countCodePoints, normalText, findSearchTextProblem } from '../values/texts.js';
 import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';
 import {
   allOf,
@@ -21,25 +21,41 @@ import {
 } from './filter.js';
 import type { Input } from './inputs.js';
 
-/** Of the filters inside `and`, `or`, `not` and relations, together. They bound the work of a node for each row. */
+/*
+ * Validates the GraphQL argument `filter` of a space (table), and converts it into the `RowFilter` that is sent to the
+ * Tarantool nodes. Null inputs are ignored. A function here returns null if its whole part of the filter is to be
+ * ignored.
+ */
+
+/**
+ * Limits for the filters nested in `and`, `or`, `not` and relations: the total numbers of filters and of values, the
+ * depth of nesting, and the depth of relations. They bound the work of a node for each row.
+ */
 export const filterLimits = { filters: 100, values: 1_000, depth: 10, relations: 3 } as const;
 
-/** Characters beyond the `max` of their fields, in the whole filter. A node prepares each text without a yield. */
+/**
+ * The total number of characters by which the strings of a filter may exceed the `max` of their fields. A node prepares
+ * each string without yielding, so long strings would block it.
+ */
 const maxExcessLength = 10_000;
 
-/** Characters of a `search`. Each of its words costs lookups in the index. */
+/** The maximum number of characters of a full-text search. Each word costs lookups in the index. */
 const maxSearchLength = 200;
 
 const operatorNames = namedOperators.map(({ graphqlName }) => graphqlName);
 
-/** Where a filter stands in the argument. */
-interface Place {
+/** Describes where in the argument the parser is. */
+interface ParseContext {
   readonly space: Space;
+  /** The spaces that relations can lead to. Null in a subscription, which cannot filter by relations. */
   readonly spaces: readonly Space[] | null;
+  /** Names the current input in errors, such as `filter.or[1].salary`. */
   readonly path: string;
+  /** The number of filters around the current one. */
   readonly depth: number;
+  /** The number of relations around the current filter. */
   readonly relations: number;
-  /** Shared by all places of an argument. */
+  /** Running totals for the limits, shared by all contexts of one argument. */
   readonly counts: { filters: number; values: number; excessLength: number };
 }
 
@@ -54,87 +70,105 @@ export function parseFilter(
 ): RowFilter {
   if (given == null) return everyRow;
   const counts = { filters: 0, values: 0, excessLength: 0 };
-  return (
-    parseKeys(asObject(given), { space, spaces, path: 'filter', depth: 0, relations: 0, counts }) ?? everyRow
-  );
+  const context = { space, spaces, path: 'filter', depth: 0, relations: 0, counts };
+  return parseFilterObject(asObject(given), context) ?? everyRow;
 }
 
 const hasOperand = (conditions: unknown): boolean =>
   Object.values(asObject(conditions)).some((operand) => operand != null);
 
-/** Null if a nested filter has only empty inputs: then the `not`, the relation or the part of `or` around it is ignored too. */
-function parseKeys(input: Input, outer: Place): RowFilter | null {
-  const given = withPresentKeys(outer.space, input, outer.path);
-  const keys = filterKeysOf(outer.space);
-  assertKnown(
-    given,
-    keys.map(({ name }) => name),
-    outer,
-  );
-  const fields: Record<string, Conditions> = {};
-  const others: (RowFilter | null)[] = [];
+/**
+ * Parses one filter object. Returns null for a nested filter that has keys, but only empty inputs: the `not`, the
+ * relation or the alternative of `or` around it is then ignored too. A literal `{}` is not ignored, and matches every
+ * row.
+ */
+function parseFilterObject(input: Input, context: ParseContext): RowFilter | null {
+  const given = withPresentKeys(context.space, input, context.path);
+  const keys = filterKeysOf(context.space);
+  const keyNames = keys.map(({ name }) => name);
+  assertKnownKeys(given, keyNames, context);
+
+  const conditionsByField: Record<string, Conditions> = {};
+  const otherFilters: RowFilter[] = [];
   for (const key of keys) {
     const value = given[key.name];
     if (value == null) continue;
-    const place = { ...outer, path: `${outer.path}.${key.name}` };
-    if (key.kind === 'field') fields[key.field.name] = parseConditions(asObject(value), key.field, place);
-    else others.push(parseOther(value, key, place));
+
+    const keyContext = { ...context, path: `${context.path}.${key.name}` };
+    if (key.kind === 'field') {
+      conditionsByField[key.field.name] = parseConditions(asObject(value), key.field, keyContext);
+    } else {
+      const filter = parseNonFieldKey(value, key, keyContext);
+      if (filter !== null) otherFilters.push(filter);
+    }
   }
-  const used = others.filter((other) => other !== null);
-  if (used.length > 0) return allOf([fields, ...used]);
-  const isIgnored =
-    outer.depth > 0 && Object.keys(given).length > 0 && !Object.values(fields).some(hasOperand);
-  return isIgnored ? null : fields;
+  if (otherFilters.length > 0) return allOf([conditionsByField, ...otherFilters]);
+
+  if (context.depth === 0 || Object.keys(given).length === 0) return conditionsByField;
+  const hasConditions = Object.values(conditionsByField).some(hasOperand);
+  return hasConditions ? conditionsByField : null;
 }
 
-/** Custom code can pass any key. A dropped condition would match too many rows. @throws BadInputError */
-function assertKnown(given: Input, known: readonly string[], { path }: Place): void {
+/** Rejects unknown keys, which custom code can pass. Dropping such a condition would match too many rows. */
+function assertKnownKeys(given: Input, known: readonly string[], { path }: ParseContext): void {
   const unknown = Object.keys(given).find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new BadInputError(`${path}.${unknown}`, `is unknown: use ${known.join(', ')}`);
 }
 
-function parseOther(
+function parseNonFieldKey(
   given: unknown,
   key: Exclude<FilterKey, { kind: 'field' }>,
-  place: Place,
+  context: ParseContext,
 ): RowFilter | null {
-  if (key.kind === 'relation') return parseRelation(given, key, place);
-  if (key.kind === 'search') return parseSearch(String(given), place);
-  if (key.kind === 'id') return hasOperand(given) ? parseIds(asObject(given), place) : null;
+  if (key.kind === 'relation') return parseRelation(given, key, context);
+  if (key.kind === 'search') return parseSearch(String(given), context);
+  if (key.kind === 'id') return hasOperand(given) ? parseIdConditions(asObject(given), context) : null;
   if (key.kind === 'not') {
-    const $not = parseNested(given, place);
-    return $not && combined({ $not });
+    const negated = parseNested(given, context);
+    return negated === null ? null : combined({ $not: negated });
   }
-  const parts = [given]
-    .flat()
-    .map((part, at) => parseNested(part, { ...place, path: `${place.path}[${at}]` }));
-  const used = parts.filter((part) => part !== null);
-  if (used.length === 0 && parts.length > 0) return null;
-  return key.kind === 'and' || used.length === 1 ? allOf(used) : combined({ $or: used });
+  return parseAndOr(given, key.kind, context);
 }
 
-/** A blank text is ignored like null: it is what an empty search box sends. */
-function parseSearch(given: string, place: Place): RowFilter | null {
+/** Parses the list of `and` or `or`. Returns null if it has items, but all of them are ignored. */
+function parseAndOr(given: unknown, kind: 'and' | 'or', context: ParseContext): RowFilter | null {
+  const items = [given].flat();
+  const filters = items
+    .map((item, index) => parseNested(item, { ...context, path: `${context.path}[${index}]` }))
+    .filter((filter) => filter !== null);
+
+  if (items.length > 0 && filters.length === 0) return null;
+  if (kind === 'and' || filters.length === 1) return allOf(filters);
+  return combined({ $or: filters });
+}
+
+/** Parses a full-text search. A blank text is ignored like null, because an empty search box sends it. */
+function parseSearch(given: string, context: ParseContext): RowFilter | null {
   const text = normalText(given);
-  const isTooLong = lengthOf(text) > maxSearchLength;
-  const problem = isTooLong
-    ? `must be ${maxSearchLength} characters long at most`
-    : problemWithSearchText(text);
-  if (problem !== null) throw new BadInputError(place.path, problem);
-  if (place.depth > 0) count('values', lengthOf(text), place);
-  const fields = place.space.search.map(({ name }) => name);
-  return text === '' ? null : combined({ $search: { fields, text } });
+  const length = countCodePoints(text);
+  if (length > maxSearchLength)
+    throw new BadInputError(context.path, `must be ${maxSearchLength} characters long at most`);
+  const problem = findSearchTextProblem(text);
+  if (problem !== null) throw new BadInputError(context.path, problem);
+
+  // In a nested filter, each character counts as one value.
+  if (context.depth > 0) addToTotal('values', length, context);
+  if (text === '') return null;
+
+  const fields = context.space.search.map(({ name }) => name);
+  return combined({ $search: { fields, text } });
 }
 
-function parseNested(given: unknown, place: Place): RowFilter | null {
-  if (place.depth === filterLimits.depth)
-    throw new BadInputError(place.path, `must be nested ${filterLimits.depth} levels deep at most`);
-  count('filters', 1, place);
-  return parseKeys(asObject(given), { ...place, depth: place.depth + 1 });
+function parseNested(given: unknown, context: ParseContext): RowFilter | null {
+  if (context.depth === filterLimits.depth)
+    throw new BadInputError(context.path, `must be nested ${filterLimits.depth} levels deep at most`);
+  addToTotal('filters', 1, context);
+  return parseFilterObject(asObject(given), { ...context, depth: context.depth + 1 });
 }
 
-function count(name: 'filters' | 'values', amount: number, { counts }: Place): void {
+/** Adds to a running total. @throws BadInputError if the total exceeds its limit */
+function addToTotal(name: 'filters' | 'values', amount: number, { counts }: ParseContext): void {
   counts[name] += amount;
   if (counts[name] <= filterLimits[name]) return;
   throw new BadInputError(
@@ -146,9 +180,9 @@ function count(name: 'filters' | 'values', amount: number, { counts }: Place): v
 function parseRelation(
   given: unknown,
   { space, field, isList }: RelationKey,
-  place: Place,
+  context: ParseContext,
 ): RowFilter | null {
-  const { spaces, path, relations } = place;
+  const { spaces, path, relations } = context;
   if (spaces === null) {
     const advice = isList ? `subscribe to the changes of ${space}` : `filter by ${field.graphqlName}`;
     throw new BadInputError(
@@ -158,64 +192,102 @@ function parseRelation(
   }
   if (relations === filterLimits.relations)
     throw new BadInputError(path, `must be ${filterLimits.relations} relations deep at most`);
-  const filter = parseNested(given, { ...place, space: findSpace(space, spaces), relations: relations + 1 });
-  return filter && combined({ $related: [{ space, by: field.name, is_list: isList, filter }] });
+
+  const relatedContext = { ...context, space: findSpace(space, spaces), relations: relations + 1 };
+  const filter = parseNested(given, relatedContext);
+  if (filter === null) return null;
+  return combined({ $related: [{ space, by: field.name, is_list: isList, filter }] });
 }
 
 /** Turns conditions on the id into conditions on the fields of the primary key. */
-function parseIds(given: Input, place: Place): RowFilter {
-  const { space } = place;
-  if (space.key.length === 1) return { [space.key[0].name]: parseConditions(given, idFieldOf(space), place) };
-  const rowWith = (id: unknown, path: string): RowFilter => {
-    const parts = splitId(space, formatId(id), path);
-    const parse = (field: SpaceField, at: number) =>
-      parseValue(parts[at], { ...field, graphqlName: 'id' }, { ...place, path });
-    return Object.fromEntries(space.key.map((field, at) => [field.name, { eq: parse(field, at) }]));
-  };
-  const filters = namedOperators.map(({ graphqlName: name }) => {
-    const [value, path] = [given[name], `${place.path}.${name}`];
-    if (value == null) return everyRow;
-    countValues(value, place);
-    if (name === 'eq') return rowWith(value, path);
-    if (name === 'ne') return combined({ $not: rowWith(value, path) });
-    if (name === 'in') return combined({ $or: parseList(value, path, rowWith) });
+function parseIdConditions(given: Input, context: ParseContext): RowFilter {
+  const { space } = context;
+  const [firstKeyField] = space.key;
+  if (space.key.length === 1)
+    return { [firstKeyField.name]: parseConditions(given, idFieldOf(space), context) };
+
+  const parseId = (id: unknown, path: string) => parseCompositeId(id, { ...context, path });
+  const filters = namedOperators.map(({ graphqlName: operator }) => {
+    const operand = given[operator];
+    if (operand == null) return everyRow;
+    addValuesToTotal(operand, context);
+
+    const path = `${context.path}.${operator}`;
+    if (operator === 'eq') return parseId(operand, path);
+    if (operator === 'ne') return combined({ $not: parseId(operand, path) });
+    if (operator === 'in') return combined({ $or: parseList(operand, path, parseId) });
     throw new BadInputError(
       path,
-      `cannot compare ids of several parts: filter by ${space.key[0].graphqlName}`,
+      `cannot compare ids of several parts: filter by ${firstKeyField.graphqlName}`,
     );
   });
   return allOf(filters);
 }
 
-function parseConditions(given: Input, field: SpaceField, place: Place): Conditions {
-  assertKnown(given, operatorNames, place);
+/** Returns the filter in which each field of a composite primary key equals its part of the id. */
+function parseCompositeId(id: unknown, context: ParseContext): RowFilter {
+  const parts = splitId(context.space, formatId(id), context.path);
+  const entries = context.space.key.map((field, index) => {
+    // A field that is named `id` parses its values from strings.
+    const idField = { ...field, graphqlName: 'id' };
+    return [field.name, { eq: parseFilterValue(parts[index], idField, context) }] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Parses the conditions on one field, such as `{ gt: 1, lt: 5 }`. */
+function parseConditions(given: Input, field: SpaceField, context: ParseContext): Conditions {
+  assertKnownKeys(given, operatorNames, context);
   const conditions: Record<string, Conditions[string]> = {};
-  const parse = (value: unknown, path: string) => parseValue(value, field, { ...place, path });
+  const parse = (value: unknown, path: string) => parseFilterValue(value, field, { ...context, path });
+
   for (const { name, graphqlName, group, operand } of namedOperators) {
     const value = given[graphqlName];
     if (value == null) continue;
-    const path = `${place.path}.${graphqlName}`;
+
+    const path = `${context.path}.${graphqlName}`;
     if (group === 'range' && !hasRanges(field))
       throw new BadInputError(path, `cannot compare values of type ${field.type}: use eq, ne or in`);
-    countValues(value, place);
-    if (operand === 'list') conditions[name] = parseList(value, path, parse);
-    else if (group === 'range' && isBelowType(value, field))
-      conditions[name.startsWith('g') ? 'gte' : 'lt'] = 0;
-    else conditions[name] = operand === 'flag' ? Boolean(value) : parse(value, path);
+    addValuesToTotal(value, context);
+
+    if (operand === 'list') {
+      conditions[name] = parseList(value, path, parse);
+    } else if (operand === 'flag') {
+      conditions[name] = Boolean(value);
+    } else if (group === 'range' && isNegativeForUnsigned(value, field)) {
+      // All unsigned values are above a negative bound (`gte: 0`), and no value is below it (`lt: 0`).
+      const isLowerBound = name === 'gt' || name === 'gte';
+      conditions[isLowerBound ? 'gte' : 'lt'] = 0;
+    } else {
+      conditions[name] = parse(value, path);
+    }
   }
   return conditions;
 }
 
-/** True for a negative number where the type of the field has none. Nodes would compare it as unsigned with their large integers. */
-const isBelowType = (value: unknown, field: SpaceField): boolean =>
-  field.type === 'unsigned' && fieldTypeOf(field).scalar !== GraphQLInt && /^-[1-9]\d*$/.test(String(value));
+/**
+ * True for a negative integer and an unsigned field beyond 32 bits. Nodes would cast the integer to unsigned to compare
+ * it.
+ */
+function isNegativeForUnsigned(value: unknown, field: SpaceField): boolean {
+  const isWideUnsigned = field.type === 'unsigned' && fieldTypeOf(field).scalar !== GraphQLInt;
+  return isWideUnsigned && /^-[1-9]\d*$/.test(String(value));
+}
 
-/** The limits of the field do not apply. An id that no row can have becomes the nearest one of that kind. */
-function parseValue(value: unknown, field: SpaceField, { path, counts }: Place): StoredValue {
-  if (isBelowType(value, field)) return -1;
-  if (field.isSerial && /^(0|[1-9]\d*)$/.test(String(value))) return Math.min(Number(value), 2 ** 53);
-  if (field.max !== null && field.type === 'string' && String(value).length > field.max)
-    counts.excessLength += Math.max(0, lengthOf(normalText(String(value))) - field.max);
+const nonNegativeInteger = /^(0|[1-9]\d*)$/;
+/** The first integer above all ids that the nodes generate. */
+const aboveGeneratedIds = 2 ** 53;
+
+/**
+ * Parses one operand, to which the `min` and `max` of the field do not apply. An integer outside the range of unsigned
+ * values or generated ids is not an error: it is clamped to just outside that range.
+ */
+function parseFilterValue(value: unknown, field: SpaceField, { path, counts }: ParseContext): StoredValue {
+  if (isNegativeForUnsigned(value, field)) return -1;
+  if (field.isSerial && nonNegativeInteger.test(String(value)))
+    return Math.min(Number(value), aboveGeneratedIds);
+
+  counts.excessLength += measureExcessLength(value, field);
   if (counts.excessLength > maxExcessLength)
     throw new BadInputError(
       path,
@@ -224,9 +296,17 @@ function parseValue(value: unknown, field: SpaceField, { path, counts }: Place):
   return parseOperand(value, field, path);
 }
 
-/** At the top, the number of fields limits the values. */
-function countValues(operand: unknown, place: Place): void {
-  if (place.depth > 0) count('values', Array.isArray(operand) ? operand.length : 1, place);
+/** Returns the number of characters by which a string exceeds the `max` of its field, or 0. */
+function measureExcessLength(value: unknown, { type, max }: SpaceField): number {
+  if (type !== 'string' || max === null) return 0;
+  const text = String(value);
+  if (text.length <= max) return 0;
+  return Math.max(0, countCodePoints(normalText(text)) - max);
+}
+
+/** Adds the values of a nested operand to their total. At the top level, the number of fields already bounds the values. */
+function addValuesToTotal(operand: unknown, context: ParseContext): void {
+  if (context.depth > 0) addToTotal('values', Array.isArray(operand) ? operand.length : 1, context);
 }
 
 function parseList<T>(

@@ -4,9 +4,17 @@ import { isNameOfSpace } from '../model/former-names.js';
 import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from './cursor.js';
 
-/** An entry of the change log of a space. After a restored backup, a number can come again, but not with the same time. */
+/*
+ * Each space (table) has a change log on each of its shards. This module has the positions in those logs, and the
+ * cursors that encode them, by which a client resumes a subscription.
+ */
+
+/**
+ * Identifies an entry of a change log. After a backup is restored, a number can be used again, but not with the same
+ * time.
+ */
 export interface Position {
-  /** Ascends in commit order, with gaps. */
+  /** The number of the entry. Numbers ascend in commit order, with gaps. */
   readonly number: number;
   /** The wall clock of the leader, in microseconds. */
   readonly at: number;
@@ -14,41 +22,55 @@ export interface Position {
 
 export const isSamePosition = (a: Position, b: Position): boolean => a.number === b.number && a.at === b.at;
 
-/** Null for anything but `[number, at]`. */
+/** Parses the serialized form `[number, at]`. Returns null for anything else. */
 export function parsePosition(value: unknown): Position | null {
   if (!Array.isArray(value) || value.length !== 2) return null;
   const [number, at] = value;
-  return Number.isSafeInteger(number) && number >= 0 && Number.isSafeInteger(at) ? { number, at } : null;
+  const isValid = Number.isSafeInteger(number) && number >= 0 && Number.isSafeInteger(at);
+  return isValid ? { number, at } : null;
 }
 
 /**
- * Of a sharded space, by the name of the shard; a shard that is missing had no buckets at that time. Of a space whose rules have
- * relations, by the name of the related space, and its own as `ownLog`.
+ * Positions in several logs. For a sharded space, the keys are shard names; a missing shard held no part of the data at
+ * that time. For a space whose access rules depend on other spaces, the keys are the names of those spaces, and
+ * `ownLogName`.
  */
 export type Positions = ReadonlyMap<string, Position>;
 
-/** Where some logs of a shard ended when a node began a reply, and when it had finished it. */
+/**
+ * The last entry numbers of the requested logs of a shard: when a node began a reply (`first`), and when it had
+ * finished (`last`).
+ */
 export interface Stamp {
   readonly first: readonly number[];
   readonly last: readonly number[];
 }
 
-/** In a stamp, for a log that is incomplete at the time. */
+/** Stands in a stamp for the end of a log that was incomplete at the time. */
 export const unknownEnd = -1;
 
+/** The key in `ChangeLogPositions` for the log of the subscribed space itself. */
 export const ownLog = '';
 
-/** The position of a shard whose changes are all new to a subscriber. */
+/** The position before all entries, for a shard whose changes are all new to a subscriber. It is recognized by identity. */
 export const beginning: Position = { number: 0, at: 0 };
 
-/** A cursor is the name of the space, and a position for each replica set. It is valid with any filter. */
+const isSinglePosition = (position: Position | Positions): position is Position => 'number' in position;
+
+/** Encodes the name of the space and a position for each log. The cursor is valid with any filter. */
 export function encodeChangesCursor({ name }: Space, position: Position | Positions): string {
-  if ('number' in position) return encodeList([name, [position.number, position.at]]);
-  const sorted = [...position].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return encodeList([name, ...sorted.map(([shard, { number, at }]) => [number, at, shard])]);
+  if (isSinglePosition(position)) return encodeList([name, [position.number, position.at]]);
+
+  const sortedByName = [...position].toSorted(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
+  const entries = sortedByName.map(([logName, { number, at }]) => [number, at, logName]);
+  return encodeList([name, ...entries]);
 }
 
-/** @throws BadInputError, or CursorExpiredError for several positions without their shards */
+/**
+ * The inverse of `encodeChangesCursor`.
+ * @throws BadInputError if the cursor is malformed, or belongs to another space
+ * @throws CursorExpiredError if it has several positions without the names of their logs
+ */
 export function decodeChangesCursor(space: Space, cursor: string): Position | Positions {
   const [name, ...values] = decodeList(cursor);
   const position = parsePosition(values[0]) ?? parsePositions(values);
@@ -56,31 +78,41 @@ export function decodeChangesCursor(space: Space, cursor: string): Position | Po
     const reason = `must be the changesCursor of a list of ${space.names.many}, or the cursor of one of their changes`;
     throw new BadInputError('after', reason);
   }
-  if ('number' in position && values.length > 1) throw new CursorExpiredError();
+  if (isSinglePosition(position) && values.length > 1) throw new CursorExpiredError();
   return position;
 }
 
+/** Parses a list of `[number, at, logName]`. Returns null if the list is empty or malformed. */
 function parsePositions(values: readonly unknown[]): Positions | null {
   const positions = new Map<string, Position>();
   for (const value of values) {
-    const [number, at, shard] = Array.isArray(value) ? value : [];
+    const [number, at, logName] = Array.isArray(value) ? value : [];
     const position = parsePosition([number, at]);
-    if (position === null || typeof shard !== 'string') return null;
-    positions.set(shard, isSamePosition(position, beginning) ? beginning : position);
+    if (position === null || typeof logName !== 'string') return null;
+    positions.set(logName, isSamePosition(position, beginning) ? beginning : position);
   }
   return positions.size === 0 ? null : positions;
 }
 
-/** Gateways get `sharding` one after the other, and share cursors meanwhile. @throws CursorExpiredError for several shards */
+/**
+ * Returns the one position of a cursor, for a space without sharding. The cursor can still name a shard: sharding is
+ * enabled on one gateway after the other, and they share cursors meanwhile.
+ * @throws CursorExpiredError unless there is exactly one position, other than `logBeginning`
+ */
 export function onlyPosition(position: Position | Positions): Position {
-  const [only = beginning, ...others] = 'number' in position ? [position] : position.values();
-  if (only === beginning || others.length > 0) throw new CursorExpiredError();
-  return only;
+  const positions = isSinglePosition(position) ? [position] : [...position.values()];
+  const [first] = positions;
+  if (first === undefined || first === beginning || positions.length > 1) throw new CursorExpiredError();
+  return first;
 }
 
-/** Ends a subscription that is to continue with the new declaration. `after` is null if it has no position yet. */
+/**
+ * Ends a subscription because the gateway has switched to a new declaration of its spaces, with which the subscription
+ * is to continue.
+ */
 export class DeclarationReplacedError extends Error {
   override readonly name = 'DeclarationReplacedError';
+  /** The position to resume after. Null if the subscription has no position yet. */
   readonly after: Position | Positions | null;
 
   constructor(after: Position | Positions | null = null) {

@@ -9,7 +9,7 @@ export interface ReadOptions {
   readonly bookmark?: string | null;
 }
 
-/** What a node checks before it replies: see read/consistency.lua. */
+/** The consistency that a Tarantool node verifies before it replies: see read/consistency.lua. */
 export type Assurance = 'leader' | 'linearizable' | 'any';
 
 /** Which node serves a read, and how fresh it must be. */
@@ -18,20 +18,27 @@ export interface ReadMode {
   readonly assurance: Assurance;
   /** A write that the result must include. Null for the leader, which has all acknowledged writes. */
   readonly bookmark: Bookmark | null;
-  /** True if the rows get the digests by which a write can repeat the read. */
+  /** True if the node also returns a hash of each row, by which a later write can verify that the row is unchanged. */
   readonly hasDigests?: true;
-  /** The spaces whose logs each reply has a `Stamp` of. */
+  /**
+   * Asks for a "stamp" in each reply, which tells where the change logs of the spaces (tables) in `names` ended. `key`
+   * is the precomputed batching key of this mode.
+   */
   readonly logs?: { readonly names: readonly string[]; readonly key: string };
 }
 
 export const leaderMode: ReadMode = { target: { kind: 'leader' }, assurance: 'leader', bookmark: null };
+/** The mode for reads that a later write repeats in its transaction, to detect concurrent changes. */
 export const repeatableMode: ReadMode = { ...leaderMode, hasDigests: true };
 const linearizableMode: ReadMode = { ...leaderMode, assurance: 'linearizable' };
 
 const maxStampedModes = 1_000;
 const stampedModes = new Map<string, ReadMode>();
 
-/** Thousands of live queries have the same few. */
+/**
+ * Returns the mode that reads from the leader with a stamp of these spaces. Modes are cached, because thousands of live
+ * queries use the same few.
+ */
 export function stampedMode(names: readonly string[]): ReadMode {
   const key = `logs ${names.join()}`;
   const mode = stampedModes.get(key) ?? { ...leaderMode, logs: { names, key } };
@@ -39,7 +46,10 @@ export function stampedMode(names: readonly string[]): ReadMode {
   return mode;
 }
 
-/** The replica set checks the name of the node later. @throws BadInputError */
+/**
+ * Parses the argument `read`. Whether a named node exists is checked later, when the read is routed.
+ * @throws BadInputError
+ */
 export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
   const consistency = read?.consistency ?? 'LEADER';
   const bookmark = read?.bookmark == null ? null : decodeBookmark(read.bookmark, 'read.bookmark');
@@ -61,7 +71,7 @@ export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
   }
 }
 
-/** A key for batching: only reads in the same mode can share a call. */
+/** Returns a string that identifies a mode, for batching: only reads in the same mode can share a call. */
 export function keyOfReadMode({ target, assurance, bookmark, hasDigests, logs }: ReadMode): string {
   if (logs !== undefined) return logs.key;
   if (hasDigests) return 'digests';

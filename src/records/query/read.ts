@@ -7,31 +7,43 @@ import { keyOrderOf, type Key, type Order } from './order.js';
 import type { Position, Positions } from './position.js';
 import type { ReadMode } from './read-mode.js';
 
+/*
+ * A `Read` describes a query on one space (table) as plain data: for a row, a page, a count or groups. The `Store` adds
+ * the caller's access rule to a read, and the `Reader` sends it to the Tarantool nodes.
+ */
+
 /** The rows that a read is about, and the node that serves it. */
 export interface Selection {
   readonly space: Space;
   readonly filter: RowFilter;
-  /** The `Store` sets it for a space with rules. It is no part of the filter: cursors and budgets do not depend on it. */
+  /**
+   * The rows that the caller may read, set by the `Store` for a space with access rules. It is kept apart from
+   * `filter`, so that cursors and the budget of examined rows do not depend on it.
+   */
   readonly rule?: RowFilter | undefined;
   readonly mode: ReadMode;
-  /** The `Reader` sets it. Reads that are made for this one share it. */
+  /** Counts the rows that nodes examine, set by the `Reader`. Further reads made on behalf of this read share the tally. */
   readonly tally?: Tally | undefined;
 }
 
-/** As a node advises it: read/advice.lua. */
+/** An index that would make a read cheaper, as a node suggests it: read/advice.lua. */
 export interface MissingIndex {
   readonly space: string;
   readonly fields: readonly string[];
+  /** True if the order needs the index, false if the filter does. */
   readonly is_order: boolean;
 }
 
-/** Gets the examined rows of each reply. Of equal reads that share a call, only the first does. */
+/**
+ * Receives the number of examined rows of each reply. If equal reads share a call, only the first read's tally receives
+ * it.
+ */
 export interface Tally {
   add(space: Space, rows: number, missingIndex: MissingIndex | undefined): void;
 }
 
-/** What each kind of read wants of these rows. */
-interface Wanted {
+/** The further parameters of each kind of read. A count has no parameters. */
+interface ParametersByKind {
   /** The id takes the place of the filter. */
   row: { readonly id: Id };
   /** `after` and `before` are exclusive. */
@@ -41,22 +53,23 @@ interface Wanted {
     readonly after: Key | null;
     readonly before: Key | null;
     readonly limit: number;
-    /** The rows to skip, from 1. Never with `after` or `before`. */
+    /** The number of rows to skip, at least 1. Never combined with `after` or `before`. */
     readonly offset?: number;
-    /** The spaces whose rows decide what the rules show. The position then has their logs, too. */
+    /** The other spaces that the access rule depends on. The `position` of the result then covers their change logs too. */
     readonly dependencies?: readonly string[];
   };
   count: unknown;
   groups: { readonly grouping: Grouping };
 }
 
-export type ReadKind = keyof Wanted;
+export type ReadKind = keyof ParametersByKind;
 
-/** A question about the rows of one space. It is a value, and says nothing about shards or calls. */
+/** A read of one of the given kinds, as a union that is discriminated by `kind`. It says nothing about shards or calls. */
 export type Read<Kind extends ReadKind = ReadKind> = {
-  [K in Kind]: Selection & { readonly kind: K } & Wanted[K];
+  [K in Kind]: Selection & { readonly kind: K } & ParametersByKind[K];
 }[Kind];
 
+/** The result of each kind of read. */
 export interface Results<Found extends Row = Row> {
   /** Null if the row does not exist, or does not match the rule. */
   row: Found | null;
@@ -65,11 +78,14 @@ export interface Results<Found extends Row = Row> {
     readonly rows: readonly Found[];
     /** The node that returned the last rows, or one for each shard. Null if no node was asked. */
     readonly answeredBy: string | null;
-    /** The end of the change log when the first rows were read. Null if it is not known. With shards, it can cost a read. */
+    /**
+     * The end of the change log when the first rows were read, or null if it is unknown. With shards it can be a
+     * function, because finding the position can cost another read.
+     */
     readonly position: Position | Positions | null | (() => Promise<Positions | null>);
   };
   count: number;
-  /** In no order. */
+  /** The groups, unsorted. */
   groups: readonly Group[];
 }
 
@@ -77,16 +93,16 @@ export interface Readable<Found extends Row = Row> {
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results<Found>[Kind]>;
 }
 
-/** The kinds that a transaction can repeat. */
+/** The kinds of reads that a write can repeat in its transaction, to verify that their results are unchanged. */
 export type RepeatableKind = Exclude<ReadKind, 'groups'>;
 
-/** A read of the leader with its result: a count, or the joined digests of its rows. */
+/** A completed read from the leader, with its result: a count, or the concatenated hashes of its rows. */
 export interface SeenRead {
   readonly read: Read<RepeatableKind>;
   readonly result: number | string;
 }
 
-/** A node has found another result for a read of a write. Nothing was applied, and the key is still unused. */
+/** A read that a write depends on now has another result. Nothing was applied, and the idempotency key is still unused. */
 export class ReadsChangedError extends Error {
   readonly read: Read;
 
@@ -99,15 +115,20 @@ export class ReadsChangedError extends Error {
 /** Collects the reads on which a write depends. */
 export interface ReadLog {
   readonly reads: SeenRead[];
-  /** The read waits for the result. */
+  /** Called before each read. If it returns a promise, the read waits for that promise. */
   readonly before: (read: Read) => Promise<unknown> | undefined;
 }
 
-/** The same for reads of the same rows, whatever their order and their caller. */
-export const keyOfRead = (read: Read): string =>
-  `${read.space.name} ${read.kind === 'row' ? keyOfId(read.space, read.id) : JSON.stringify(read.filter)}`;
+/**
+ * Returns a string that is identical for reads with the same space and id or filter, whatever their order and their
+ * caller.
+ */
+export function keyOfRead(read: Read): string {
+  const rowsKey = read.kind === 'row' ? keyOfId(read.space, read.id) : JSON.stringify(read.filter);
+  return `${read.space.name} ${rowsKey}`;
+}
 
-/** True if no node needs to be asked. */
+/** True if the filter or the rule plainly matches no row, so that no node needs to be asked. */
 export const isEmpty = ({ filter, rule }: Selection): boolean => rule === noRow || matchesNothing(filter);
 
 export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
@@ -118,7 +139,7 @@ export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
   id,
 });
 
-/** The first rows by id. */
+/** Creates the read of the first `limit` rows in primary key order. */
 export const firstRows = ({ space, filter, rule, mode }: Selection, limit: number): Read<'page'> => ({
   kind: 'page',
   space,
@@ -132,6 +153,6 @@ export const firstRows = ({ space, filter, rule, mode }: Selection, limit: numbe
   limit,
 });
 
-/** The same question as a page: nodes apply a rule only to lists. */
+/** Turns a read by id into the read of a page with one row, because nodes apply access rules only to lists. */
 export const asPage = (read: Read<'row'>): Read<'page'> =>
   firstRows({ ...read, filter: withId(read.space, read.id) }, 1);

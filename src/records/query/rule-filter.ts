@@ -4,30 +4,44 @@ import { decideRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand, toNormal } from '../model/values.js';
 import { isIntegerType, fieldTypeOf } from '../values/field-types.js';
-import { sameSymbols } from '../values/filter-operators.js';
+import { sameSymbolsOperator } from '../values/filter-operators.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { allOf, anyOf, combined, everyRow, noRow, notOf, type Conditions, type RowFilter } from './filter.js';
 
-/** Microsoft Entra ID lists up to 200 groups. The nodes have the same limit: read/conditions.lua. */
+/*
+ * Turns a row-level access rule of a space (table) into an ordinary filter for one caller, by filling in the
+ * permissions and the claims of the caller's token.
+ */
+
+/**
+ * The maximum number of values of a claim. Microsoft Entra ID lists up to 200 groups. The Tarantool nodes have the same
+ * limit in read/conditions.lua.
+ */
 export const maxClaimValues = 500;
 
 /** What the rules know about a caller. */
-export interface Token {
+export interface CallerCredentials {
   readonly permissions: Permissions;
   readonly claims: Claims;
 }
 
-interface RuleScope extends Token {
+interface RuleScope extends CallerCredentials {
   readonly spaces: readonly Space[];
-  /** True if the nodes lack the role, so that the gateway tests all filters. */
+  /** True in select-only mode: the nodes do not run our Lua code, so the gateway evaluates all filters. */
   readonly isPlain: boolean;
 }
 
-/** The filter that a rule of `space` is for one caller. @throws LIMIT_EXCEEDED for a claim with too many values */
+/**
+ * Returns the filter of the rows that a rule allows for the caller.
+ * @throws LIMIT_EXCEEDED for a claim with too many values
+ */
 export function filterOfRule(rule: Rule, space: Space, scope: RuleScope): RowFilter {
-  const decided = decideRule(rule, scope.permissions);
-  if (decided !== null || typeof rule === 'boolean' || rule.kind === 'permission')
-    return decided ? everyRow : noRow;
+  if (typeof rule === 'boolean') return toConstantFilter(rule);
+  if (rule.kind === 'permission') return toConstantFilter(scope.permissions.has(rule.permission));
+
+  const decisionByPermissions = decideRule(rule, scope.permissions);
+  if (decisionByPermissions !== null) return toConstantFilter(decisionByPermissions);
+
   if (rule.kind === 'not') return notOf(filterOfRule(rule.rule, space, scope));
   if (rule.kind === 'condition') return { [rule.field]: { [rule.operator]: rule.operand } };
   if (rule.kind === 'claim') return compareWithClaim(findField(rule.field, space), rule.claim, scope);
@@ -36,64 +50,92 @@ export function filterOfRule(rule: Rule, space: Space, scope: RuleScope): RowFil
     const related = { space: rule.space, by: rule.by, is_list: rule.isList, filter };
     return filter === noRow ? noRow : combined({ $related: [related] });
   }
-  const parts = rule.rules.map((each) => filterOfRule(each, space, scope));
+
+  // The rule is an `and` or an `or`.
+  const parts = rule.rules.map((part) => filterOfRule(part, space, scope));
   if (rule.kind === 'or') return anyOf(parts);
   if (parts.includes(noRow)) return noRow;
   return parts.every((part) => part === everyRow) ? everyRow : allOf(parts);
 }
 
-/** The filter of the rows in which a field equals a value of a claim. Every path compares claims by this filter. */
+const toConstantFilter = (matches: boolean): RowFilter => (matches ? everyRow : noRow);
+
+/**
+ * Returns the filter of the rows in which a field equals a value of a claim. All comparisons with claims use this
+ * filter.
+ */
 function compareWithClaim(field: SpaceField, claim: string, { claims, isPlain }: RuleScope): RowFilter {
   const values = inputsOfClaim(claims, claim, field).map((input) => parseOperand(input, field, field.name));
   const [first] = values;
   if (first === undefined) return noRow;
-  const equal: Conditions = values.length === 1 ? { eq: first } : { in: values };
-  if (field.collation === null) return { [field.name]: equal };
 
-  // With a collation, `eq` and `in` also find spellings that `unique` keeps apart, such as ı for i. Ranges do not.
-  const pinTo = (value: StoredValue): Conditions => ({
-    gte: value,
-    lte: value,
-    ...(isPlain && { [sameSymbols.name]: value }),
-  });
-  if (values.length === 1) return { [field.name]: { ...equal, ...pinTo(first) } };
-  const pinned = values.map((value) => ({ [field.name]: pinTo(value) }));
-  return allOf([{ [field.name]: equal }, anyOf(pinned)]);
+  const equality: Conditions = values.length === 1 ? { eq: first } : { in: values };
+  if (field.collation === null) return { [field.name]: equality };
+
+  // With a collation, `eq` and `in` also match spellings that a unique index keeps apart, such as ı for i, and that can
+  // belong to another user. A range from the value to itself does not match those spellings.
+  const buildStrictEquality = (value: StoredValue): Conditions => {
+    const range = { gte: value, lte: value };
+    // The gateway's collation can treat more symbols as equal than that of the nodes.
+    return isPlain ? { ...range, [sameSymbolsOperator.name]: value } : range;
+  };
+  if (values.length === 1) return { [field.name]: { ...equality, ...buildStrictEquality(first) } };
+
+  const strictFilters = values.map((value) => ({ [field.name]: buildStrictEquality(value) }));
+  return allOf([{ [field.name]: equality }, anyOf(strictFilters)]);
 }
 
-/** The values of a claim that a field can equal, as GraphQL would give them. @throws LIMIT_EXCEEDED */
+/**
+ * Returns the distinct values of a claim, parsed like GraphQL inputs of the field. Drops values that the field cannot
+ * equal.
+ * @throws LIMIT_EXCEEDED for a claim with too many values
+ */
 export function inputsOfClaim(claims: Claims, name: string, field: SpaceField): readonly unknown[] {
   const given = [claimIn(claims, name)].flat();
   if (given.length > maxClaimValues) {
     const extensions = { code: 'LIMIT_EXCEEDED', limit: 'claimValues', max: maxClaimValues };
     throw new GraphQLError(`The claim ${name} may have ${maxClaimValues} values at most`, { extensions });
   }
-  // A field that trims and normalizes texts would make " ann" and "ann" one user.
-  const isExact = (value: unknown) =>
-    field.type !== 'string' ||
-    (typeof value === 'string' && value !== '' && toNormal(value, field) === value);
-  return [...new Set(given)].flatMap((value) => (isExact(value) ? (inputOf(value, field) ?? []) : []));
+
+  const usableValues = [...new Set(given)].filter((value) => isUnambiguous(value, field));
+  return usableValues.flatMap((value) => tryParseInput(value, field) ?? []);
 }
 
-/** A value of config.yaml, as the operand of a filter. Null if it has another type. */
-export const operandOf = (given: unknown, field: SpaceField): StoredValue =>
-  parseOperand(inputOf(given, field), field, field.name);
+/** A string field needs a non-empty string that it stores unchanged. Trimming would make " ann" and "ann" one user. */
+function isUnambiguous(value: unknown, field: SpaceField): boolean {
+  if (field.type !== 'string') return true;
+  return typeof value === 'string' && value !== '' && toNormal(value, field) === value;
+}
 
-/** Null for a value that no filter of the field accepts. Digits count for an integer. */
-function inputOf(given: unknown, field: SpaceField): unknown {
-  const { scalar } = fieldTypeOf(field);
+/**
+ * Converts a constant of a rule in config.yaml into the operand of a filter. Returns null if it does not fit the
+ * field's type.
+ */
+export const operandOf = (given: unknown, field: SpaceField): StoredValue =>
+  parseOperand(tryParseInput(given, field), field, field.name);
+
+/** True for a safe integer, or for a string with an integer in plain digits. */
+const isWholeNumber = (value: StoredValue): boolean =>
+  typeof value === 'number' ? Number.isSafeInteger(value) : /^(0|-?[1-9]\d*)$/.test(String(value));
+
+/** Parses a value like a GraphQL input of the field. Returns null if a filter on the field would not accept the value. */
+function tryParseInput(given: unknown, field: SpaceField): unknown {
   if (!isStoredValue(given) || given === null) return null;
   if (field.values !== null) return field.values.find((value) => value === given) ?? null;
-  const isInteger = isIntegerType(field.type);
-  const isWhole =
-    typeof given === 'number' ? Number.isSafeInteger(given) : /^(0|-?[1-9]\d*)$/.test(String(given));
-  if (isInteger ? !isWhole : field.type === 'string' && typeof given !== 'string') return null;
-  // Nodes would compare it as unsigned with their large integers.
-  if (field.type === 'unsigned' && Number(given) < 0) return null;
+  if (field.type === 'string' && typeof given !== 'string') return null;
+
+  const { scalar } = fieldTypeOf(field);
+  let scalarValue = given;
+  if (isIntegerType(field.type)) {
+    if (!isWholeNumber(given)) return null;
+    // Nodes would cast a negative number to unsigned to compare it with a large integer.
+    if (field.type === 'unsigned' && Number(given) < 0) return null;
+    scalarValue = scalar === GraphQLInt ? Number(given) : String(given);
+  }
+
   try {
-    const input: unknown = scalar.parseValue(
-      !isInteger ? given : scalar === GraphQLInt ? Number(given) : String(given),
-    );
+    const input: unknown = scalar.parseValue(scalarValue);
+    // Called only to validate the input.
     parseOperand(input, field, field.name);
     return input;
   } catch {

@@ -1,42 +1,66 @@
 import { BadInputError, parseBoth, parseEach, requiredInput } from '../../base/errors.js';
 import { changeableFieldsOf, hasDefault, uniqueKeysOf, type Fields, type Space } from '../model/space.js';
 import type { Input } from './inputs.js';
-import type { Step } from './write.js';
+import type { FieldValues, Step } from './write.js';
 
-/** The keys by which an upsert can find its row, the primary one first. Any other must lead to the shard of the row. */
+/* An upsert looks for a row by a unique key, called `by`. It updates that row if it exists, and adds a row otherwise. */
+
+/** Returns the unique keys by which an upsert can find its row, the primary key first. */
 export function upsertKeysOf(space: Space): readonly Fields[] {
-  const isOther = (fields: Fields) =>
-    fields !== space.key &&
-    (fields.length > 1 || space.key.length > 1 || !fields[0].isKey) &&
-    (space.shardingKey ?? []).every((field) => fields.includes(field));
-  return [space.key, ...uniqueKeysOf(space).filter(isOther)];
+  // A secondary key must determine the shard on which to look for the row.
+  const secondaryKeys = uniqueKeysOf(space).filter(
+    (key) => !isPrimaryKey(key, space) && includesShardingKey(key, space),
+  );
+  return [space.key, ...secondaryKeys];
 }
 
-/** Makes upserts of new rows. A stored row gets the other values that its input has. @throws BadInputError */
+function isPrimaryKey(key: Fields, space: Space): boolean {
+  if (space.key.length > 1) return key === space.key;
+  return key.length === 1 && key[0].isKey;
+}
+
+const includesShardingKey = (key: Fields, { shardingKey }: Space): boolean =>
+  shardingKey === null || shardingKey.every((field) => key.includes(field));
+
+/**
+ * Parses the given inputs into upserts. `parseRows` must parse the same inputs as new rows, in the same order.
+ * @throws BadInputError with the errors of all inputs
+ */
 export function parseUpserts(
   by: Fields,
   given: readonly { readonly space: Space; readonly input: Input; readonly path: string }[],
   parseRows: () => readonly Step<'add'>[],
 ): readonly Step<'upsert'>[] {
-  const [rows] = parseBoth(parseRows, () =>
-    parseEach(given, ({ input, path }) => requireKey(by, input, path)),
-  );
-  return rows.map(({ space, path, values }, at) => {
-    const changes = changeableFieldsOf(space).flatMap((field) => {
-      const value = values[field.index] ?? null;
-      const isGiven = value !== null || (field.isNullable && given[at]?.input[field.graphqlName] === null);
-      return isGiven && !by.includes(field) ? [[field.name, value] as const] : [];
-    });
-    return { kind: 'upsert', space, path, by, values, changes: Object.fromEntries(changes) };
+  const requireKeys = () => parseEach(given, ({ input, path }) => requireKey(by, input, path));
+  const [rows] = parseBoth(parseRows, requireKeys);
+
+  return rows.map((row, index) => {
+    const { space, path, values } = row;
+    const changes = collectChanges(row, given[index]?.input, by);
+    return { kind: 'upsert', space, path, by, values, changes };
   });
 }
 
+/** Returns the values to set if the row exists: the changeable fields that the input gives, except for the key `by`. */
+function collectChanges(row: Step<'add'>, input: Input | undefined, by: Fields): FieldValues {
+  const changedFields = changeableFieldsOf(row.space).filter((field) => {
+    if (by.includes(field)) return false;
+    // An omitted field is null in `row.values` too, so only the input shows an explicit null.
+    const isSetToNull = field.isNullable && input?.[field.graphqlName] === null;
+    return isSetToNull || row.values[field.index] != null;
+  });
+  return Object.fromEntries(changedFields.map(({ name, index }) => [name, row.values[index] ?? null]));
+}
+
+/** Throws unless each field of the key gets a value: from the input, from the caller's token (`preset`), or by default. */
 function requireKey(by: Fields, input: Input, path: string): void {
   parseEach(by, (field) => {
     if (input[field.graphqlName] != null || field.preset !== null || hasDefault(field)) return;
-    const place = `${path}.${field.graphqlName}`;
-    throw new BadInputError(place, 'is required to find the row: give it, or choose another key with by', [
-      requiredInput(place),
-    ]);
+    const fieldPath = `${path}.${field.graphqlName}`;
+    throw new BadInputError(
+      fieldPath,
+      'is required to find the row: give it, or choose another key with by',
+      [requiredInput(fieldPath)],
+    );
   });
 }

@@ -5,18 +5,29 @@ import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
 import type { SeenRead } from './read.js';
 
-/** The limit of steps in a write. They are one transaction, and a larger one would delay other requests. */
+/*
+ * A `Write` describes one transaction as plain data: a list of steps, each of which changes one row of a space (table).
+ * The Tarantool nodes store its outcome under an idempotency key, and return that outcome for a retry. A "preset" is a
+ * value that a new row gets from a claim of the caller's token.
+ */
+
+/** The maximum number of steps in a write. A larger transaction would delay other requests. */
 export const maxSteps = 100;
-/** The same for a `sequence`, which consists of lists of up to `maxSteps`. */
+/** The maximum number of steps in a write whose origin is a `sequence`. Each of its lists has up to `maxSteps`. */
 export const maxSequenceSteps = 1000;
 
-/** By the names in the declaration. */
+/** Values by the declared names of their fields. */
 export type FieldValues = Readonly<Record<string, StoredValue>>;
 
 /** What each kind of step needs. If the row does not have the `expected` values, nothing is changed. */
-interface Arguments {
-  /** In the order of the fields. Without an id, the cluster chooses one. `given`: the values before presets were filled in. */
-  add: { readonly values: readonly StoredValue[]; readonly given?: readonly StoredValue[] };
+interface ArgumentsByKind {
+  /** Adds a new row. */
+  add: {
+    /** The values in the order of the fields. If the id is null, the cluster generates it. */
+    readonly values: readonly StoredValue[];
+    /** The values before presets were filled in. If absent, `values` is what the caller gave. */
+    readonly given?: readonly StoredValue[];
+  };
   /** `increment` has amounts that the node adds to the stored values. */
   update: {
     readonly id: Id;
@@ -26,17 +37,19 @@ interface Arguments {
   };
   remove: { readonly id: Id; readonly expected: FieldValues };
   /**
-   * The `changes` are for the row that has the same values in the unique key `by`. Without one, it is an `add`.
-   * Each is null, or the value of its field in `values`.
+   * Applies `changes` to the row that has the same values in the unique key `by`, or adds a row if no such row exists.
+   * Each change is null, or equals the value of its field in `values`.
    */
-  upsert: Arguments['add'] & { readonly by: Fields; readonly changes: FieldValues };
+  upsert: ArgumentsByKind['add'] & { readonly by: Fields; readonly changes: FieldValues };
 }
 
-export type StepKind = keyof Arguments;
+export type StepKind = keyof ArgumentsByKind;
 
-/** The row that a child refers to by `field` is that of the step which is `distance` places before it. */
-interface Parent {
+/** Links the step of a child row to the earlier step of the row that the child refers to. */
+interface ParentLink {
+  /** The index of the child's step minus the index of the parent's step. */
   readonly distance: number;
+  /** The child's foreign key to the parent. */
   readonly field: SpaceField;
 }
 
@@ -46,18 +59,21 @@ export type Step<Kind extends StepKind = StepKind> = {
     readonly kind: K;
     readonly space: Space;
     readonly path: string;
-    readonly parent?: Parent;
-  } & Arguments[K];
+    readonly parent?: ParentLink;
+  } & ArgumentsByKind[K];
 }[Kind];
 
-/** Steps of one kind, space and parent. In a transaction, `owner` is the response key of their mutation. */
+/**
+ * Steps with the same kind, space and parent. In a transaction of several mutations, `owner` is the name or alias of
+ * their mutation.
+ */
 export interface StepList {
   readonly steps: readonly Step[];
   readonly owner?: string;
 }
 
-/** Names the input of a field, or with null that of the whole row, by the place of its step. */
-export type InputAt = (place: number, field: string | null) => string;
+/** Returns the input path that errors name for a field of a step. A null `field` stands for the whole row. */
+export type InputAt = (stepIndex: number, field: string | null) => string;
 
 /** Where the steps of a write come from. This decides what identifies a retry. */
 export type Origin =
@@ -65,65 +81,76 @@ export type Origin =
   | { readonly kind: 'row' | 'list' }
   /** The client has given rows with children, or several mutations. Each list has `size` of the steps. */
   | { readonly kind: 'sequence'; readonly lists: readonly { size: number; owner: string | undefined }[] }
-  /** A resolver class has computed them, for one space. They can differ in a retry, which has the same name and `args`. */
+  /** A resolver class has computed the steps, for one space. The steps can differ in a retry, which has the same name and `args`. */
   | { readonly kind: 'resolver'; readonly name: string; readonly args: object }
-  /** The same for an own operation. If it has failed, there are no steps, and the failure is stored. */
+  /** Like `resolver`, for a custom operation. If the operation has failed, there are no steps, and the failure is stored. */
   | { readonly kind: 'operation'; readonly name: string; readonly args: object; readonly hasFailed: boolean };
 
 /** One transaction: its steps are applied in their order, all or none, once for an idempotency key. */
 export interface Write {
   readonly origin: Origin;
-  /** Those that any attempt can change. */
+  /** The spaces that any attempt at this write can change. */
   readonly spaces: readonly Space[];
   readonly steps: readonly Step[];
-  /** Nothing is applied, and no outcome is stored, unless these still have their results. */
+  /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
   readonly reads?: readonly SeenRead[] | undefined;
-  /** Of a batch of an import: it identifies a retry in place of the steps, and the outcome has no rows. */
+  /**
+   * The hash of a batch of an import. It identifies a retry in place of the steps, and the outcome is stored without
+   * rows.
+   */
   readonly digest?: string;
   /** The values of presets by their claims, if the steps do not have them. A retry with other values is refused. */
   readonly presets?: ReadonlyMap<string, StoredValue>;
   /** True to make later generated ids higher than the given ones. Never for a client, which could use up the ids. */
   readonly advancesIds?: boolean;
-  /** True if its updates leave the fields with `on_update` as they are. Never for a client. */
+  /** True if updates leave automatic update times (`on_update`) unchanged. Never set for a client's write. */
   readonly keepsTimes?: boolean;
   /** True to get only a stored outcome. Without one, the write is rejected with KeyUnusedError. */
   readonly isProbe?: boolean;
   /** True to run only the checks, for a write with a `digest`. A write that passes them is rejected with TrialPassedError. */
   readonly isTrial?: boolean;
-  /** The default uses the paths of the steps. */
+  /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputAt;
-  /** The `Store` sets it if a written or referenced space has rules. */
+  /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */
   readonly access?: {
-    /** By the names of these spaces: the rows that exist for the caller. */
+    /** The rows that the caller can see, by the name of their space. */
     readonly read: Readonly<Record<string, RowFilter>>;
-    /** For each step: what its row must match, before and after. An upsert has one for an update, and one for a new row. */
+    /**
+     * For each step, the filter that its row must match before and after the change. An upsert has two: for an update,
+     * and for a new row.
+     */
     readonly write: readonly (readonly RowFilter[])[];
   };
 }
 
 /** The outcome of the first attempt at a write. */
 export interface Written {
-  /** One for each step, but none for a child in a `sequence`; a removed row as it was. Null if the stored outcome is that an own operation has failed. */
+  /**
+   * The row of each step, except for the children in a `sequence`. A removed row has its last values. Null if the
+   * stored outcome is the failure of a custom operation.
+   */
   readonly rows: readonly Row[] | null;
-  /** The places of the rows that an upsert of a client has added. */
+  /** The indexes of the rows that a client's upsert has added and not updated. */
   readonly added: readonly number[];
+  /** A token by which a later read can demand to include this write. */
   readonly bookmark: string;
 }
 
-/** No write has used the idempotency key of a probe, or its outcome has expired. The key is still unused. */
+/** A write with `isProbe` has found no outcome: its idempotency key is unused, or the outcome has expired. */
 export class KeyUnusedError extends Error {}
 
-/** No check has refused a trial. Nothing was stored. */
+/** A write with `isTrial` has passed all checks. Nothing was stored. */
 export class TrialPassedError extends Error {}
 
+/** True if custom code has computed the steps, so that they can differ in a retry. */
 export const isComputed = (origin: Origin): origin is Extract<Origin, { name: string }> =>
   origin.kind === 'resolver' || origin.kind === 'operation';
 
-/** The values of the row that a step can add. Null if it needs a stored row. */
+/** Returns the values of the row that an add or an upsert can create. Null for an update or a removal. */
 export const newRowOf = (step: Step): readonly StoredValue[] | null =>
   'values' in step ? step.values : null;
 
-/** Null if the node completes it. */
+/** Returns the id of a step's row. Null if the node has yet to fill in a part of the id. */
 export function idOfStep(step: Step): Id {
   if ('id' in step) return step.id;
   const parts = step.space.key.map(({ index }) => step.values[index] ?? null);
@@ -131,18 +158,26 @@ export function idOfStep(step: Step): Id {
   return parts.length > 1 ? parts : (parts[0] ?? null);
 }
 
-/** Makes a step a child of the one at `place` in `earlier`, which it follows. */
+/**
+ * Returns a copy of a step that is the child of `earlierSteps[place]` by the foreign key `field`. The caller must
+ * append the result directly after `earlierSteps`.
+ */
 export function asChild(
   step: Step,
   { place, field }: { readonly place: number; readonly field: SpaceField },
-  earlier: readonly Step[],
+  earlierSteps: readonly Step[],
 ): Step {
-  const [parent, of] = [{ distance: earlier.length - place, field }, earlier[place]];
-  if (step.kind !== 'add' || of === undefined) return { ...step, parent };
-  // An id that is known decides on the shard.
-  return { ...step, parent, values: step.values.with(field.index, [idOfStep(of)].flat()[0] ?? null) };
+  const parent = { distance: earlierSteps.length - place, field };
+  const parentStep = earlierSteps[place];
+  if (step.kind !== 'add' || parentStep === undefined) return { ...step, parent };
+
+  // If the parent's id is already known, the new child gets it now, because it can determine the child's shard.
+  const parentIdParts = [idOfStep(parentStep)].flat();
+  const values = step.values.with(field.index, parentIdParts[0] ?? null);
+  return { ...step, parent, values };
 }
 
+/** Joins lists of steps into one write. */
 export function sequenceOf(lists: readonly StepList[]): Write {
   const steps = lists.flatMap((list) => list.steps);
   return {
@@ -155,22 +190,27 @@ export function sequenceOf(lists: readonly StepList[]): Write {
   };
 }
 
-/** The value that a step stores in a field. Null if it stores none. */
+/** Returns the value that a step stores in a field. Null if it stores no value there. */
 export function newValueOf(step: Step, field: SpaceField): StoredValue {
   if (step.kind === 'update') return step.changes[field.name] ?? null;
   const row = newRowOf(step);
-  return row && (row[field.index] ?? field.default);
+  if (row === null) return null;
+  return row[field.index] ?? field.default;
 }
 
-/** The fields that the caller sets in a step: not those with a preset. */
+function isSetByCaller(step: Step, { name, index }: SpaceField): boolean {
+  if ('values' in step) {
+    const givenValues = step.given ?? step.values;
+    const refersToParent = step.parent?.field.name === name;
+    if (givenValues[index] != null || refersToParent) return true;
+  }
+  if ('changes' in step && name in step.changes) return true;
+  return 'increment' in step && name in (step.increment ?? {});
+}
+
+/** Returns the fields that the caller sets in a step. Fields that a preset has filled do not count. */
 export const givenFieldsOf = (step: Step): readonly SpaceField[] =>
-  step.space.fields.filter(
-    ({ name, index }) =>
-      ('values' in step &&
-        ((step.given ?? step.values)[index] != null || step.parent?.field.name === name)) ||
-      ('changes' in step && name in step.changes) ||
-      ('increment' in step && name in (step.increment ?? {})),
-  );
+  step.space.fields.filter((field) => isSetByCaller(step, field));
 
 /** The values that presets have filled into the steps, by their claims. */
 export function collectPresets(steps: readonly Step[]): ReadonlyMap<string, StoredValue> {
@@ -178,24 +218,27 @@ export function collectPresets(steps: readonly Step[]): ReadonlyMap<string, Stor
   for (const step of steps) {
     if (!('given' in step)) continue;
     for (const field of step.space.fields) {
-      const isFilled = step.given[field.index] == null && field !== step.parent?.field;
-      if (field.preset !== null && isFilled && !presets.has(field.preset))
-        presets.set(field.preset, step.values[field.index] ?? null);
+      const claim = field.preset;
+      if (claim === null || presets.has(claim)) continue;
+      const isFilledByPreset = step.given[field.index] == null && field !== step.parent?.field;
+      if (isFilledByPreset) presets.set(claim, step.values[field.index] ?? null);
     }
   }
   return presets;
 }
 
-/** What a step can turn out to be. */
+/** Returns the kinds of access rules that can apply to a step. An upsert turns out to be an update or an add. */
 export const ruleKindsOf = (kind: StepKind): readonly Exclude<StepKind, 'upsert'>[] =>
   kind === 'upsert' ? ['update', 'add'] : [kind];
 
-/** The paths of the rules that the row of a step must match, besides `read`: a list for each of its `ruleKindsOf`. */
-export const writeRulesOf = (step: Step): readonly (readonly string[])[] =>
-  ruleKindsOf(step.kind).map((kind) =>
-    [
-      rulePathOf(step.space, 'write'),
-      rulePathOf(step.space, kind),
-      ...givenFieldsOf(step).map(({ writeRule }) => writeRule),
-    ].filter((path) => path !== null),
-  );
+/**
+ * Returns the config.yaml paths of the rules that a step's row must match, besides `read`: one list for each kind in
+ * `listRuleKinds`.
+ */
+export function writeRulesOf(step: Step): readonly (readonly string[])[] {
+  const fieldRules = givenFieldsOf(step).map(({ writeRule }) => writeRule);
+  return ruleKindsOf(step.kind).map((kind) => {
+    const paths = [rulePathOf(step.space, 'write'), rulePathOf(step.space, kind), ...fieldRules];
+    return paths.filter((path) => path !== null);
+  });
+}
