@@ -15,27 +15,40 @@ import type { Space } from '../model/space.js';
 import type { Conditions } from '../query/filter.js';
 import type { Author, HistoryFilter } from '../query/history.js';
 import { parsePosition, type Position } from '../query/position.js';
-import { argumentsOf } from './declaration.js';
-import { targetOf, type Target } from './reads.js';
-import { columns, list, parseFields } from './replies.js';
+import { buildCallArguments } from './declaration.js';
+import { buildRequestTarget, type Target } from './reads.js';
+import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 
-/* The change log of a space, which `records.get` also serves: read/changes.lua. */
+/*
+ * Reads the change log of a space from the leader, through the key `changes` of `records.get`: read/changes.lua.
+ * The log has one numbered entry for each changed row. The same call can evaluate string conditions with the
+ * collation of the node.
+ */
 
-/** An entry of the change log. Without a row or a link, it is a reset: the space has changed in a way that is not recorded. */
+/**
+ * An entry of the change log. An entry without `previous`, `row` and `link` is a reset: the space has changed in a
+ * way that is not recorded.
+ */
 export interface Entry extends Position {
+  /** The row before the change. Null for an added row. */
   readonly previous: Row | null;
+  /** The row after the change. Null for a removed row. */
   readonly row: Row | null;
-  /** A bucket has moved: the later entries come after this number in the log of that shard. */
+  /**
+   * Set if a bucket has moved between shards: the entries that follow are ordered after entry `number` in the log
+   * of `shard`.
+   */
   readonly link?: { readonly shard: string; readonly number: number };
-  /** An estimate of its memory. */
+  /** The estimated memory of the entry. */
   readonly bytes: number;
 }
 
-/** An entry that a search has found. */
+/** A log entry with its transaction and author, as a search of the history returns it. */
 export interface LoggedChange extends Entry {
   readonly transaction: string;
   /** Ascends among the transactions that a leader has recorded with the same time. */
   readonly transactionNumber: number;
+  /** Null if the log has not recorded an author. */
   readonly author: Author | null;
 }
 
@@ -43,21 +56,24 @@ export interface LoggedChange extends Entry {
 export interface Segment {
   readonly start: Position;
   readonly entries: readonly Entry[];
-  /** Of a reply. It differs after rows were erased from the log. */
+  /** Changes whenever rows are erased from the log. Set only on a segment that a node has sent. */
   readonly erasures?: number | undefined;
 }
 
-/** Without `from`, the end of the log. `wait` is in seconds. */
+/** Asks for the entries that follow a position. */
 export interface SegmentRequest {
+  /** The entry number of the position. The default is the end of the log. */
   readonly from?: number;
+  /** The seconds that the node waits for a commit if no entry follows yet. */
   readonly wait?: number;
 }
 
+/** Asks whether a string would match filter conditions as the value of a field. */
 export type TextTest = readonly [field: string, conditions: Conditions, text: string];
 
 export interface ChangesRequest extends Target {
   readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] } | { readonly history: object };
-  /** As for rows by id. */
+  /** Confirms that the gateway evaluates the row-level rules itself. */
   readonly access?: true;
 }
 
@@ -66,142 +82,187 @@ export interface Log {
   readonly space: Space;
   readonly replicaSet: Pick<ReplicaSet, 'read'>;
   readonly clock: Clock;
-  /** True if the subscribers follow links to other shards. For all others, a link is a gap. */
+  /** True if subscribers follow link entries to other shards. Otherwise a link counts as a gap in the log. */
   readonly isShard?: boolean;
   readonly signal: AbortSignal;
 }
 
-/** A call is repeated then. If another node leads sooner, the router repeats it at once. */
+/**
+ * The time after which an unanswered call is repeated. If the leader changes sooner, the router repeats the call
+ * at once.
+ */
 const callTimeoutMs = 5_000;
 const retryDelayMs = 100;
-/** Of the objects of an entry, beside its values. */
-const overheadBytes = 500;
+/** Estimated memory of one log entry, not counting its values. */
+const entryOverheadBytes = 500;
+
+/** The index of each value in a log entry, which a node sends as an array: changes/log.lua. */
+const entryColumns = {
+  number: 1,
+  at: 2,
+  kind: 3,
+  previous: 4,
+  row: 5,
+  transactionNumber: 6,
+  subject: 7,
+  operation: 8,
+} as const;
+
+/** A transaction id is `<time in microseconds>-<transaction number>`, both in base 36. */
+const transactionIdPattern = /^[\da-z]{10,11}-[\da-z]+$/;
+const transactionIdRadix = 36;
 
 const segmentFields = z.object({
-  start: list,
-  entries: list,
-  columns,
+  start: listSchema,
+  entries: listSchema,
+  columns: columnsSchema,
   bytes: z.number(),
   buckets: z.string().optional(),
   erasures: z.number().optional(),
 });
-const searchFields = z.object({ entries: z.array(list), before: z.number().default(0) });
+const searchFields = z.object({ entries: z.array(listSchema), before: z.number().default(0) });
 const linkFields = z.tuple([z.string(), z.number()]);
 const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
 
-/** Rejects like `readLog`, and with the error that a rejection stands for. */
+/**
+ * Reads a part of the log, and waits for as long as there is no leader. Rejects if the changes of the space are
+ * not recorded.
+ */
 export const getSegment = async (log: Log, request: SegmentRequest): Promise<Segment> =>
-  parseSegment(log.space, await readLog(log, request));
+  parseSegment(log.space, await readLogWithRetries(log, request));
 
-/** The end of a log, with one call. Rejects like `ReplicaSet.read`, and with the error of a rejection. */
+/** Reads the newest position of a log. Rejects like `ReplicaSet.read`, or if the node rejects the call. */
 export async function getEnd(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, buckets }: { readonly space: Space; readonly buckets?: string | true },
   options: WriteOptions,
 ): Promise<{ readonly position: Position; readonly buckets: string | undefined }> {
-  const request: ChangesRequest = { ...targetOf(space), changes: {}, ...(buckets && { buckets }) };
-  const reply = await askLeader(replicaSet, argumentsOf(space, request), options);
+  const request: ChangesRequest = { ...buildRequestTarget(space), changes: {}, ...(buckets && { buckets }) };
+  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
   const segment = parseSegment(space, reply);
   return { buckets: segment.buckets, position: segment.start };
 }
 
-interface Search {
+interface LogSearch {
   readonly space: Space;
   readonly isShard: boolean;
   readonly filter: HistoryFilter;
   readonly limit: number;
-  /** The default is the end of the log. */
+  /** Only entries before this number are searched. Undefined starts at the end of the log. */
   readonly before: number | undefined;
 }
 
 export interface SearchResult {
-  /** The newest first. */
+  /** The matching changes, newest first. */
   readonly changes: LoggedChange[];
-  /** For the next call; 0 at the beginning of the log. */
+  /** The value of `before` that continues the search. 0 if the search has reached the beginning of the log. */
   readonly before: number;
   /** The oldest position of the log. */
   readonly start: Position;
 }
 
-/** One call of changes/history.lua. Rejects like `getEnd`. */
+/**
+ * Searches the log backwards with one call: changes/history.lua. Rejects like `ReplicaSet.read`, or if the node
+ * rejects the call.
+ */
 export async function searchLog(
   replicaSet: Pick<ReplicaSet, 'read'>,
-  { space, filter: { since, until, ...conditions }, isShard, ...range }: Search,
+  { space, filter, isShard, ...range }: LogSearch,
   options: WriteOptions,
 ): Promise<SearchResult> {
+  const { since, until, ...conditions } = filter;
   const history = { ...conditions, ...range, from: since?.getTime(), to: until?.getTime() };
   const request: ChangesRequest = {
-    ...targetOf(space),
+    ...buildRequestTarget(space),
     changes: { history },
     ...(isShard && { buckets: true }),
   };
-  const reply = await askLeader(replicaSet, argumentsOf(space, request), options);
+  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
+
   const { start, entries } = parseSegment(space, reply);
-  const { before, entries: given } = parseFields(searchFields, reply, 'records.get');
-  const changes = entries.map((entry, place) => {
-    // Version 0.4 has recorded none of these.
-    const [number = 0, subject, operation] = given[place]?.slice(6) ?? [];
-    const author = typeof subject === 'string' ? { subject, operation: String(operation) } : null;
-    return Object.assign(entry, {
-      transaction: `${entry.at.toString(36)}-${Number(number).toString(36)}`,
-      transactionNumber: Number(number),
-      author,
-    });
-  });
+  const { before, entries: rawEntries } = parseReplyFields(searchFields, reply, 'records.get');
+  const changes = entries.map((entry, index) => addTransactionAndAuthor(entry, rawEntries[index] ?? []));
   return { changes, before, start };
 }
 
-/** The time that the id of a transaction begins with; null for any other text. */
-export const timeOfTransaction = (id: string): Date | null =>
-  /^[\da-z]{10,11}-[\da-z]+$/.test(id) ? new Date(Number.parseInt(id, 36) / 1000) : null;
+/** Completes a parsed entry from its raw values. Entries that version 0.4 has written lack these values. */
+function addTransactionAndAuthor(entry: Entry, values: readonly unknown[]): LoggedChange {
+  const transactionNumber = Number(values[entryColumns.transactionNumber] ?? 0);
+  const transaction = `${entry.at.toString(transactionIdRadix)}-${transactionNumber.toString(transactionIdRadix)}`;
 
-const askLeader = (replicaSet: Pick<ReplicaSet, 'read'>, args: readonly unknown[], options: WriteOptions) =>
-  replicaSet.read('records.get', args, { ...options, target: { kind: 'leader' } });
+  const subject = values[entryColumns.subject];
+  const operation = values[entryColumns.operation];
+  const author = typeof subject === 'string' ? { subject, operation: String(operation) } : null;
+  return Object.assign(entry, { transaction, transactionNumber, author });
+}
 
-/** Whether each text matches; undefined if the node is too old to tell. */
+/** Returns the time that is encoded in a transaction id, or null if the string is not a transaction id. */
+export function timeOfTransaction(id: string): Date | null {
+  if (!transactionIdPattern.test(id)) return null;
+  // parseInt stops at the hyphen.
+  const microseconds = Number.parseInt(id, transactionIdRadix);
+  return new Date(microseconds / 1000);
+}
+
+const readFromLeader = (
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  args: readonly unknown[],
+  options: WriteOptions,
+) => replicaSet.read('records.get', args, { ...options, target: { kind: 'leader' } });
+
+/** The result of each string test. Undefined if the version of the node does not support such tests. */
 export type Matches = readonly boolean[] | undefined;
 
-/** Rejects like `readLog`. */
+/** Has the leader evaluate string conditions, and waits for as long as there is no leader. */
 export async function testTexts(log: Log, tests: readonly TextTest[]): Promise<Matches> {
   try {
-    return parseFields(matchFields, await readLog(log, { tests }), 'records.get').matches;
+    const reply = await readLogWithRetries(log, { tests });
+    return parseReplyFields(matchFields, reply, 'records.get').matches;
   } catch (error) {
     if (error instanceof NodeOutdatedError) return undefined;
     throw error;
   }
 }
 
-/** Like `testTexts`, with one call. Rejects like `getEnd`. */
+/** Has the leader evaluate string conditions before a deadline. Rejects like `ReplicaSet.read`. */
 export async function testTextsOnce(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, tests }: { readonly space: Space; readonly tests: readonly TextTest[] },
   options: WriteOptions,
 ): Promise<Matches> {
   const request: ChangesRequest = {
-    ...targetOf(space),
+    ...buildRequestTarget(space),
     changes: { tests },
     ...(space.shardingKey !== null && { buckets: true }),
   };
-  const reply = await askLeader(replicaSet, argumentsOf(space, request), options);
-  return parseFields(matchFields, reply, 'records.get').matches;
+  const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
+  return parseReplyFields(matchFields, reply, 'records.get').matches;
 }
 
-/** Reads from the leader, and tries again for as long as there is none. Rejects like `ReplicaSet.read` otherwise. */
-async function readLog(
+/**
+ * Reads from the leader, and retries while the cluster is unavailable or overloaded. Otherwise rejects like
+ * `ReplicaSet.read`.
+ */
+async function readLogWithRetries(
   { space, replicaSet, clock, isShard, signal }: Log,
   changes: ChangesRequest['changes'],
 ): Promise<Reply> {
-  const request: ChangesRequest = { ...targetOf(space), changes, ...(isShard && { buckets: true }) };
+  const request: ChangesRequest = {
+    ...buildRequestTarget(space),
+    changes,
+    ...(isShard && { buckets: true }),
+  };
   for (;;) {
     try {
-      return await replicaSet.read('records.get', argumentsOf(space, request), {
+      return await replicaSet.read('records.get', buildCallArguments(space, request), {
         target: { kind: 'leader' },
         deadlineAt: clock.now() + callTimeoutMs,
         signal,
         isBackground: true,
       });
     } catch (error) {
-      if (!(error instanceof ClusterUnavailableError || error instanceof OverloadedError)) throw error;
+      const isTemporary = error instanceof ClusterUnavailableError || error instanceof OverloadedError;
+      if (!isTemporary) throw error;
       await delay(retryDelayMs, undefined, { signal });
     }
   }
@@ -210,37 +271,50 @@ async function readLog(
 function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets: string | undefined } {
   if (reply.status === 'rejected') {
     if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
-    throw reply.code === 'NOT_RECORDED'
-      ? notRecorded(space)
-      : new Error(`A read of changes was rejected: ${reply.code}`);
+    if (reply.code === 'NOT_RECORDED') throw createNotRecordedError(space);
+    throw new Error(`A read of changes was rejected: ${reply.code}`);
   }
-  const {
-    start,
-    entries,
+
+  const { start, entries, buckets, erasures, bytes, columns } = parseReplyFields(
+    segmentFields,
+    reply,
+    'records.get',
+  );
+  const bytesPerEntry = Math.ceil(bytes / entries.length) + entryOverheadBytes;
+  const parseRow = (values: unknown): Row | null => {
+    if (values == null) return null;
+    return parseRows(space, [values], columns)[0] ?? null;
+  };
+  return {
+    start: requirePosition(start),
+    entries: entries.map((entry) => parseEntry(entry, parseRow, bytesPerEntry)),
     buckets,
     erasures,
-    bytes: allBytes,
-    columns: order,
-  } = parseFields(segmentFields, reply, 'records.get');
-  const rowOf = (values: unknown) => (values == null ? null : (parseRows(space, [values], order)[0] ?? null));
-  const bytes = Math.ceil(allBytes / entries.length) + overheadBytes;
-  const entryOf = (fields: unknown): Entry => {
-    const entry: readonly unknown[] = Array.isArray(fields) ? fields : [];
-    const { number, at } = positionOf(entry.slice(1, 3));
-    if (entry[3] !== 'link') return { number, at, previous: rowOf(entry[4]), row: rowOf(entry[5]), bytes };
-    const [shard, after] = linkFields.parse(entry[4]);
-    return { number, at, previous: null, row: null, bytes, link: { shard, number: after } };
   };
-  return { start: positionOf(start), entries: entries.map(entryOf), buckets, erasures };
 }
 
-function positionOf(value: unknown): Position {
+function parseEntry(rawEntry: unknown, parseRow: (values: unknown) => Row | null, bytes: number): Entry {
+  const values: readonly unknown[] = Array.isArray(rawEntry) ? rawEntry : [];
+  const { number, at } = requirePosition([values[entryColumns.number], values[entryColumns.at]]);
+
+  if (values[entryColumns.kind] === 'link') {
+    // A link entry stores its target in the column of the previous row.
+    const [shard, linkedNumber] = linkFields.parse(values[entryColumns.previous]);
+    return { number, at, previous: null, row: null, bytes, link: { shard, number: linkedNumber } };
+  }
+
+  const previous = parseRow(values[entryColumns.previous]);
+  const row = parseRow(values[entryColumns.row]);
+  return { number, at, previous, row, bytes };
+}
+
+function requirePosition(value: unknown): Position {
   const position = parsePosition(value);
   if (position === null) throw new TypeError('A change without a position');
   return position;
 }
 
-const notRecorded = ({ name }: Space): GraphQLError =>
+const createNotRecordedError = ({ name }: Space): GraphQLError =>
   new GraphQLError(
     `The changes of ${name} are not recorded: config.yaml has "changes: false", or it is no replicated memtx space`,
     { extensions: { code: 'CHANGES_NOT_RECORDED' } },

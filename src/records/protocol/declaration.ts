@@ -1,38 +1,55 @@
 import { snakeCase } from '../model/names.js';
 import { declaredOf, type Space, type SpaceField } from '../model/space.js';
 
-/* How a gateway tells the nodes which declaration it has: releases/gateways.lua. Nodes before version 0.5 ignore these arguments. */
+/*
+ * Tells the nodes which declaration (the `spaces` of config.yaml) this gateway uses, so that they can serve
+ * gateways with different declarations during a release: releases/gateways.lua. Nodes before version 0.5 ignore
+ * these arguments.
+ */
 
-/** Those of a call about a space. */
-export function argumentsOf(space: Space | undefined, request: object, options?: object): readonly unknown[] {
+/**
+ * Builds the arguments of a stored function that reads or writes a space. The third is the hash of the
+ * declaration, if known.
+ */
+export function buildCallArguments(
+  space: Space | undefined,
+  request: object,
+  options?: object,
+): readonly unknown[] {
   if (space?.declarationHash !== undefined) return [request, options ?? null, space.declarationHash];
   return options === undefined ? [request] : [request, options];
 }
 
-const namesOf = ({ name, renamedFrom }: Pick<Space, 'name' | 'renamedFrom'>) =>
-  renamedFrom === null ? { name } : { name, renamed_from: renamedFrom };
-
-const outlineField = (field: SpaceField) => ({
-  ...namesOf(field),
-  ...(field.references !== null && { references: field.references }),
-  ...(field.inverse !== null && { inverse: field.inverse }),
-});
-
-/** Those of a status poll. A node that has no declaration with this hash asks for its outline. */
+/**
+ * Builds the arguments of a status poll. A node that does not know the hash asks for an outline of the
+ * declaration: the names and references of its spaces and fields.
+ */
 export function pollArgumentsOf(
   spaces: readonly Space[],
   { needsOutline }: { needsOutline: boolean },
 ): readonly unknown[] {
+  // All spaces of a declaration have the same hash.
   const hash = spaces[0]?.declarationHash;
   if (hash === undefined) return [];
   if (!needsOutline) return [{ hash }];
-  const outline = declaredOf(spaces).map((space) =>
-    Object.assign(namesOf(space), {
-      singular: space.names.code.toLowerCase(),
-      plural: snakeCase(space.names.many),
-      ...(space.isExisting && { existing: true }),
-      fields: space.fields.map(outlineField),
-    }),
-  );
+
+  const outline = declaredOf(spaces).map(outlineSpace);
   return [{ hash, outline }];
 }
+
+const outlineSpace = (space: Space) => ({
+  ...encodeNames(space),
+  singular: space.names.code.toLowerCase(),
+  plural: snakeCase(space.names.many),
+  ...(space.isExisting && { existing: true }),
+  fields: space.fields.map(outlineField),
+});
+
+const outlineField = (field: SpaceField) => ({
+  ...encodeNames(field),
+  ...(field.references !== null && { references: field.references }),
+  ...(field.inverse !== null && { inverse: field.inverse }),
+});
+
+const encodeNames = ({ name, renamedFrom }: Pick<Space, 'name' | 'renamedFrom'>) =>
+  renamedFrom === null ? { name } : { name, renamed_from: renamedFrom };

@@ -6,20 +6,29 @@ import type { Grouping } from '../query/grouping.js';
 import { isFloat } from '../values/field-types.js';
 import { periodOf, type Offsets, type Period } from '../values/periods.js';
 
-/* The key `groups` of a count, and of its reply: read/groups.lua. */
+/*
+ * The wire format of an aggregation (GROUP BY): the key `groups` in the request and the reply of `records.count`.
+ * Each reply covers only some rows, so its groups are partial, and the gateway merges them. The node side is
+ * read/groups.lua.
+ */
 
 export interface GroupsRequest {
+  /** The fields to group by. With a `period`, such as a month, times are grouped by that period. */
   readonly by: readonly { readonly field: string; readonly period?: Period }[];
   readonly sum: readonly string[];
   readonly min: readonly string[];
   readonly max: readonly string[];
+  /** The UTC offsets of the time zone in which periods begin. */
   readonly offsets: Offsets;
 }
 
-/** A number of values, then each power of ten with its amount. Only the gateway makes amounts that are texts. */
+/**
+ * The number of summed values, followed by pairs of exponent and amount. The sum is the total of `amount * 10 **
+ * exponent`. Nodes send amounts as numbers; only the gateway creates decimal strings.
+ */
 export type PartialSum = readonly [count: number, ...terms: (number | string)[]];
 
-/** Some rows of a group. */
+/** The aggregates over some rows of one group. Each list has one item for each field of that list in the request. */
 export type PartialGroup = readonly [
   by: readonly unknown[],
   count: number,
@@ -28,44 +37,70 @@ export type PartialGroup = readonly [
   max: readonly unknown[],
 ];
 
-export const partialGroups = z.custom<readonly PartialGroup[]>(
-  (groups) => Array.isArray(groups) && groups.every((group) => Array.isArray(group) && group.length === 5),
+const partialGroupLength: PartialGroup['length'] = 5;
+
+const isPartialGroup = (group: unknown): boolean =>
+  Array.isArray(group) && group.length === partialGroupLength;
+
+export const partialGroupsSchema = z.custom<readonly PartialGroup[]>(
+  (groups) => Array.isArray(groups) && groups.every(isPartialGroup),
 );
 
-const namesOf = (fields: readonly SpaceField[]) => fields.map(({ name }) => name);
+const listNames = (fields: readonly SpaceField[]) => fields.map(({ name }) => name);
 
-export const groupsRequestOf = ({ by, sum, min, max, offsets }: Grouping): GroupsRequest => ({
+export const buildGroupsRequest = ({ by, sum, min, max, offsets }: Grouping): GroupsRequest => ({
   by: by.map(({ field, period }) => ({ field: field.name, ...(period && { period }) })),
-  sum: namesOf(sum),
-  min: namesOf(min),
-  max: namesOf(max),
+  sum: listNames(sum),
+  min: listNames(min),
+  max: listNames(max),
   offsets,
 });
 
-/** Stands for NaN, and a value of another type. */
-const misfit = {};
-
-/** Makes the function that tells what a node would reply for one row. */
+/** Creates a function that converts a row to the partial group which a node would return for that row alone. */
 export function partialGroupMakerOf(space: Space, request: GroupsRequest): (row: Row) => PartialGroup {
-  const fieldsOf = (names: readonly string[]) => names.map((name) => findField(name, space));
-  const by = request.by.map(({ field, period }) => ({ field: findField(field, space), period }));
-  const [sum, min, max] = [fieldsOf(request.sum), fieldsOf(request.min), fieldsOf(request.max)];
+  const findFields = (names: readonly string[]) => names.map((name) => findField(name, space));
+  const keyFields = request.by.map(({ field, period }) => ({ field: findField(field, space), period }));
+  const sumFields = findFields(request.sum);
+  const minFields = findFields(request.min);
+  const maxFields = findFields(request.max);
+
   return (row) => {
-    const keyOf = (field: SpaceField): unknown => {
-      const value = Row.readOrDefault(row, field);
-      const isInfinite =
-        isFloat(field.type) && Math.abs(Number(value)) === Infinity && typeof value === 'number';
-      return value === null || isInfinite || fits(value, field) ? value : misfit;
-    };
-    const valueOf = (field: SpaceField): unknown => (keyOf(field) === misfit ? null : keyOf(field));
-    const sumOf = (field: SpaceField): PartialSum => {
-      const value = valueOf(field);
-      return value === null ? [0] : [1, 0, isFloat(field.type) ? Number(value) : String(toStored(value))];
-    };
-    const keys = by.map(({ field, period }) => {
-      const value = keyOf(field);
+    const keys = keyFields.map(({ field, period }) => {
+      const value = readCheckedValue(row, field);
       return period && typeof value === 'string' ? periodOf(value, period, request.offsets) : value;
     });
-    return [keys, 1, sum.map(sumOf), min.map(valueOf), max.map(valueOf)];
+    const rowCount = 1;
+    const sums = sumFields.map((field) => readAsPartialSum(row, field));
+    const minimums = minFields.map((field) => readValidValue(row, field));
+    const maximums = maxFields.map((field) => readValidValue(row, field));
+    return [keys, rowCount, sums, minimums, maximums];
   };
+}
+
+/** The placeholder on the wire for NaN, or for a stored value that does not have the type of its field. */
+const invalidValue = {};
+
+/** Returns the value of a field, or `invalidValue`. Null and infinite floats are valid. */
+function readCheckedValue(row: Row, field: SpaceField): unknown {
+  const value = Row.readOrDefault(row, field);
+  if (value === null) return null;
+
+  const isInfiniteFloat = isFloat(field.type) && (value === Infinity || value === -Infinity);
+  return isInfiniteFloat || fits(value, field) ? value : invalidValue;
+}
+
+/** Returns null for an invalid value, so that aggregates ignore it. */
+function readValidValue(row: Row, field: SpaceField): unknown {
+  const value = readCheckedValue(row, field);
+  return value === invalidValue ? null : value;
+}
+
+function readAsPartialSum(row: Row, field: SpaceField): PartialSum {
+  const value = readValidValue(row, field);
+  const valueCount = value === null ? 0 : 1;
+  if (valueCount === 0) return [valueCount];
+
+  const exponent = 0;
+  const amount = isFloat(field.type) ? Number(value) : String(toStored(value));
+  return [valueCount, exponent, amount];
 }

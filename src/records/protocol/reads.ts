@@ -20,40 +20,51 @@ import {
   type SeenRead,
   type Tally,
 } from '../query/read.js';
-import { argumentsOf } from './declaration.js';
-import { groupsRequestOf, partialGroups, type GroupsRequest, type PartialGroup } from './groups.js';
-import { columns, list, parseFields } from './replies.js';
+import { buildCallArguments } from './declaration.js';
+import { buildGroupsRequest, partialGroupsSchema, type GroupsRequest, type PartialGroup } from './groups.js';
+import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 
 /*
- * The functions of a node that read: docs/architecture.md#functions-of-a-node. Each call rejects like `ReplicaSet.read`, with the
- * error that a rejection stands for, and with a TypeError for a malformed reply.
+ * Requests, replies and calls of the stored functions that read: docs/architecture.md#functions-of-a-node. A
+ * "list" is a page, a count or an aggregation; a node can stop it early, and the gateway then continues it with
+ * another call. Each call rejects like `ReplicaSet.read`, with the error that corresponds to a rejection by the
+ * node, or with a TypeError for a malformed reply.
  */
 
 export const maxIdsPerCall = 500;
 export const maxPagesPerCall = 50;
 
-/** The rows that a list or count with a budget may examine, so that it is refused within 100 ms: docs/performance.md#filters. */
+/**
+ * The number of rows that a list with a budget may examine. An expensive list is then refused within 100 ms:
+ * docs/performance.md#filters.
+ */
 const fullBudget = 12_000;
 
 export interface Target {
   readonly space: string;
-  /** For a sharded space: ranges, or true for all that the shard has. */
+  /** The buckets of a sharded space to read: ranges such as "1-1500,1502", or true for all buckets of the shard. */
   readonly buckets?: string | true;
 }
 
 export interface RowsRequest extends Target {
   readonly ids: readonly Id[];
-  /** For a space with rules: says that the gateway tests the rows. */
+  /** Confirms that the gateway evaluates the row-level rules itself. Required for a space with rules. */
   readonly access?: true;
 }
 
-export interface ListRequest<Place = readonly unknown[]> extends Target {
+export interface ListRequest<CursorKey = readonly unknown[]> extends Target {
   readonly filter: RowFilter;
-  /** For a space with rules: the rows that exist for the caller. Nodes before version 0.5 refuse it. */
+  /** The filter of the rows that row-level rules let the caller see. Nodes before version 0.5 refuse this key. */
   readonly access?: RowFilter;
-  /** A key, or `scanned_to` as a node has sent it. */
-  readonly after: Place | null;
-  /** Nodes before version 0.4 refuse a whole call that has one. */
+  /**
+   * The key after which the list starts: a cursor, or `scanned_to` of the previous reply. Null starts at the first
+   * row.
+   */
+  readonly after: CursorKey | null;
+  /**
+   * The number of rows that the node may still examine. Nodes before version 0.4 refuse the whole call if a
+   * request has a budget.
+   */
   readonly budget?: number;
 }
 
@@ -62,26 +73,30 @@ export interface CountRequest extends ListRequest {
 }
 
 /** A request for a page. */
-export interface Scan<Place = Key> extends ListRequest<Place> {
-  /** The name of a field. */
+export interface Scan<CursorKey = Key> extends ListRequest<CursorKey> {
+  /** The name of the field to sort by. */
   readonly order: string;
-  /** The fields behind `order`, if it is in an index over several fields. */
+  /** The fields that follow `order` in a composite index. */
   readonly then?: readonly string[];
-  /** The fields that order equal values. Never together with `then`. */
+  /** The fields that break ties of `order`. Never set together with `then`. */
   readonly then_by?: readonly { readonly field: string; readonly descending: boolean }[];
   readonly descending: boolean;
   readonly before: Key | null;
   readonly limit: number;
   /** The rows to skip, if the node can do that without reading them. */
   readonly offset?: number;
-  /** Further spaces for `positions`. */
+  /** Further spaces for which the reply reports the end of the change log, in `positions`. */
   readonly logs?: readonly string[];
-  /** Lists of keys, each in the order of the scan. The node merges them, and reads no rows. */
-  readonly merge?: readonly (readonly Place[])[];
+  /** Sorted lists of keys. If given, the node only merges these lists, and reads no rows. */
+  readonly merge?: readonly (readonly CursorKey[])[];
 }
 
-export type PageRequest = Scan<readonly unknown[]>;
+export type NodePageRequest = Scan<readonly unknown[]>;
 
+/**
+ * The options of a read call: how current the node must be, and whether the reply needs row digests or a stamp of
+ * change logs.
+ */
 export interface Freshness {
   readonly consistency: Assurance;
   readonly bookmark?: { readonly request_id: string; readonly applied_at: number };
@@ -89,27 +104,33 @@ export interface Freshness {
   readonly logs?: readonly string[];
 }
 
-/** The ranges that a reply is about. Absent unless the request had `buckets`. */
+/** The ranges of buckets that a reply covers. Absent unless the request had `buckets`. */
 const buckets = z.string().optional();
 const bytes = z.number().default(0);
-/** One for each row, if the read has asked for them. */
+/** A hash of each row, if the read has asked for digests. */
 const digests = z.array(z.string()).optional();
+/** The ends of the requested change logs when the node began the reply (`first`) and finished it (`last`). */
 const stamp = z.object({ first: z.array(z.number()), last: z.array(z.number()) }).optional();
-const rowsFields = z.compile(z.object({ buckets, bytes, columns, digests, stamp, rows: list }));
-const index = z.object({
+const rowsFields = z.compile(
+  z.object({ buckets, bytes, columns: columnsSchema, digests, stamp, rows: listSchema }),
+);
+const indexAdvice = z.object({
   space: z.string(),
   fields: z.array(z.string()).default([]),
   is_order: z.boolean().default(false),
 });
-/** A rejection can have them, too. */
+/** The keys that report how much work a read took. A rejection can have these keys too. */
 const workFields = z.object({
-  /** With a budget, only the rows that are charged to it. */
+  /** The number of examined rows. With a budget, only the rows that are charged to the budget. */
   examined: z.number().default(0),
-  /** Of a search: all rows and lookups. Nodes before version 0.5 send neither this nor the next. */
+  /**
+   * The number of all rows and lookups of a search. Nodes before version 0.5 send neither `steps` nor
+   * `missing_index`.
+   */
   steps: z.number().optional(),
-  missing_index: index.optional(),
-  /** In place of the result, if the budget is spent. */
-  too_expensive: index
+  missing_index: indexAdvice.optional(),
+  /** Replaces the result if the budget is spent. */
+  too_expensive: indexAdvice
     .extend({ can_index: z.boolean().default(false), words: z.enum(['common', 'unindexed']).optional() })
     .nullish(),
 });
@@ -117,26 +138,29 @@ const listFields = workFields.extend({
   buckets,
   stamp,
   /** The key at which the node has stopped. Null if it has reached the end. */
-  scanned_to: list.nullable().default(null),
+  scanned_to: listSchema.nullable().default(null),
 });
-const countFields = listFields.extend({ count: z.number().optional(), groups: partialGroups.optional() });
+const countFields = listFields.extend({
+  count: z.number().optional(),
+  groups: partialGroupsSchema.optional(),
+});
 const pageFields = listFields.extend({
   bytes,
-  columns,
+  columns: columnsSchema,
   digests,
-  rows: list.optional(),
+  rows: listSchema.optional(),
   /** True if only a node can compare the keys of this page. */
   is_collated: z.boolean().nullish(),
   /** True if the page begins at the `offset` of its request. */
   has_skipped: z.boolean().nullish(),
-  /** For a request with `merge`, in place of rows: the places of its keys, counted through all lists. */
+  /** Replaces `rows` for a request with `merge`: indexes into the concatenated lists of keys, in sorted order. */
   merged: z.array(z.number()).optional(),
 });
 /** The ends of the change logs, by space. Nodes before version 0.4 send none. */
 const positions = z.unknown().optional().transform(asObject);
 const pagesFields = z.compile(z.object({ pages: z.array(pageFields).min(1), positions, stamp }));
 
-/** The replies as they are sent. */
+/** The wire format of the reply of each stored function. */
 export interface Replies {
   'records.get': z.input<typeof rowsFields>;
   'records.pages': z.input<typeof pagesFields>;
@@ -155,8 +179,8 @@ export type PageReply = ListReply &
   };
 
 /** The request and the reply of each kind of read that can take several calls. */
-export interface Lists {
-  page: { readonly request: PageRequest; readonly reply: PageReply };
+export interface ListCalls {
+  page: { readonly request: NodePageRequest; readonly reply: PageReply };
   count: { readonly request: ListRequest; readonly reply: CountReply };
   groups: { readonly request: CountRequest; readonly reply: GroupsReply };
 }
@@ -165,18 +189,20 @@ export interface ReadCall extends WriteOptions {
   readonly mode: ReadMode;
 }
 
-/** A request, and the space of its rows. */
-export interface Wanted<Request> {
+/** A request with the space that it reads. `tally` receives the number of examined rows. */
+export interface SpaceRequest<Request> {
   readonly space: Space;
   readonly request: Request;
   readonly tally?: Tally | undefined;
 }
 
-/** For a request whose rows the gateway tests itself. */
-export const targetOf = ({ name: space, hasRules }: Space): Pick<RowsRequest, 'space' | 'access'> =>
-  hasRules ? { space, access: true } : { space };
+/** Names the space in a request for which the gateway evaluates the row-level rules itself. */
+export const buildRequestTarget = ({
+  name: space,
+  hasRules,
+}: Space): Pick<RowsRequest, 'space' | 'access'> => (hasRules ? { space, access: true } : { space });
 
-export function pageRequestOf(read: Read<'page'>): PageRequest {
+export function pageRequestOf(read: Read<'page'>): NodePageRequest {
   const { space, filter, rule, order, descending, after, before, limit, offset, dependencies: logs } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
     field: field.name,
@@ -206,11 +232,11 @@ export const countRequestOf = (read: Read<'count' | 'groups'>): CountRequest => 
   after: null,
   ...(read.rule && { access: read.rule }),
   ...(needsBudget(read.space, read.filter) && { budget: fullBudget }),
-  ...(read.kind === 'groups' && { groups: groupsRequestOf(read.grouping) }),
+  ...(read.kind === 'groups' && { groups: buildGroupsRequest(read.grouping) }),
 });
 
-/** The request for the rest of a list whose reply has stopped. */
-export function requestAfter<T extends ListRequest>(request: T, reply: ListReply): T {
+/** Builds the request for the rest of a list that the node has stopped early. */
+export function buildContinuationRequest<T extends ListRequest>(request: T, reply: ListReply): T {
   const [{ budget }, after] = [request, reply.scanned_to];
   // Without progress, a scan would loop until the deadline.
   if (textOf({ after }) === textOf({ after: request.after }))
@@ -218,102 +244,125 @@ export function requestAfter<T extends ListRequest>(request: T, reply: ListReply
   return { ...request, after, ...(budget !== undefined && { budget: Math.max(0, budget - reply.examined) }) };
 }
 
-/** JSON for a request. The key of a reply can have 64-bit integers. */
+/** Serializes a request for comparisons. `after` can contain bigints, which plain JSON.stringify refuses. */
 export const textOf = (request: Pick<ListRequest, 'after'>): string =>
-  JSON.stringify(request, request.after === null ? undefined : withoutBigInt);
+  JSON.stringify(request, request.after === null ? undefined : replaceBigInt);
 
-const withoutBigInt = (_key: string, value: unknown): unknown =>
+const replaceBigInt = (_key: string, value: unknown): unknown =>
   typeof value === 'bigint' ? String(value) : value;
 
 const digestsByRow = new WeakMap<Row, string>();
 
-function rowsIn(
+/** Parses the rows of a reply, and records their digests for `digestReadResult`. */
+function parseRowsAndRecordDigests(
   space: Space,
   reply: Pick<z.output<typeof pageFields>, 'rows' | 'digests' | 'columns'>,
 ): readonly Row[] {
   const rows = parseRows(space, reply.rows, reply.columns);
-  reply.digests?.forEach((digest, at) => rows[at] && digestsByRow.set(rows[at], digest));
+  reply.digests?.forEach((digest, index) => rows[index] && digestsByRow.set(rows[index], digest));
   return rows;
 }
 
-/** What stands for the result of a read in `repeatableMode`. */
-export function digestOf(result: Results[RepeatableKind]): SeenRead['result'] {
+/**
+ * Returns the value by which a node detects that a result has changed: the count, or the joined digests of the
+ * rows. The read must have used `repeatableMode`.
+ */
+export function digestReadResult(result: Results[RepeatableKind]): SeenRead['result'] {
   if (typeof result === 'number') return result;
   const rows = result === null ? [] : result instanceof Row ? [result] : result.rows;
   return rows.map((row) => digestsByRow.get(row)).join('');
 }
 
-/** A read in the `reads` of a write: write/repeated_reads.lua. */
-export function repetitionOf({ read, result }: SeenRead) {
+/**
+ * Encodes a read that the node repeats inside a serializable write, to verify that its result is unchanged:
+ * write/repeated_reads.lua.
+ */
+export function encodeRepeatedRead({ read, result }: SeenRead) {
   if (read.kind === 'count') return { kind: read.kind, request: countRequestOf(read), result };
   if (read.kind === 'row' && (read.rule ?? everyRow) === everyRow)
-    return { kind: read.kind, request: { ...targetOf(read.space), ids: [read.id] }, result };
+    return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] }, result };
   return { kind: 'page', request: pageRequestOf(read.kind === 'row' ? asPage(read) : read), result };
 }
 
 export async function getRows(
   replicaSet: ReplicaSet,
-  wanted: Wanted<RowsRequest>,
+  wanted: SpaceRequest<RowsRequest>,
   call: ReadCall,
 ): Promise<RowsReply> {
-  const { fields } = await send(replicaSet, ['records.get', wanted, rowsFields], call);
-  return Object.assign(fields, { rows: rowsIn(wanted.space, fields) });
+  const { fields } = await callReadFunction(replicaSet, ['records.get', wanted, rowsFields], call);
+  return Object.assign(fields, { rows: parseRowsAndRecordDigests(wanted.space, fields) });
 }
 
-/** A node replies to the first requests only, if its time is up. A page that has spent its budget is an error. */
+/**
+ * Reads several pages with one call. A node that runs out of time returns only the first pages. A page that has
+ * spent its budget is returned as an error.
+ */
 export async function getPages(
   replicaSet: ReplicaSet,
-  wanted: readonly Wanted<PageRequest>[],
+  wanted: readonly SpaceRequest<NodePageRequest>[],
   call: ReadCall,
 ): Promise<readonly (PageReply | FilterTooExpensiveError)[]> {
-  // After a rejection, each of several pages is sent again alone.
+  // After a rejection, each of several pages is sent again alone, and only that call is tallied.
   const tally = wanted.length === 1 ? wanted[0]?.tally : undefined;
-  const all = { space: wanted[0]?.space, tally, request: wanted.map(({ request }) => request) };
-  const { fields, answeredBy } = await send(replicaSet, ['records.pages', all, pagesFields], call);
-  return fields.pages.map((page, at) => {
-    const space = wanted[at]?.space;
+  const batch = { space: wanted[0]?.space, tally, request: wanted.map(({ request }) => request) };
+  const { fields, answeredBy } = await callReadFunction(
+    replicaSet,
+    ['records.pages', batch, pagesFields],
+    call,
+  );
+  return fields.pages.map((page, index) => {
+    const space = wanted[index]?.space;
     if (space === undefined) throw new TypeError('A reply with more pages than its request');
-    addWork(wanted[at]?.tally, space, page);
+    tallyExaminedRows(wanted[index]?.tally, space, page);
     if (page.too_expensive != null) return new FilterTooExpensiveError(page.too_expensive);
-    const rows = page.merged === undefined ? rowsIn(space, page) : [];
-    const { positions: ends } = fields;
+    const rows = page.merged === undefined ? parseRowsAndRecordDigests(space, page) : [];
+    const { positions: logEnds } = fields;
     return Object.assign(page, {
       rows,
       answeredBy,
-      position: parsePosition(ends[space.name]),
-      positions: ends,
+      position: parsePosition(logEnds[space.name]),
+      positions: logEnds,
       stamp: fields.stamp,
     });
   });
 }
 
+/** Reads a count, or partial groups if the request has `groups`. */
 export async function getCount(
   replicaSet: ReplicaSet,
-  wanted: Wanted<CountRequest>,
+  wanted: SpaceRequest<CountRequest>,
   call: ReadCall,
 ): Promise<CountReply & GroupsReply> {
-  const { fields, answeredBy } = await send(replicaSet, ['records.count', wanted, countFields], call);
-  addWork(wanted.tally, wanted.space, fields);
+  const { fields, answeredBy } = await callReadFunction(
+    replicaSet,
+    ['records.count', wanted, countFields],
+    call,
+  );
+  tallyExaminedRows(wanted.tally, wanted.space, fields);
   if (fields.too_expensive != null) throw new FilterTooExpensiveError(fields.too_expensive);
   if (fields[wanted.request.groups ? 'groups' : 'count'] === undefined)
     throw new TypeError('A reply without a count');
   return { ...fields, count: fields.count ?? 0, groups: fields.groups ?? [], answeredBy };
 }
 
-function addWork(tally: Tally | undefined, space: Space, work: z.output<typeof workFields>): void {
+function tallyExaminedRows(tally: Tally | undefined, space: Space, work: z.output<typeof workFields>): void {
   tally?.add(space, work.steps ?? (work.too_expensive ? fullBudget : work.examined), work.missing_index);
 }
 
-function freshnessOf({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): Freshness {
+function encodeReadMode({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): Freshness {
   if (bookmark !== null)
     return { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
   if (logs !== undefined) return { consistency, logs: logs.names };
   return hasDigests ? { consistency, digests: true } : { consistency };
 }
 
-async function send<Fields>(
+/**
+ * Calls a stored function, and returns its validated reply and the name of the node. Turns a rejection into an
+ * error.
+ */
+async function callReadFunction<Fields>(
   replicaSet: ReplicaSet,
-  [fn, { space, request, tally }, fields]: readonly [
+  [functionName, { space, request, tally }, fields]: readonly [
     keyof Replies,
     { space: Space | undefined; request: object; tally?: Tally | undefined },
     z.ZodType<Fields>,
@@ -322,18 +371,22 @@ async function send<Fields>(
 ): Promise<{ readonly fields: Fields; readonly answeredBy: string }> {
   let answeredBy = '';
   const onAnsweredBy = (node: string) => (answeredBy = node);
-  const reply = await replicaSet.read(fn, argumentsOf(space, request, freshnessOf(mode)), {
-    target: mode.target,
-    deadlineAt,
-    signal,
-    onAnsweredBy,
-  });
-  if (reply.status === 'ok') return { fields: parseFields(fields, reply, fn), answeredBy };
-  if (space !== undefined) addWork(tally, space, parseFields(workFields, reply, fn));
+  const reply = await replicaSet.read(
+    functionName,
+    buildCallArguments(space, request, encodeReadMode(mode)),
+    {
+      target: mode.target,
+      deadlineAt,
+      signal,
+      onAnsweredBy,
+    },
+  );
+  if (reply.status === 'ok') return { fields: parseReplyFields(fields, reply, functionName), answeredBy };
+  if (space !== undefined) tallyExaminedRows(tally, space, parseReplyFields(workFields, reply, functionName));
   if (reply.code === 'BOOKMARK_UNKNOWN')
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
   if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
   if (reply.code === 'TOO_MANY_EXAMINED') throw new ScanTooLongError(Number(reply['max']));
   if (reply.code === replyTooLarge) throw new BytesExceededError('replyBytes', Number(reply['max']));
-  throw new Error(`${fn} rejected a read: ${reply.code}`);
+  throw new Error(`${functionName} rejected a read: ${reply.code}`);
 }

@@ -1,16 +1,25 @@
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 
-/** Its items are checked when they are used. */
-export const list = z.custom<readonly unknown[]>(Array.isArray);
+/* Schemas and validation that the replies of all stored functions share. */
 
-/** See `Columns` in model/row.ts. */
-export const columns = z.array(z.number()).optional();
+/** Accepts any array. The items are validated later, when they are used. */
+export const listSchema = z.custom<readonly unknown[]>(Array.isArray);
 
-/** @throws TypeError, which has no values of the reply, because it is logged */
-export function parseFields<T>(fields: z.ZodType<T>, reply: Reply, fn: string): T {
-  const { data, error } = fields.safeParse(reply);
+/**
+ * The position of each declared field in the rows of a reply, from 1. Absent if the stored order is the declared
+ * one.
+ */
+export const columnsSchema = z.array(z.number()).optional();
+
+/**
+ * Validates the reply of a stored function.
+ * @throws TypeError that names the first invalid key, but no value, because the error is logged
+ */
+export function parseReplyFields<T>(schema: z.ZodType<T>, reply: Reply, functionName: string): T {
+  const { data, error } = schema.safeParse(reply);
   if (error === undefined) return data;
-  const keys = error.issues[0]?.path.filter((key) => typeof key === 'string');
-  throw new TypeError(`A reply of ${fn} without a valid ${keys?.join('.')}`);
+
+  const invalidPath = error.issues[0]?.path.filter((key) => typeof key === 'string');
+  throw new TypeError(`A reply of ${functionName} without a valid ${invalidPath?.join('.')}`);
 }

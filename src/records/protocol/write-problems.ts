@@ -1,0 +1,220 @@
+import { z } from 'zod';
+import type { InputError } from '../../base/errors.js';
+import { RecordError, recordErrorCodesOf, recordErrorMessages } from '../model/errors.js';
+import { formatId } from '../model/ids.js';
+import { avoiding, camelCase, pascalCase } from '../model/names.js';
+import { privatePermissionsOf, readOf } from '../model/permissions.js';
+import { rulePathOf, type Space } from '../model/space.js';
+import { isComputed, newRowOf, writeRulesOf, type Step, type Write } from '../query/write.js';
+import type { Attempt } from './writes.js';
+
+/*
+ * Describes one problem of a rejected write to the client, without revealing data that the caller may not read. A
+ * write consists of steps, one for each row; it is "computed" if custom code has produced the steps. A node
+ * replays a stored rejection to a retry, so a problem can be about a step that the retry of a computed write does
+ * not have.
+ */
+
+export const writeProblemSchema = z.object({
+  /** The code of a problem with a row consists of its space and a suffix, such as EMPLOYEE_NOT_FOUND. */
+  code: z.string(),
+  /** The field names of a reference or a unique key. A node sends no name, one name or a list. */
+  field: z.preprocess((names) => [names ?? []].flat(), z.array(z.string())),
+  id: z.unknown().optional(),
+  message: z.string().nullish().catch(null),
+  /** The space of a read that cannot be repeated, or the space that refers to a row which a cascade would remove. */
+  space: z.string().default(''),
+  /** The space that refers to a removed row. Empty from older nodes. */
+  referrer: z.string().default(''),
+  /** The index of the rejected step, or of the read whose result has changed. */
+  place: z.number().nullish(),
+});
+
+export type WriteProblem = z.output<typeof writeProblemSchema>;
+
+export type RejectedWrite = Write & Attempt;
+
+/**
+ * Returns the path of a field in the input of a step, such as `input.employees[3].name`. With null, returns the
+ * path of the whole row.
+ */
+export function formatInputPath(
+  { origin, steps, inputAt }: Write,
+  stepIndex: number,
+  field: string | null,
+): string {
+  if (inputAt !== undefined) return inputAt(stepIndex, field);
+
+  const fallbackPath = isComputed(origin) ? origin.name : 'input';
+  const rowPath = steps[stepIndex]?.path ?? fallbackPath;
+  return field === null ? rowPath : `${rowPath}.${field}`;
+}
+
+/** True if the caller may learn the row id and the database message of a problem. */
+const mayReadDetails = (problem: WriteProblem, write: RejectedWrite): boolean =>
+  listPermissionsForDetails(problem, write).every((permission) => write.permissions.has(permission));
+
+function listPermissionsForDetails(problem: WriteProblem, { origin, spaces }: Write): readonly string[] {
+  const { code, field: fieldNames, message } = problem;
+
+  // A conflict on a unique key reveals the id of another row, and that this row has the written values.
+  if (code.endsWith('_EXISTS') && fieldNames.length > 0) {
+    const conflictingSpaces = spaces.filter((space) => code === `${space.names.code}_EXISTS`);
+    return conflictingSpaces.flatMap((space) => {
+      const keyFields = space.fields.filter(({ name }) => fieldNames.includes(name));
+      return [readOf(space.name), ...privatePermissionsOf(keyFields)];
+    });
+  }
+
+  // The message of a trigger can contain any value of the row. Other problems only repeat the client's input.
+  if (!isComputed(origin))
+    return code === 'INVALID_WRITE' ? spaces.flatMap(({ fields }) => privatePermissionsOf(fields)) : [];
+
+  if (code === 'INVALID_WRITE' && message == null) return spaces.map(({ name }) => readOf(name));
+
+  // Custom code can have found the row by any field, so the id can reveal the value of any field.
+  const affectedSpaces = spaces.filter((space) => canConcernSpace(problem, space));
+  return affectedSpaces.flatMap(({ name, fields, referrers }) => {
+    const referringFields = referrers.map(({ field }) => field);
+    return [readOf(name), ...privatePermissionsOf([...fields, ...referringFields])];
+  });
+}
+
+function canConcernSpace({ code, field: fieldNames }: WriteProblem, space: Space): boolean {
+  // The code of a missing reference names the referenced space, so only the field tells the written space.
+  if (fieldNames.length > 0) return space.fields.some(({ name }) => fieldNames.includes(name));
+  return code === 'INVALID_WRITE' || recordErrorCodesOf(space).includes(code);
+}
+
+/** Explains that a format, constraint or trigger has refused a row. The result follows an input path in a message. */
+export function describeInvalidWrite(problem: WriteProblem, write: RejectedWrite): string {
+  if (!mayReadDetails(problem, write)) return 'was refused by the database';
+  if (typeof problem.message === 'string') return `was refused by the database: ${problem.message}`;
+  return `would store an invalid value in row ${formatId(problem.id)}`;
+}
+
+/** The input errors that correspond to the suffixes of problem codes. */
+const conflicts = [
+  { code: 'EXISTS', reason: 'is already taken' },
+  { code: 'NOT_FOUND', reason: 'does not exist' },
+  { code: 'CHANGED', reason: 'has changed in the meantime' },
+  { code: 'IN_USE', reason: 'is still in use' },
+  { code: 'FORBIDDEN', reason: 'is not allowed' },
+  { code: 'OUT_OF_RANGE', reason: 'would leave its limits' },
+] as const;
+
+/** Converts the field names of a problem to their names in GraphQL, where `id` is reserved for the primary key. */
+const listGraphqlFieldNames = ({ field }: WriteProblem): readonly string[] =>
+  field.map((name) => avoiding(camelCase(name), ['id']));
+
+/** Converts a problem to an error that points at the part of the input which has caused it. */
+export function problemToInputError(problem: WriteProblem, write: RejectedWrite): InputError {
+  const stepIndex = problem.place ?? 0;
+  const formatPath = (field: string | null) => formatInputPath(write, stepIndex, field);
+
+  const conflict = conflicts.find(({ code }) => problem.code.endsWith(code));
+  if (conflict === undefined)
+    return { field: formatPath(null), code: 'INVALID', reason: describeInvalidWrite(problem, write) };
+  const { code, reason } = conflict;
+  if (code === 'FORBIDDEN') return { field: formatPath(null), code, reason };
+
+  const step = write.steps[stepIndex];
+  const fallbackName = code === 'CHANGED' ? 'expected' : findKeyInputName(step);
+  const [name = fallbackName, ...otherNames] = listInputNames(problem, step);
+  const isClientIncrement = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
+  return {
+    field: formatPath(isClientIncrement ? `${step.space.incrementName}.${name}` : name),
+    code,
+    reason: otherNames.length > 0 ? `${reason} for this ${otherNames.join(' and ')}` : reason,
+  };
+}
+
+/** True for the field by which a child row refers to its parent. The input of a child lacks that field. */
+const isParentReference = (name: string, step: Step | undefined): boolean =>
+  name === step?.parent?.field.graphqlName;
+
+/** Returns the input field that identifies the row of a step: the first key field of a new row, otherwise `id`. */
+function findKeyInputName(step: Step | undefined): string {
+  if (step === undefined || newRowOf(step) === null) return 'id';
+  const keyNames = step.space.key.map((field) => field.graphqlName);
+  return keyNames.find((name) => !isParentReference(name, step)) ?? 'id';
+}
+
+/** Lists the input fields of a problem. Fields that are preset from the token come last, because clients omit them. */
+function listInputNames(problem: WriteProblem, step: Step | undefined): readonly string[] {
+  const fields = step?.space.fields ?? [];
+  const hasPreset = (name: string) =>
+    fields.some((field) => field.graphqlName === name && field.preset !== null);
+
+  const names = listGraphqlFieldNames(problem).filter((name) => !isParentReference(name, step));
+  const namesWithoutPreset = names.filter((name) => !hasPreset(name));
+  return [...namesWithoutPreset, ...names.filter(hasPreset)];
+}
+
+/** Converts a problem to an error such as "Employee 7 does not exist". Returns a plain Error for an unknown code. */
+export function problemToRecordError(
+  problem: WriteProblem,
+  write: RejectedWrite,
+  errors: readonly InputError[],
+): Error {
+  const { code } = problem;
+  const messageEntry = Object.entries(recordErrorMessages).find(([suffix]) => code.endsWith(suffix));
+  if (messageEntry === undefined) return new Error(`records.write rejected a write: ${code}`);
+  const [suffix, standardMessage] = messageEntry;
+  const isDuplicate = suffix === '_EXISTS';
+
+  // The type is taken from the code, not from the step: a missing reference is about the referenced space.
+  const typeName = pascalCase(code.slice(0, -suffix.length));
+  const id = problem.id != null && mayReadDetails(problem, write) ? formatId(problem.id) : null;
+  const article = isDuplicate ? 'Another' : 'The';
+  const rowName = id === null ? `${article} ${typeName}` : `${typeName} ${id}`;
+
+  const fieldNames = listGraphqlFieldNames(problem);
+  const message =
+    isDuplicate && fieldNames.length > 0 ? `has the same ${fieldNames.join(' and ')}` : standardMessage;
+  const details = describeDetails(suffix, problem, write);
+
+  const { field } = problemToInputError(problem, write);
+  return new RecordError(`${rowName} ${message}${details}`, { code, id, field, errors });
+}
+
+/** Returns the text to append to the message for a code with this suffix. The text can be empty. */
+function describeDetails(suffix: string, problem: WriteProblem, write: RejectedWrite): string {
+  if (suffix === '_IN_USE') return describeReferrer(problem, write);
+
+  const step = write.steps[problem.place ?? 0];
+  if (step === undefined) return '';
+  if (suffix === '_FORBIDDEN') return describeRules(problem, step);
+  if (suffix === '_OUT_OF_RANGE') return describeLimits(problem, step);
+  return '';
+}
+
+/** Names all row-level rules of a step, because the node does not tell which rule the row has failed. */
+function describeRules({ id }: WriteProblem, step: Step): string {
+  // Only an upsert has two lists of rules. A problem without an id is about a new row.
+  const [mainPaths = [], newRowPaths = mainPaths] = writeRulesOf(step);
+  const writePaths = id == null ? newRowPaths : mainPaths;
+  const readPath = rulePathOf(step.space, 'read');
+  const paths = readPath === null ? writePaths : [readPath, ...writePaths];
+  return `: it must match ${paths.join(' and ')}`;
+}
+
+function describeLimits(problem: WriteProblem, step: Step): string {
+  const field = step.space.fields.find(({ name }) => name === problem.field[0]);
+  if (field === undefined) return '';
+
+  const limits: string[] = [];
+  if (field.min !== null) limits.push(`at least ${field.min}`);
+  if (field.max !== null) limits.push(`at most ${field.max}`);
+  if (limits.length === 0) return `: ${field.graphqlName} must fit the type ${field.type}`;
+  return `: ${field.graphqlName} must be ${limits.join(' and ')}`;
+}
+
+/** Names the space whose rows prevent a removal, but only to a caller that may read that space. */
+function describeReferrer({ space, referrer }: WriteProblem, write: RejectedWrite): string {
+  const isCascade = space !== '';
+  const cascadeNote = isCascade ? ', or to a row that would be removed with it' : '';
+  const referringSpace = isCascade ? space : referrer;
+  const mayNameSpace = referringSpace !== '' && write.permissions.has(readOf(referringSpace));
+  return mayNameSpace ? `${cascadeNote}: see ${referringSpace}` : cascadeNote;
+}

@@ -1,0 +1,171 @@
+import { isComputed, newRowOf, type Step, type StepKind, type Write } from '../query/write.js';
+import type { StoredValue } from '../values/stored-value.js';
+
+/*
+ * Encodes the steps of a write (one step changes one row) as an operation of the stored function `records.write`.
+ * A node stores a fingerprint of the request to recognize a retry, and a retry can reach a gateway or a node of
+ * another version. So the encoding of a released kind of write must never change.
+ */
+
+interface EncodedOperation {
+  /** Null for a batch that can write several spaces. */
+  readonly space?: string | null;
+  readonly operation: string;
+  readonly arguments: object;
+  /** Set for child rows, whose `field` refers to the row of the step with the index `place`. */
+  readonly parent?: { readonly place: number; readonly field: string };
+}
+
+export interface EncodedWrite extends EncodedOperation {
+  /** Identifies a retry if the steps can differ between attempts. Null if `arguments` identify the retry. */
+  readonly identity: string | null;
+  /** Tells the node to store the outcome without the written rows. */
+  readonly omits_rows?: true;
+  /**
+   * The operation before presets (values from the caller's token) were filled in. The fingerprint is computed from
+   * this operation, to match that of version 0.5. The node compares the presets separately.
+   */
+  given?: EncodedOperation;
+}
+
+export function encodeWrite(write: Write): EncodedWrite {
+  const { origin, spaces, steps, digest } = write;
+  // Only a batch of an import has a digest.
+  if (digest !== undefined) return { ...encodeClientSteps(write), identity: digest, omits_rows: true };
+  if (!isComputed(origin)) return encodeClientWrite(write);
+
+  // Custom code has computed the steps: a resolver class for one space, or a custom operation for several.
+  const spaceNames = spaces.map(({ name }) => name);
+  if (origin.kind === 'resolver') {
+    const identity = JSON.stringify([origin.name, origin.args]);
+    return { space: spaceNames[0] ?? null, ...encodeBatch(steps.map(encodeStep)), identity };
+  }
+
+  const identity = JSON.stringify([origin.name, [origin.args, spaceNames]]);
+  // A batch without slots records that the custom operation has failed.
+  const batches = origin.hasFailed ? [encodeBatch([])] : encodeStepsInSlots(steps, spaceNames);
+  return { space: null, ...encodeBatch(batches), identity };
+}
+
+/**
+ * Encodes each step as a batch with one slot for each space, in which only the slot of the step's space is filled.
+ * A stored reply names no spaces, and a retry can have other steps. But a reply is nested like its request, so the
+ * slot of a returned row tells its space.
+ */
+function encodeStepsInSlots(steps: readonly Step[], spaceNames: readonly string[]): EncodedOperation[] {
+  return steps.map((step, stepIndex) => {
+    const operation = withParent(encodeStep(step), step, stepIndex);
+    const slots = spaceNames.map((name) => (name === step.space.name ? operation : encodeBatch([])));
+    return encodeBatch(slots);
+  });
+}
+
+function encodeClientWrite(write: Write): EncodedWrite {
+  const encoded: EncodedWrite = Object.assign(encodeClientSteps(write), { identity: null });
+  const hasPresets = write.steps.some((step) => 'given' in step);
+  if (hasPresets) encoded.given = encodeClientSteps({ ...write, steps: write.steps.map(withoutPresets) });
+  return encoded;
+}
+
+const withoutPresets = (step: Step): Step =>
+  'values' in step ? { ...step, values: step.given ?? step.values } : step;
+
+/** Encodes steps that come directly from a client's input: one row, a list of rows, or a sequence of lists. */
+function encodeClientSteps({ origin, steps }: Write): EncodedOperation {
+  if (origin.kind === 'row' && steps[0] !== undefined) return encodeStep(steps[0]);
+  if (origin.kind !== 'sequence') return encodeList(steps, 0);
+
+  const writes: EncodedOperation[] = [];
+  let start = 0;
+  for (const { size } of origin.lists) {
+    writes.push(encodeList(steps.slice(start, start + size), start));
+    start += size;
+  }
+  return { operation: 'sequence', arguments: { writes } };
+}
+
+/** Encodes steps that have the same kind, space and parent as one operation. */
+function encodeList(steps: readonly Step[], firstStepIndex: number): EncodedOperation {
+  const [first] = steps;
+  if (first === undefined) throw new TypeError('A write without steps');
+  const buildOperation = (operation: string, args: object) =>
+    withParent({ space: first.space.name, operation, arguments: args }, first, firstStepIndex);
+
+  if (first.kind === 'add') {
+    const rows = steps.map((step) => withoutTrailingNulls(newRowOf(step) ?? []));
+    return buildOperation('add', { rows });
+  }
+  if (first.kind === 'upsert') {
+    const upserts = steps.filter((step) => step.kind === 'upsert');
+    return buildOperation('upsert', encodeUpserts(upserts));
+  }
+  const items = steps.map((step) => encodeStep(step).arguments);
+  return buildOperation(`${first.kind}_many`, { items });
+}
+
+const argumentEncoders: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
+  add: ({ values }) => ({ rows: [withoutTrailingNulls(values)] }),
+  update: ({ id, changes, increment, expected }) =>
+    increment ? { id, changes, increment, expected } : { id, changes, expected },
+  // Older nodes refuse `expected`, even if it is empty.
+  remove: ({ id, expected }) => (Object.keys(expected).length > 0 ? { id, expected } : { id }),
+  upsert: (step) => encodeUpserts([step]),
+};
+
+const encodeStep = <Kind extends StepKind>(step: Step<Kind>): EncodedOperation => ({
+  space: step.space.name,
+  operation: step.kind,
+  arguments: argumentEncoders[step.kind](step),
+});
+
+/** Consecutive upserts that change the same fields of an existing row in the same way. */
+interface UpsertRun {
+  count: number;
+  /** By field name: true sets the field to its value in the upserted row, false sets the field to null. */
+  readonly changes: Readonly<Record<string, boolean>>;
+}
+
+/** Encodes the rows of upserts, and run-length encodes what they change in existing rows. */
+function encodeUpserts(steps: readonly Step<'upsert'>[]): object {
+  const runs: UpsertRun[] = [];
+  for (const step of steps) {
+    const lastRun = runs.at(-1);
+    if (lastRun !== undefined && continuesRun(step, lastRun)) lastRun.count += 1;
+    else runs.push(createRun(step));
+  }
+
+  return {
+    by: steps[0]?.by.map(({ name }) => name),
+    rows: steps.map(({ values }) => withoutTrailingNulls(values)),
+    items: runs,
+  };
+}
+
+function createRun({ changes }: Step<'upsert'>): UpsertRun {
+  const flags = Object.keys(changes).map((name) => [name, changes[name] !== null] as const);
+  return { count: 1, changes: Object.fromEntries(flags) };
+}
+
+function continuesRun({ changes }: Step<'upsert'>, run: UpsertRun): boolean {
+  const names = Object.keys(changes);
+  if (names.length !== Object.keys(run.changes).length) return false;
+  return names.every((name) => {
+    const hasValue = changes[name] !== null;
+    return run.changes[name] === hasValue;
+  });
+}
+
+/** Shortens a row, so that a node which does not have the newest fields yet still accepts it. */
+const withoutTrailingNulls = (values: readonly StoredValue[]): readonly StoredValue[] =>
+  values.slice(0, values.findLastIndex((value) => value !== null) + 1);
+
+const encodeBatch = (writes: readonly EncodedOperation[]): EncodedOperation => ({
+  operation: 'batch',
+  arguments: { writes },
+});
+
+/** Returns the operation with a reference to the parent of the step, if the step has a parent. */
+function withParent(operation: EncodedOperation, { parent }: Step, stepIndex: number): EncodedOperation {
+  if (parent === undefined) return operation;
+  return { ...operation, parent: { place: stepIndex - parent.distance, field: parent.field.name } };
+}
