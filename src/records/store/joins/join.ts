@@ -7,167 +7,230 @@ import { firstRows, type Read, type ReadKind, type Results, type Selection } fro
 import { groupRows } from '../groups.js';
 import type { TextJudge } from '../text-judge.js';
 import { beginGroups, countBytes, type Operation } from '../operation.js';
-import type { Reach } from './reach.js';
-import { Relation } from './relation.js';
-import { batchRows, Scan, type Batch } from './scan.js';
-import { Search, type Plan, type SearchScope } from './split-list.js';
-import { withForeignCursor } from './substitution.js';
+import type { Reach, RelationOrigin } from './reach.js';
+import { RelationMatches } from './relation.js';
+import { batchRows, BatchScan, type RowBatch } from './scan.js';
+import { reconcileFiltersWithCursors } from './substitution.js';
+import { TwoSidedScan, type PushdownPlan, type TwoSidedScanScope } from './two-sided-scan.js';
 
-/** The rows of all spaces that the gateway reads for one list: docs/filters.md#relations-that-the-gateway-tests. */
-const maxRows = 250_000;
+/** The most rows, of all spaces together, that one join may read: docs/filters.md#relations-that-the-gateway-tests. */
+const maxRowsRead = 250_000;
 
 export interface JoinScope {
+  /** Tells which relations the nodes can evaluate. */
   readonly reach: Reach;
+  /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
-  /** For a read that the nodes can answer alone. */
+  /** Runs a read that the nodes can serve alone. */
   readonly read: <Kind extends ReadKind>(read: Read<Kind>, operation: Operation) => Promise<Results[Kind]>;
   readonly operation: Operation;
   readonly mode: ReadMode;
 }
 
-/** With a combination, a filter has a budget, as it had with its relations. */
+/**
+ * Keeps the budget of examined rows for a filter whose relations were replaced. Simple filters have no budget, but
+ * any filter with `$and` has one, so this adds an empty `$and`.
+ */
 const withBudget = (filter: RowFilter): RowFilter => combined({ $and: filter.$and ?? [] }, { ...filter });
 
-/** Answers one read whose filter or rule has relations that the nodes cannot test. Methods reject like a read. */
+const isPlan = (result: RowBatch | PushdownPlan): result is PushdownPlan => 'parts' in result;
+
+/**
+ * Serves one read whose filter or rule has relations (conditions on rows of another space) that no node can
+ * evaluate, for example because the related rows are on other shards. Methods reject like a read.
+ *
+ * A `TwoSidedScan` returns batches of rows that the gateway has tested. It can end with a plan, which splits the
+ * remaining rows into parts that the nodes can read alone.
+ */
 export class Join {
   readonly #scope: JoinScope;
-  readonly #searchScope: SearchScope;
-  readonly #relations = new Map<Related, Relation>();
-  /** Of the first page of each space. */
+  readonly #scanScope: TwoSidedScanScope;
+  readonly #matchesByRelation = new Map<Related, RelationMatches>();
+  /** The first page that was read of each space, without its rows: the node and the position in the change log. */
   readonly #firstPages = new Map<Space, Results['page']>();
+  /** The average size of a row in the latest page of each space. */
   readonly #bytesPerRow = new Map<Space, number>();
   #rowsRead = 0;
 
   constructor(scope: JoinScope) {
     this.#scope = scope;
-    this.#searchScope = {
+    this.#scanScope = {
       reach: scope.reach,
       judge: scope.judge,
-      readPage: (read) => this.#readPage(read),
-      relationOf: (...link) => this.relationOf(...link),
+      readPage: (read) => this.#readFromNodes(read),
+      getMatches: (space, related, origin) => this.getMatches(space, related, origin),
     };
   }
 
   async page(read: Read<'page'>): Promise<Results['page']> {
-    const rows = await this.#find(read);
-    const error = countBytes(this.#scope.operation, rows.length * (this.#bytesPerRow.get(read.space) ?? 0));
+    const rows = await this.#findRows(read);
+
+    const bytesPerRow = this.#bytesPerRow.get(read.space) ?? 0;
+    const error = countBytes(this.#scope.operation, rows.length * bytesPerRow);
     if (error !== null) throw error;
-    // A subscription from the earliest position misses nothing.
-    return { answeredBy: null, position: null, ...this.#firstPages.get(read.space), rows };
+
+    // The first page has the earliest position, so a subscription that starts there misses no change.
+    const firstPage = this.#firstPages.get(read.space) ?? { answeredBy: null, position: null };
+    return { ...firstPage, rows };
   }
 
   async count(selection: Selection): Promise<number> {
-    const search = this.#search(selection);
-    for (let count = 0; ;) {
-      const next = await search.next();
-      // A count has no cursor, so the nodes begin again.
-      if ('parts' in next) return this.#countParts(next);
-      count += next.rows.length;
-      if (next.isLast) return count;
+    const scan = this.#createScan(selection);
+    let count = 0;
+    while (true) {
+      const result = await scan.next();
+      // A count has no cursor, so the nodes count all rows, including the rows counted so far.
+      if (isPlan(result)) return this.#countByPlan(result);
+      count += result.rows.length;
+      if (result.isLast) return count;
     }
   }
 
+  /** Aggregates the rows in the gateway, unless it turns out that the nodes can do so with a single read. */
   async groups(read: Read<'groups'>): Promise<Results['groups']> {
-    const [search, batchesOf] = [this.#search(read), (plan: Plan) => this.#batchesOfParts(plan)];
-    let whole: Selection | undefined;
-    async function* rows() {
-      for (let isLast = false; !isLast;) {
-        const next = await search.next();
-        isLast = 'parts' in next || next.isLast;
-        if (!('parts' in next)) yield next.rows;
-        else if (next.parts.length === 1) whole = next.readOf(next.parts.flat());
-        else for await (const batch of batchesOf(next)) yield batch.rows;
-      }
-    }
-    const groups = await groupRows(read, rows(), beginGroups(this.#scope.operation));
-    // As for a count, the nodes begin again.
-    if (whole === undefined) return groups;
+    const { operation } = this.#scope;
+    let singleRead: Selection | undefined;
+    const rows = this.#readRowsToGroup(this.#createScan(read), (selection) => {
+      singleRead = selection;
+    });
+    const groups = await groupRows(read, rows, beginGroups(operation));
+    if (singleRead === undefined) return groups;
+
+    // An aggregation has no cursor, so the nodes start over, and the groups so far are dropped.
     return this.#scope.read(
-      { ...read, filter: withBudget(whole.filter), rule: whole.rule },
-      this.#scope.operation,
+      { ...read, filter: withBudget(singleRead.filter), rule: singleRead.rule },
+      operation,
     );
   }
 
-  /** The same object each time, so no value is probed twice. */
-  relationOf(space: Space, related: Related, place: 'filter' | 'rule'): Relation {
+  /**
+   * Returns the collector of the matching join values of a relation. It is cached, so that no value is looked up
+   * twice.
+   */
+  getMatches(space: Space, related: Related, origin: RelationOrigin): RelationMatches {
+    const cached = this.#matchesByRelation.get(related);
+    if (cached !== undefined) return cached;
+
     const { reach, mode } = this.#scope;
-    const relation =
-      this.#relations.get(related) ??
-      new Relation(reach.linkOf(space, related, place), {
-        mode,
-        page: (read) => this.#find(read),
-        batches: (selection) => this.#batches(selection),
-      });
-    this.#relations.set(related, relation);
-    return relation;
+    const matches = new RelationMatches(reach.resolveLink(space, related, origin), {
+      mode,
+      readRows: (read) => this.#findRows(read),
+      readBatches: (selection) => this.#readBatches(selection),
+    });
+    this.#matchesByRelation.set(related, matches);
+    return matches;
   }
 
-  #search(selection: Selection): Search {
-    return new Search(firstRows(selection, batchRows.first), this.#searchScope);
+  #createScan(selection: Selection): TwoSidedScan {
+    return new TwoSidedScan(firstRows(selection, batchRows.first), this.#scanScope);
   }
 
-  /** All matching rows, in any order. A batch can be empty: none takes long. */
-  async *#batches(selection: Selection): AsyncGenerator<Batch, void> {
-    const search = this.#search(selection);
-    for (let isLast = false; !isLast;) {
-      const next = await search.next();
-      isLast = 'parts' in next || next.isLast;
-      yield* 'parts' in next ? this.#batchesOfParts(next) : [next];
+  /**
+   * Yields all matching rows. If the scan finds a plan with only one part, calls `onSingleRead` and stops early
+   * instead.
+   */
+  async *#readRowsToGroup(
+    scan: TwoSidedScan,
+    onSingleRead: (selection: Selection) => void,
+  ): AsyncGenerator<readonly Row[], void> {
+    let result = await scan.next();
+    while (!isPlan(result)) {
+      yield result.rows;
+      if (result.isLast) return;
+      result = await scan.next();
     }
+
+    if (result.parts.length === 1) {
+      onSingleRead(result.buildRead(result.parts.flat()));
+      return;
+    }
+    for await (const batch of this.#readBatchesByPlan(result)) yield batch.rows;
   }
 
-  async *#batchesOfParts({ parts, readOf }: Plan): AsyncGenerator<Batch, void> {
-    for (const [at, part] of parts.entries()) {
-      const read = readOf(part);
-      const limit = parts.length > 1 ? batchRows.max : read.limit;
-      const scan = new Scan({ ...read, limit }, this.#searchScope.readPage);
-      for (let isLast = false; !isLast;) {
+  /** Yields all matching rows, in any order. Each batch takes a limited amount of work, so a batch can be empty. */
+  async *#readBatches(selection: Selection): AsyncGenerator<RowBatch, void> {
+    const scan = this.#createScan(selection);
+    let result = await scan.next();
+    while (!isPlan(result)) {
+      yield result;
+      if (result.isLast) return;
+      result = await scan.next();
+    }
+    yield* this.#readBatchesByPlan(result);
+  }
+
+  async *#readBatchesByPlan({ parts, buildRead }: PushdownPlan): AsyncGenerator<RowBatch, void> {
+    for (const [index, part] of parts.entries()) {
+      const isLastPart = index === parts.length - 1;
+      const read = buildRead(part);
+      const firstBatchSize = parts.length > 1 ? batchRows.max : read.limit;
+      const scan = new BatchScan({ ...read, limit: firstBatchSize }, this.#scanScope.readPage);
+
+      while (true) {
         const batch = await scan.peek(read);
-        scan.pass(batch);
-        ({ isLast } = batch);
-        yield { rows: batch.rows, isLast: isLast && at === parts.length - 1 };
+        scan.advance(batch);
+        yield { rows: batch.rows, isLast: batch.isLast && isLastPart };
+        if (batch.isLast) break;
       }
     }
   }
 
-  async #find(read: Read<'page'>): Promise<readonly Row[]> {
-    if (this.#scope.reach.covers(read)) return (await this.#readPage(read)).rows;
-    const size = Math.min(Math.max(read.limit, batchRows.first), batchRows.max);
-    const search = new Search({ ...read, limit: size }, this.#searchScope);
-    const found: Row[] = [];
-    while (found.length < read.limit) {
-      const [next, limit] = [await search.next(), read.limit - found.length];
-      if ('parts' in next) return [...found, ...(await this.#firstOfParts(next, limit))];
-      found.push(...next.rows.slice(0, limit));
-      if (next.isLast) break;
+  /** Returns the first `read.limit` matching rows, in the order of the read. */
+  async #findRows(read: Read<'page'>): Promise<readonly Row[]> {
+    if (this.#scope.reach.covers(read)) {
+      const page = await this.#readFromNodes(read);
+      return page.rows;
     }
-    return found;
-  }
 
-  /** Each part is read together with the first rows so far, so only the nodes compare keys. */
-  async #firstOfParts({ parts, readOf }: Plan, limit: number): Promise<readonly Row[]> {
-    let rows: readonly Row[] = [];
-    for (const part of parts) ({ rows } = await this.#readPage({ ...readOf(part, rows), limit }));
+    const firstBatchSize = Math.min(Math.max(read.limit, batchRows.first), batchRows.max);
+    const scan = new TwoSidedScan({ ...read, limit: firstBatchSize }, this.#scanScope);
+    const rows: Row[] = [];
+    while (rows.length < read.limit) {
+      const result = await scan.next();
+      const missingCount = read.limit - rows.length;
+      if (isPlan(result)) {
+        const remainingRows = await this.#findRowsByPlan(result, missingCount);
+        return [...rows, ...remainingRows];
+      }
+      rows.push(...result.rows.slice(0, missingCount));
+      if (result.isLast) break;
+    }
     return rows;
   }
 
-  async #countParts({ parts, readOf }: Plan): Promise<number> {
+  /**
+   * Returns the first `limit` rows over all parts. The read of each part also matches the best rows so far, so the
+   * nodes merge the parts, and the gateway never has to compare keys.
+   */
+  async #findRowsByPlan({ parts, buildRead }: PushdownPlan, limit: number): Promise<readonly Row[]> {
+    let bestRows: readonly Row[] = [];
+    for (const part of parts) {
+      const page = await this.#readFromNodes({ ...buildRead(part, bestRows), limit });
+      bestRows = page.rows;
+    }
+    return bestRows;
+  }
+
+  async #countByPlan({ parts, buildRead }: PushdownPlan): Promise<number> {
     const { read, operation } = this.#scope;
     let count = 0;
     for (const part of parts) {
-      const { space, filter, rule, mode } = readOf(part);
+      const { space, filter, rule, mode } = buildRead(part);
       count += await read({ kind: 'count', space, filter: withBudget(filter), rule, mode }, operation);
     }
     return count;
   }
 
-  async #readPage(given: Read<'page'>): Promise<Results['page']> {
-    const read = withForeignCursor(given);
+  /** Reads a page that the nodes can serve alone, and counts its rows against the limit of the join. */
+  async #readFromNodes(requested: Read<'page'>): Promise<Results['page']> {
+    const read = reconcileFiltersWithCursors(requested);
     const { space } = read;
-    if (this.#rowsRead > maxRows) throw new TooManyRelatedRowsError(maxRows);
-    // The rows of a batch are not kept, so they do not count for the response.
+    if (this.#rowsRead > maxRowsRead) throw new TooManyRelatedRowsError(maxRowsRead);
+
+    // Intermediate rows are not kept, so their bytes are counted apart from the size of the response.
     const operation: Operation = { ...this.#scope.operation, bytes: 0 };
     const page = await this.#scope.read({ ...read, filter: withBudget(read.filter) }, operation);
+
     this.#rowsRead += page.rows.length;
     if (page.rows.length > 0) this.#bytesPerRow.set(space, (operation.bytes ?? 0) / page.rows.length);
     if (!this.#firstPages.has(space)) this.#firstPages.set(space, { ...page, rows: [] });

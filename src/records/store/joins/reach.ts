@@ -3,15 +3,27 @@ import { endsOf, everyRow, relationsIn, type Related, type RowFilter } from '../
 import type { Selection } from '../../query/read.js';
 import { sharesBuckets } from '../sharded/bucket-of.js';
 
-/** A relation of a filter, from a row of `space` to the rows of `other` whose `far` equals its `near`. */
-export interface Link {
+/**
+ * A relation in a filter, with its names resolved: a row of `space` matches if a row of `other` has the same join
+ * value.
+ */
+export interface JoinLink {
   readonly space: Space;
+  /** The join field of `space`. */
   readonly near: SpaceField;
+  /** The join field of the related space. */
   readonly far: SpaceField;
+  /** The related space, with the conditions that a related row must match. */
   readonly other: Omit<Selection, 'mode'>;
 }
 
-/** Which relations the nodes can test: those within a shard, and none without the role. */
+/** Where a relation occurs: in the filter of a client, or in a row-level rule. */
+export type RelationOrigin = 'filter' | 'rule';
+
+/**
+ * Decides which relations (conditions on related rows of another space) the nodes can evaluate themselves. A node
+ * sees only the rows of its own shard. In select-only mode (`isPlain`), nodes evaluate no relations at all.
+ */
 export class Reach {
   readonly #spaces: readonly Space[];
   readonly #isPlain: boolean;
@@ -21,33 +33,39 @@ export class Reach {
     this.#isPlain = isPlain;
   }
 
-  /** Inside a rule no other applies, so the filter of its relation takes the place of the rule of the other space. */
-  linkOf(space: Space, related: Related, place: 'filter' | 'rule'): Link {
+  resolveLink(space: Space, related: Related, origin: RelationOrigin): JoinLink {
     const other = findSpace(related.space, this.#spaces);
     const [near, far] = endsOf(space, related, other);
-    const [filter, rule] = place === 'rule' ? [everyRow, related.filter] : [related.filter, related.access];
+
+    // Inside a rule no other rule applies, so the filter of the relation replaces the rule of the related space.
+    const filter = origin === 'rule' ? everyRow : related.filter;
+    const rule = origin === 'rule' ? related.filter : related.access;
     return { space, near, far, other: { space: other, filter, rule } };
   }
 
-  /** True if the nodes can answer the read alone. */
+  /** True if the nodes can evaluate all relations in the filter and the rule of a read. */
   covers({ space, filter, rule = everyRow }: Omit<Selection, 'mode'>): boolean {
     return this.coversFilter(space, filter) && this.coversFilter(space, rule);
   }
 
   coversFilter(space: Space, filter: RowFilter): boolean {
-    return filter === everyRow || relationsIn(filter).every((each) => this.coversRelation(space, each));
+    return filter === everyRow || relationsIn(filter).every((related) => this.coversRelation(space, related));
   }
 
+  /** True if the nodes can evaluate a relation, and all relations that are nested in it. */
   coversRelation(space: Space, related: Related): boolean {
-    const link = this.linkOf(space, related, 'filter');
+    const link = this.resolveLink(space, related, 'filter');
     return this.canFollow(link) && this.covers(link.other);
   }
 
-  /** True if a node finds the related rows, whatever is tested of them: they are in one bucket, or both on the home shard. */
-  canFollow({ space, near, far, other: { space: other } }: Link): boolean {
+  /**
+   * True if a node can look up the related rows of a link. Relations that are nested in the link are not
+   * considered.
+   */
+  canFollow({ space, near, far, other }: JoinLink): boolean {
     if (this.#isPlain) return false;
-    return space.shardingKey === null
-      ? other.shardingKey === null
-      : sharesBuckets([space, near], [other, far]);
+    // All spaces without a sharding key are on the same shard.
+    if (space.shardingKey === null) return other.space.shardingKey === null;
+    return sharesBuckets({ space, field: near }, { space: other.space, field: far });
   }
 }

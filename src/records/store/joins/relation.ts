@@ -8,115 +8,150 @@ import { firstSpellings } from '../../values/collation.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import { linkOf } from '../row-tests.js';
-import type { Link } from './reach.js';
-import { isRefusal, type Batch } from './scan.js';
-import { oneOf, slicesOf } from './substitution.js';
+import type { JoinLink } from './reach.js';
+import { isReadLimitError, type RowBatch } from './scan.js';
+import { buildValuesFilter, splitIntoChunks } from './substitution.js';
 
-/** With more matching rows for each value, a read of one row for each is cheaper than a page for all. */
+/** If probed values have more matching rows each than this, one read per value is cheaper than shared pages. */
 const maxRowsPerValue = 10;
 
-/** Reads the other space, whose filter can have relations too. */
-export interface FarSide {
+/** The rows that a shared page requests for each probed value. A page that is not full settles all of its values. */
+const pageRowsPerValue = 2;
+
+/** Reads rows of the related space. Its filter can have further relations. */
+interface RelatedRowSource {
   readonly mode: ReadMode;
-  readonly page: (read: Read<'page'>) => Promise<readonly Row[]>;
-  readonly batches: (selection: Selection) => AsyncIterator<Batch, void>;
+  readonly readRows: (read: Read<'page'>) => Promise<readonly Row[]>;
+  readonly readBatches: (selection: Selection) => AsyncIterator<RowBatch, void>;
 }
 
+/** Identifies a join value in a map. Values that a node considers equal have the same key. */
+type ValueKey = string | number;
+
 /**
- * What one read knows about a relation: the values of `near` that have a matching row. It learns them from either side, by
- * `list` and by `probe`. Methods reject like a read.
+ * Collects, during one read, the join values for which a relation has a matching row in the related space.
+ * `link.near` is the join field of the filtered space, and `link.far` that of the related space.
+ *
+ * There are two ways to learn the values: listing reads all matching related rows, and probing looks up given
+ * values. Methods reject like a read.
  */
-export class Relation {
-  readonly link: Link;
-  readonly #source: FarSide;
-  readonly #matching = new Map<string | number, StoredValue>();
-  readonly #probed = new Set<string | number>();
-  readonly #firstSpellingOf = firstSpellings();
-  #batches: AsyncIterator<Batch, void> | undefined;
-  #listing: 'open' | 'complete' | 'refused';
+export class RelationMatches {
+  readonly link: JoinLink;
+  readonly #source: RelatedRowSource;
+  readonly #matchingValues = new Map<ValueKey, StoredValue>();
+  readonly #probedKeys = new Set<ValueKey>();
+  readonly #toCanonicalSpelling = firstSpellings();
+  #batches: AsyncIterator<RowBatch, void> | undefined;
+  #listingState: 'incomplete' | 'complete' | 'impossible';
 
-  constructor(link: Link, source: FarSide) {
-    [this.link, this.#source] = [link, source];
-    // A list of values would be compared by the collation of the wrong field.
-    this.#listing = link.near.collation === link.far.collation ? 'open' : 'refused';
+  constructor(link: JoinLink, source: RelatedRowSource) {
+    this.link = link;
+    this.#source = source;
+    // Listed values become a condition on the near field, so that field must compare them as the far field does.
+    this.#listingState = link.near.collation === link.far.collation ? 'incomplete' : 'impossible';
   }
 
-  get canList(): boolean {
-    return this.#listing === 'open';
+  get canListMore(): boolean {
+    return this.#listingState === 'incomplete';
   }
 
-  /** The number of all values that have a matching row. Infinity until they are listed. */
+  /** The number of all values that have a matching row. Infinity until the listing is complete. */
   get size(): number {
-    return this.#listing === 'complete' ? this.#matching.size : Infinity;
+    return this.#listingState === 'complete' ? this.#matchingValues.size : Infinity;
   }
 
-  /** Those that are known to have a matching row. */
+  /** The values that are known so far to have a matching row. */
   get values(): readonly StoredValue[] {
-    return [...this.#matching.values()];
+    return [...this.#matchingValues.values()];
   }
 
-  /** For a value that has been probed. */
-  holdsFor(value: StoredValue): boolean {
-    return value !== null && this.#matching.has(this.#keyOf(value));
+  /** True if the value has a matching related row. The value must have been passed to `probe` before. */
+  hasMatch(value: StoredValue): boolean {
+    return value !== null && this.#matchingValues.has(this.#toKey(value));
   }
 
-  /** Reads one more batch of all matching rows. If that is refused, probes can still be served. */
-  async list(): Promise<void> {
-    if (!this.canList) return;
-    this.#batches ??= this.#source.batches({ ...this.link.other, mode: this.#source.mode });
+  /**
+   * Lists one more batch of matching related rows. If the read exceeds a limit, listing ends, but probing still
+   * works.
+   */
+  async listNextBatch(): Promise<void> {
+    if (!this.canListMore) return;
+
+    this.#batches ??= this.#source.readBatches({ ...this.link.other, mode: this.#source.mode });
     try {
       const { done, value: batch } = await this.#batches.next();
       if (done === true) return;
-      this.#note(batch.rows);
-      if (batch.isLast) this.#listing = 'complete';
+      this.#recordMatches(batch.rows);
+      if (batch.isLast) this.#listingState = 'complete';
     } catch (error) {
-      this.#listing = 'refused';
-      if (!isRefusal(error)) throw error;
+      this.#listingState = 'impossible';
+      if (!isReadLimitError(error)) throw error;
     }
   }
 
-  /** Looks for a matching row for each of these values. */
+  /** Looks for a matching related row for each value whose result is not known yet. */
   async probe(values: readonly StoredValue[]): Promise<void> {
-    if (this.#listing === 'complete') return;
-    const open = new Map<string | number, StoredValue>();
+    if (this.#listingState === 'complete') return;
+
+    const unknownValues = new Map<ValueKey, StoredValue>();
     for (const value of values) {
-      const key = value === null ? null : this.#keyOf(value);
-      if (key !== null && !this.#matching.has(key) && !this.#probed.has(key)) open.set(key, value);
+      if (value === null) continue;
+      const key = this.#toKey(value);
+      const isKnown = this.#matchingValues.has(key) || this.#probedKeys.has(key);
+      if (!isKnown) unknownValues.set(key, value);
     }
-    await Promise.all(slicesOf([...open.values()], maxListLength).map((some) => this.#probeSome(some)));
-    for (const key of open.keys()) this.#probed.add(key);
+
+    const chunks = splitIntoChunks([...unknownValues.values()], maxListLength);
+    await Promise.all(chunks.map((chunk) => this.#probeChunk(chunk)));
+    for (const key of unknownValues.keys()) this.#probedKeys.add(key);
   }
 
-  /** One row is enough for a value, so each page omits the values that the earlier ones have found. */
-  async #probeSome(values: readonly StoredValue[], after: Key | null = null): Promise<unknown> {
-    const [{ far, other }, { mode, page }] = [this.link, this.#source];
-    const order =
-      ordersBy(other.space, far).find(({ fixed }) => fixed.length === 0) ?? keyOrderOf(other.space);
-    const [filter, limit] = [
-      allOf([oneOf(far, values), other.filter]),
-      values.length > 1 ? 2 * values.length : 1,
-    ];
-    const rows = await page({ ...firstRows({ ...other, filter, mode }, limit), order, after });
-    this.#note(rows);
-    const [last, open] = [rows[limit - 1], values.filter((value) => !this.holdsFor(value))];
-    if (last === undefined) return undefined;
-    const hasManyRows = limit > maxRowsPerValue * (values.length - open.length);
-    const next = slicesOf(open, hasManyRows ? 1 : maxListLength);
-    return Promise.all(
-      next.map((some) => this.#probeSome(some, some.length > 1 ? keyOf(last, order) : null)),
-    );
+  /**
+   * Probes values page by page. One row is enough for a value, so each page omits the values that were already
+   * found.
+   */
+  async #probeChunk(values: readonly StoredValue[], after: Key | null = null): Promise<unknown> {
+    const read = this.#buildProbeRead(values, after);
+    const rows = await this.#source.readRows(read);
+    this.#recordMatches(rows);
+
+    const lastRowOfFullPage = rows[read.limit - 1];
+    if (lastRowOfFullPage === undefined) return undefined;
+
+    const remainingValues = values.filter((value) => !this.hasMatch(value));
+    const foundCount = values.length - remainingValues.length;
+    const hasManyRowsPerValue = read.limit > maxRowsPerValue * foundCount;
+    const chunks = splitIntoChunks(remainingValues, hasManyRowsPerValue ? 1 : maxListLength);
+    const probes = chunks.map((chunk) => {
+      // A single value is looked up directly, and needs no cursor.
+      const cursor = chunk.length > 1 ? keyOf(lastRowOfFullPage, read.order) : null;
+      return this.#probeChunk(chunk, cursor);
+    });
+    return Promise.all(probes);
   }
 
-  #note(rows: readonly Row[]): void {
-    for (const row of rows) {
+  #buildProbeRead(values: readonly StoredValue[], after: Key | null): Read<'page'> {
+    const { far, other } = this.link;
+    // Prefer an index that begins with the join field.
+    const joinFieldOrder = ordersBy(other.space, far).find(({ fixed }) => fixed.length === 0);
+    const order = joinFieldOrder ?? keyOrderOf(other.space);
+
+    const filter = allOf([buildValuesFilter(far, values), other.filter]);
+    const selection = { ...other, filter, mode: this.#source.mode };
+    const limit = values.length > 1 ? pageRowsPerValue * values.length : 1;
+    return { ...firstRows(selection, limit), order, after };
+  }
+
+  #recordMatches(relatedRows: readonly Row[]): void {
+    for (const row of relatedRows) {
       const value = linkOf(row, this.link.far);
-      if (value !== null) this.#matching.set(this.#keyOf(value), value);
+      if (value !== null) this.#matchingValues.set(this.#toKey(value), value);
     }
   }
 
-  #keyOf(value: StoredValue): string | number {
+  #toKey(value: StoredValue): ValueKey {
     const { far } = this.link;
     const key = typeof value === 'number' ? value : keyOfValue(value, far);
-    return far.collation === null ? key : this.#firstSpellingOf(String(key));
+    return far.collation === null ? key : this.#toCanonicalSpelling(String(key));
   }
 }

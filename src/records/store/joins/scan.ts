@@ -4,7 +4,7 @@ import type { Row } from '../../model/row.js';
 import { keyOf, type Key } from '../../query/order.js';
 import type { Read, Results, Selection } from '../../query/read.js';
 
-export interface Batch {
+export interface RowBatch {
   readonly rows: readonly Row[];
   /** True if no more rows follow. */
   readonly isLast: boolean;
@@ -12,48 +12,59 @@ export interface Batch {
 
 export type ReadPage = (read: Read<'page'>) => Promise<Results['page']>;
 
-/** Most pages fill from the first batch. The largest is about 200 kB. */
+/** The number of rows in a batch. Most pages are filled by the first batch. The largest batch is about 200 kB. */
 export const batchRows = { first: 100, max: 2_000 } as const;
 
-/** True if the read has met a limit that one of fewer rows can stay within. */
-export const isRefusal = (error: unknown): error is Error =>
+const growthFactor = 4;
+const shrinkFactor = 8;
+
+/** True if a read has failed at a limit, so that a read of fewer rows can still succeed. */
+export const isReadLimitError = (error: unknown): error is Error =>
   [FilterTooExpensiveError, NotAvailableError, BytesExceededError].some((kind) => error instanceof kind);
 
-/** Reads a list in its order, in growing batches. */
-export class Scan {
-  /** The key of the last row that was passed. */
+/** Reads a sorted list in batches. The batches grow as the scan advances, and shrink if a node refuses their size. */
+export class BatchScan {
+  /** The key after which the next batch begins. Null at the beginning of the list. */
   after: Key | null;
-  passed = 0;
+  /** The number of rows that the scan has advanced past. */
+  scannedRows = 0;
   readonly #list: Read<'page'>;
   readonly #readPage: ReadPage;
-  #size: number;
-  #maxSize: number = batchRows.max;
+  #batchSize: number;
+  #maxBatchSize: number = batchRows.max;
 
-  /** The limit of the list is the size of the first batch. */
+  /** `list.limit` is the size of the first batch. */
   constructor(list: Read<'page'>, readPage: ReadPage) {
-    [this.#list, this.#readPage] = [list, readPage];
-    [this.after, this.#size] = [list.after, list.limit];
+    this.#list = list;
+    this.#readPage = readPage;
+    this.after = list.after;
+    this.#batchSize = list.limit;
   }
 
-  /** The next rows of a selection, which can differ from one batch to the next. Rejects like a read. */
-  async peek({ filter, rule }: Pick<Selection, 'filter' | 'rule'>): Promise<Batch> {
-    const limit = this.#size;
+  /**
+   * Reads the next batch without advancing. The filter and the rule can differ between batches. Rejects like a
+   * read.
+   */
+  async peek({ filter, rule }: Pick<Selection, 'filter' | 'rule'>): Promise<RowBatch> {
+    const limit = this.#batchSize;
     try {
       const { rows } = await this.#readPage({ ...this.#list, filter, rule, after: this.after, limit });
       return { rows, isLast: rows.length < limit };
     } catch (error) {
-      const minSize = error instanceof BytesExceededError ? 1 : batchRows.first;
-      if (!isRefusal(error) || limit <= minSize) throw error;
-      this.#size = this.#maxSize = Math.max(minSize, limit >> 3);
+      const minBatchSize = error instanceof BytesExceededError ? 1 : batchRows.first;
+      if (!isReadLimitError(error) || limit <= minBatchSize) throw error;
+
+      this.#maxBatchSize = Math.max(minBatchSize, Math.floor(limit / shrinkFactor));
+      this.#batchSize = this.#maxBatchSize;
       return this.peek({ filter, rule });
     }
   }
 
-  /** Continues after the rows of `peek`. */
-  pass({ rows, isLast }: Batch): void {
-    const last = rows.at(-1);
-    if (last !== undefined && !isLast) this.after = keyOf(last, this.#list.order);
-    this.passed += rows.length;
-    this.#size = Math.min(4 * this.#size, this.#maxSize);
+  /** Moves the scan past a batch that `peek` has returned. */
+  advance({ rows, isLast }: RowBatch): void {
+    const lastRow = rows.at(-1);
+    if (lastRow !== undefined && !isLast) this.after = keyOf(lastRow, this.#list.order);
+    this.scannedRows += rows.length;
+    this.#batchSize = Math.min(growthFactor * this.#batchSize, this.#maxBatchSize);
   }
 }

@@ -15,74 +15,98 @@ import type { Read } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
 
-/* Turns a filter with relations into one that a node can test. */
+/*
+ * Rewrites filters for joins in the gateway. A relation (`$related`) is a condition on related rows of another
+ * space. If a node cannot evaluate a relation, the gateway replaces it by a condition on the values of the join
+ * field.
+ */
 
-/** `isNegated`: the relation is inside an odd number of `not`. */
-export type Replace = (related: Related, place: { readonly isNegated: boolean }) => RowFilter;
+/** Returns the filter that replaces a relation. `isNegated` is true inside an odd number of `$not`. */
+export type RelationReplacer = (related: Related, context: { readonly isNegated: boolean }) => RowFilter;
 
-/** Puts another filter in the place of each relation. Returns `everyRow` or `noRow` where these decide the result. */
+/** Replaces each relation of a filter. Simplifies the result to `everyRow` or `noRow` if the replacements decide it. */
 export function substitute(
   filter: RowFilter,
-  replace: Replace,
+  replace: RelationReplacer,
   { isNegated } = { isNegated: false },
 ): RowFilter {
   if (relationsIn(filter).length === 0) return filter;
+
   const { $and = [], $or, $not, $related = [], ...fields } = filter;
-  const inner = (part: RowFilter) => substitute(part, replace, { isNegated });
-  const parts = [
-    fields,
-    ...$and.map(inner),
-    $or ? anyOf($or.map(inner)) : everyRow,
-    $not ? notOf(substitute($not, replace, { isNegated: !isNegated })) : everyRow,
-    ...$related.map((related) => replace(related, { isNegated })),
-  ];
+  const substituteNested = (nested: RowFilter) => substitute(nested, replace, { isNegated });
+  const parts: RowFilter[] = [fields, ...$and.map(substituteNested)];
+  if ($or) parts.push(anyOf($or.map(substituteNested)));
+  if ($not) {
+    const excluded = substitute($not, replace, { isNegated: !isNegated });
+    parts.push(notOf(excluded));
+  }
+  for (const related of $related) parts.push(replace(related, { isNegated }));
+
   if (parts.includes(noRow)) return noRow;
-  return parts.every((part) => Object.keys(part).length === 0) ? everyRow : allOf(parts);
+  const hasConditions = parts.some((part) => Object.keys(part).length > 0);
+  return hasConditions ? allOf(parts) : everyRow;
 }
-
-/** The combinations and relations of a filter that must all match, each as a filter. */
-export function clausesOf({ $and = [], $or, $not, $related = [] }: RowFilter): readonly RowFilter[] {
-  const own = [
-    ...($or ? [{ $or }] : []),
-    ...($not ? [{ $not }] : []),
-    ...$related.map((one) => ({ $related: [one] })),
-  ];
-  return [...own.map((clause) => combined(clause)), ...$and.flatMap(clausesOf)];
-}
-
-export const slicesOf = <T>(items: readonly T[], size: number): (readonly T[])[] =>
-  Array.from({ length: Math.ceil(items.length / size) }, (_, at) => items.slice(at * size, (at + 1) * size));
-
-/** Matches if the field has one of any number of values. A single one is `eq`, which can tell the shard. */
-export const oneOf = ({ name, type }: SpaceField, values: readonly StoredValue[]): RowFilter =>
-  anyOf(
-    slicesOf(values, type === 'boolean' ? 1 : maxListLength).map((list) => ({
-      [name]: list.length > 1 ? { in: list } : { eq: list[0] ?? null },
-    })),
-  );
 
 /**
- * A node that reads the index of a field with `eq` takes it for granted that the cursor has that value, too. Here the cursor can be
- * older than the condition, so such a condition goes into an `or`, by which a node only finds candidates.
+ * Splits a filter into clauses that must all match: one for each `$or`, `$not` and relation. Other conditions are
+ * omitted.
  */
-export function withForeignCursor(read: Read<'page'>): Read<'page'> {
-  const keys = [read.after, read.before].filter((key) => key !== null);
-  const isForeign = (name: string, eq: unknown): boolean =>
-    eq !== undefined &&
-    read.order.parts.some((field, at) => field.name === name && keys.some((key) => key[at] !== eq));
-  const loosen = (filter: RowFilter): RowFilter =>
-    allOf(
-      Object.entries<Conditions>(filter).flatMap(([name, conditions]) => {
-        if (name === '$and') return (filter.$and ?? []).map(loosen);
-        const part = { [name]: conditions };
-        return isForeign(name, conditions['eq']) ? combined({ $or: [part, part] }) : part;
-      }),
+export function splitIntoClauses({ $and = [], $or, $not, $related = [] }: RowFilter): readonly RowFilter[] {
+  const clauses: RowFilter[] = [];
+  if ($or) clauses.push(combined({ $or }));
+  if ($not) clauses.push(combined({ $not }));
+  for (const related of $related) clauses.push(combined({ $related: [related] }));
+  for (const nested of $and) clauses.push(...splitIntoClauses(nested));
+  return clauses;
+}
+
+export function splitIntoChunks<T>(items: readonly T[], size: number): (readonly T[])[] {
+  const chunks: T[][] = [];
+  for (let start = 0; start < items.length; start += size) chunks.push(items.slice(start, start + size));
+  return chunks;
+}
+
+/** Builds a filter that matches if the field has one of the values, even if they are too many for one `in`. */
+export function buildValuesFilter({ name, type }: SpaceField, values: readonly StoredValue[]): RowFilter {
+  // Boolean fields do not have the operator `in`.
+  const chunkSize = type === 'boolean' ? 1 : maxListLength;
+  const alternatives = splitIntoChunks(values, chunkSize).map((chunk): RowFilter => {
+    if (chunk.length > 1) return { [name]: { in: chunk } };
+    // Unlike `in`, `eq` on a sharding key routes the read to one shard.
+    return { [name]: { eq: chunk[0] ?? null } };
+  });
+  return anyOf(alternatives);
+}
+
+/**
+ * Makes a read safe whose cursor is older than its substituted conditions.
+ *
+ * A node that scans an index for `eq` on a sort field assumes that the cursor has that same value. If the cursor
+ * has another value, the condition is rewritten as `condition OR condition`. That matches the same rows, but the
+ * node uses an `$or` only to find candidates.
+ */
+export function reconcileFiltersWithCursors(read: Read<'page'>): Read<'page'> {
+  const cursors = [read.after, read.before].filter((cursor) => cursor !== null);
+  if (cursors.length === 0) return read;
+
+  const contradictsCursor = (fieldName: string, { eq }: Conditions): boolean => {
+    if (eq === undefined) return false;
+    return read.order.parts.some(
+      (field, index) => field.name === fieldName && cursors.some((cursor) => cursor[index] !== eq),
     );
-  return keys.length === 0
-    ? read
-    : {
-        ...read,
-        filter: loosen(read.filter),
-        rule: read.rule === noRow ? noRow : read.rule && loosen(read.rule),
-      };
+  };
+
+  const rewrite = (filter: RowFilter): RowFilter => {
+    const parts = Object.entries<Conditions>(filter).flatMap(([key, conditions]) => {
+      if (key === '$and') return (filter.$and ?? []).map(rewrite);
+      const part = { [key]: conditions };
+      return contradictsCursor(key, conditions) ? combined({ $or: [part, part] }) : part;
+    });
+    return allOf(parts);
+  };
+
+  const filter = rewrite(read.filter);
+  // `noRow` is recognized by its identity, so it must not be copied.
+  const rule = read.rule === undefined || read.rule === noRow ? read.rule : rewrite(read.rule);
+  return { ...read, filter, rule };
 }

@@ -1,0 +1,227 @@
+import type { Row } from '../../model/row.js';
+import type { Space } from '../../model/space.js';
+import { combined, everyRow, noRow, relationsIn, type Related, type RowFilter } from '../../query/filter.js';
+import type { Read, Selection } from '../../query/read.js';
+import type { StoredValue } from '../../values/stored-value.js';
+import { linkOf, matchRow } from '../row-tests.js';
+import type { TextJudge } from '../text-judge.js';
+import type { Reach, RelationOrigin } from './reach.js';
+import type { RelationMatches } from './relation.js';
+import { BatchScan, isReadLimitError, type ReadPage, type RowBatch } from './scan.js';
+import {
+  buildValuesFilter,
+  splitIntoChunks,
+  splitIntoClauses,
+  substitute,
+  type RelationReplacer,
+} from './substitution.js';
+
+/**
+ * The most join values that replace one relation in a filter. A client may put the same number of values in a
+ * filter.
+ */
+const maxInlinedValues = 1_000;
+
+export interface TwoSidedScanScope {
+  /** Tells which relations the nodes can evaluate. */
+  readonly reach: Reach;
+  /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
+  readonly judge: TextJudge;
+  /** Reads a page that the nodes can serve alone. */
+  readonly readPage: ReadPage;
+  /** Returns the collector of the join values for which a relation has a matching row. */
+  readonly getMatches: (space: Space, related: Related, origin: RelationOrigin) => RelationMatches;
+}
+
+/** A part of the filter or rule that each row must match, and that only the gateway can evaluate. */
+interface GatewayClause {
+  readonly filter: RowFilter;
+  readonly relations: ReadonlyMap<Related, RelationMatches>;
+}
+
+/** The rest of a list as reads that the nodes can serve alone, because join values have replaced the relations. */
+export interface PushdownPlan {
+  /**
+   * The join values for each read. No row belongs to two parts. If a single read is enough, there is one empty
+   * part.
+   */
+  readonly parts: readonly (readonly StoredValue[])[];
+  /** Builds the read of one part. The read also matches `extraRows`, which other parts have returned. */
+  readonly buildRead: (part: readonly StoredValue[], extraRows?: readonly Row[]) => Read<'page'>;
+}
+
+/**
+ * Finds the rows of a list whose filter has relations (conditions on rows of another space) that no node can
+ * evaluate.
+ *
+ * A join is cheapest from the side with fewer rows, but that side is not known in advance. So the scan alternates.
+ * It reads a batch of candidates, the rows that match the other conditions, and tests them by probing for their
+ * related rows. It also lists a batch of all matching rows of each relation. If these listings end before the
+ * candidates do, their join values replace the relations, and the nodes do the rest.
+ */
+export class TwoSidedScan {
+  readonly #list: Read<'page'>;
+  readonly #candidates: BatchScan;
+  readonly #judge: TextJudge;
+  readonly #clauses: readonly GatewayClause[];
+  /** The relations that the nodes cannot evaluate. */
+  readonly #relations: ReadonlyMap<Related, RelationMatches>;
+  /** True once a read of candidates has exceeded a limit of the nodes. */
+  #wasRefused = false;
+
+  /** `list.limit` is the size of the first batch. */
+  constructor(list: Read<'page'>, scope: TwoSidedScanScope) {
+    this.#list = list;
+    this.#candidates = new BatchScan(list, scope.readPage);
+    this.#judge = scope.judge;
+    this.#clauses = [
+      ...findGatewayClauses(list, 'rule', scope),
+      ...findGatewayClauses(list, 'filter', scope),
+    ];
+
+    const relations = this.#clauses.flatMap((clause) => [...clause.relations]);
+    this.#relations = new Map(
+      relations.filter(([related]) => !scope.reach.coversRelation(list.space, related)),
+    );
+  }
+
+  /**
+   * Returns the next batch of matching rows, which can be empty, or a plan for all remaining rows. Rejects like a
+   * read.
+   */
+  async next(): Promise<RowBatch | PushdownPlan> {
+    const readyPlan = this.#planPushdown();
+    if (readyPlan !== null) return readyPlan;
+
+    let batch: RowBatch;
+    try {
+      batch = await this.#candidates.peek(this.#buildNodeFilters());
+    } catch (error) {
+      if (!isReadLimitError(error) || this.#wasRefused) throw error;
+      // Only the join values can narrow this list enough, so list them before the second try.
+      this.#wasRefused = true;
+      while (this.#planPushdown() === null && this.#canListMore()) await this.#listMoreRelatedRows();
+      return this.next();
+    }
+
+    if (!batch.isLast) {
+      await this.#listMoreRelatedRows();
+      // Probing a candidate costs more than listing a related row, so later rounds list two batches.
+      if (this.#candidates.scannedRows > 0) await this.#listMoreRelatedRows();
+      const plan = this.#planPushdown();
+      if (plan !== null) return plan;
+    }
+
+    this.#candidates.advance(batch);
+    let { rows } = batch;
+    for (const clause of this.#clauses) rows = await this.#filterByClause(rows, clause);
+    return { rows, isLast: batch.isLast };
+  }
+
+  #canListMore(): boolean {
+    return [...this.#relations.values()].some((matches) => matches.canListMore);
+  }
+
+  #listMoreRelatedRows(): Promise<unknown> {
+    return Promise.all([...this.#relations.values()].map((matches) => matches.listNextBatch()));
+  }
+
+  /** Probes the relations of a clause for the join values of the rows, and returns the rows that match the clause. */
+  async #filterByClause(rows: readonly Row[], { filter, relations }: GatewayClause): Promise<readonly Row[]> {
+    const probes = [...relations.values()].map((matches) => {
+      const joinValues = rows.map((row) => linkOf(row, matches.link.near));
+      return matches.probe(joinValues);
+    });
+    await Promise.all(probes);
+
+    const { space } = this.#list;
+    const tests = rows.map(async (row) => {
+      const holding = findSatisfiedRelations(row, relations);
+      return matchRow(row, { space, filter, holding }, this.#judge);
+    });
+    const isMatch = await Promise.all(tests);
+    return rows.filter((_, index) => isMatch[index]);
+  }
+
+  /** Returns a plan for the remaining rows, or null if the gateway must go on testing candidates. */
+  #planPushdown(): PushdownPlan | null {
+    const rest = { ...this.#list, after: this.#candidates.after };
+    // A relation whose listing is incomplete has an infinite size.
+    const largeRelations = [...this.#relations].filter(([, matches]) => matches.size > maxInlinedValues);
+    const [largeRelation] = largeRelations;
+    if (largeRelation === undefined)
+      return { parts: [[]], buildRead: () => ({ ...rest, ...this.#buildNodeFilters() }) };
+
+    const [related, matches] = largeRelation;
+    if (largeRelations.length > 1 || !this.#shouldSplitBy(related, matches)) return null;
+
+    const buildRead: PushdownPlan['buildRead'] = (part, extraRows = []) => {
+      const extraValues = extraRows.map((row) => linkOf(row, matches.link.near));
+      const values = [...new Set([...part, ...extraValues])];
+      return { ...rest, ...this.#buildNodeFilters({ related, values }) };
+    };
+    return { parts: splitIntoChunks(matches.values, maxInlinedValues), buildRead };
+  }
+
+  /** True if the values of a large relation should be spread over several reads. */
+  #shouldSplitBy(related: Related, matches: RelationMatches): boolean {
+    // The reads return distinct rows only if every row must satisfy the relation: not inside `$or` or `$not`.
+    const isRequired = this.#clauses.some(({ filter }) => filter.$related?.[0] === related);
+    if (!isRequired) return false;
+    if (this.#wasRefused) return matches.size < Infinity;
+
+    const isClearlySmallerSide = matches.size <= this.#candidates.scannedRows / 2;
+    return isClearlySmallerSide;
+  }
+
+  /**
+   * Builds the filter and the rule for the nodes, with join values in place of relations. `override` gives the
+   * values for one relation. Any other relation with too many values is left out, so the result can match more
+   * rows than the list.
+   */
+  #buildNodeFilters(override?: {
+    readonly related: Related;
+    readonly values: readonly StoredValue[];
+  }): Pick<Selection, 'filter' | 'rule'> {
+    const replace: RelationReplacer = (related, { isNegated }) => {
+      const matches = this.#relations.get(related);
+      if (matches === undefined) return combined({ $related: [related] });
+      if (related === override?.related) return buildValuesFilter(matches.link.near, override.values);
+      if (matches.size <= maxInlinedValues) return buildValuesFilter(matches.link.near, matches.values);
+      // The constant that excludes no candidate.
+      return isNegated ? noRow : everyRow;
+    };
+
+    const { filter, rule } = this.#list;
+    return { filter: substitute(filter, replace), rule: rule && substitute(rule, replace) };
+  }
+}
+
+function findGatewayClauses(
+  list: Read<'page'>,
+  origin: RelationOrigin,
+  { reach, getMatches }: TwoSidedScanScope,
+): readonly GatewayClause[] {
+  const clauses: GatewayClause[] = [];
+  for (const filter of splitIntoClauses(list[origin] ?? everyRow)) {
+    if (reach.coversFilter(list.space, filter)) continue;
+
+    const relations = new Map<Related, RelationMatches>();
+    for (const related of relationsIn(filter))
+      relations.set(related, getMatches(list.space, related, origin));
+    clauses.push({ filter, relations });
+  }
+  return clauses;
+}
+
+/**
+ * Returns the relations for which a row has a matching related row. The join values of the row must have been
+ * probed.
+ */
+function findSatisfiedRelations(row: Row, relations: GatewayClause['relations']): ReadonlySet<Related> {
+  const satisfied = new Set<Related>();
+  relations.forEach((matches, related) => {
+    if (matches.hasMatch(linkOf(row, matches.link.near))) satisfied.add(related);
+  });
+  return satisfied;
+}
