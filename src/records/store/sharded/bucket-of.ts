@@ -6,74 +6,123 @@ import type { Read, Selection } from '../../query/read.js';
 import { idOfStep, newRowOf, type Step } from '../../query/write.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
 
-/** The bucket of a row, from the values of its sharding key as they are sent to the nodes. The same as in catalog/buckets.lua. */
+/*
+ * Computes the bucket of a row, which decides its shard, from the fields of its sharding key. The result must
+ * equal that of catalog/buckets.lua. Buckets are numbered from 1. All rows of spaces without a sharding key are in
+ * the home bucket.
+ */
+
+/**
+ * Computes the bucket for the values of a sharding key. A generated id contains its bucket; any other key is
+ * hashed.
+ */
 export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
-  // A filter can have a negative id, which no bucket has.
+  // A filter can ask for a negative id. No row has such an id, so any valid bucket will do.
   if (isShardedById(key)) return (Math.abs(Number(values[0])) % bucketCount) + 1;
+
   const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
   return bucketOfText(parts.join(''), bucketCount);
 }
 
-/** Null if the space is not sharded, or its id lacks a part of the sharding key. */
-export function bucketOfId({ key, shardingKey }: Space, id: Id, bucketCount: number): number | null {
+/** Returns the bucket for an id. Null if the space is not sharded, or the id lacks a part of the sharding key. */
+export function findBucketForId({ key, shardingKey }: Space, id: Id, bucketCount: number): number | null {
   if (shardingKey === null || !shardingKey.every(({ isKey }) => isKey)) return null;
-  const parts = typeof id === 'object' && id !== null ? id : [id];
-  const values = shardingKey.map(({ name }) => parts[key.findIndex((part) => part.name === name)] ?? null);
+
+  const idParts = typeof id === 'object' && id !== null ? id : [id];
+  const values = shardingKey.map(({ name }) => {
+    const index = key.findIndex((field) => field.name === name);
+    return idParts[index] ?? null;
+  });
   return bucketOf(shardingKey, values, bucketCount);
 }
 
-/** Null if the id lacks the sharding key. */
-export const bucketOfRow = (space: Space, id: Id, bucketCount: number): number | null =>
-  space.shardingKey === null ? homeBucket : bucketOfId(space, id, bucketCount);
+/** Returns the bucket of a row of any space, sharded or not. Null if the id lacks a part of the sharding key. */
+export const findBucketForRow = (space: Space, id: Id, bucketCount: number): number | null =>
+  space.shardingKey === null ? homeBucket : findBucketForId(space, id, bucketCount);
 
-/** The bucket that follows from the step alone. Null if its id is generated, or lacks the sharding key. */
-export function bucketOfStep(step: Step, bucketCount: number): number | null {
-  const [key, row] = [step.space.shardingKey, newRowOf(step)];
-  if (key === null || row === null) return bucketOfRow(step.space, idOfStep(step), bucketCount);
-  const values = key.map(({ index }) => row[index] ?? null);
+/**
+ * Returns the bucket of the row that a step of a write changes. Null if the step does not give the whole sharding
+ * key.
+ */
+export function findBucketForStep(step: Step, bucketCount: number): number | null {
+  const key = step.space.shardingKey;
+  const newRow = newRowOf(step);
+  if (key === null || newRow === null) return findBucketForRow(step.space, idOfStep(step), bucketCount);
+
+  const values = key.map(({ index }) => newRow[index] ?? null);
   return values.includes(null) ? null : bucketOf(key, values, bucketCount);
 }
 
-type End = readonly [Space, SpaceField];
+interface JoinSide {
+  readonly space: Space;
+  readonly field: SpaceField;
+}
 
-const isShardedBy = ([{ shardingKey }, field]: End): boolean =>
+const isShardedByField = ({ space: { shardingKey }, field }: JoinSide): boolean =>
   shardingKey?.length === 1 && shardingKey[0].name === field.name;
 
-/** True if rows of two spaces have the same bucket whenever these fields are equal. */
-export const sharesBuckets = (a: End, b: End): boolean =>
-  isShardedBy(a) && isShardedBy(b) && isShardedById(a[0].shardingKey) === isShardedById(b[0].shardingKey);
+/** True if rows of two spaces have the same bucket whenever the two fields are equal. */
+export function sharesBuckets(a: JoinSide, b: JoinSide): boolean {
+  if (!isShardedByField(a) || !isShardedByField(b)) return false;
+  // A generated id and a hashed key map the same value to different buckets.
+  return isShardedById(a.space.shardingKey) === isShardedById(b.space.shardingKey);
+}
 
-/** Null unless the filter or the rule has `eq` on each field of the sharding key. */
-export function bucketOfSelection(
+/**
+ * Returns the only bucket that can have matching rows. Null unless the filter or the rule has `eq` on each field
+ * of the sharding key.
+ */
+export function findBucketForSelection(
   { space: { shardingKey }, filter, rule }: Selection,
   bucketCount: number,
 ): number | null {
-  const values = shardingKey?.map(({ name }) => (rule?.[name] ?? filter[name])?.['eq']) ?? [];
-  if (shardingKey === null || !values.every(isStoredValue)) return null;
+  if (shardingKey === null) return null;
+
+  const values = shardingKey.map(({ name }) => {
+    const conditions = rule?.[name] ?? filter[name];
+    return conditions?.['eq'];
+  });
+  if (!values.every(isStoredValue)) return null;
   return bucketOf(shardingKey, values, bucketCount);
 }
 
-/** Null if the read needs every shard. */
-export function bucketOfRead(read: Read, bucketCount: number): number | null {
+/** Returns the only bucket that a read needs, or null if the read needs every shard. */
+export function findBucketForRead(read: Read, bucketCount: number): number | null {
   if (read.space.shardingKey === null) return homeBucket;
-  if (read.kind === 'row') return bucketOfId(read.space, read.id, bucketCount);
-  return bucketOfSelection(read, bucketCount);
+  if (read.kind === 'row') return findBucketForId(read.space, read.id, bucketCount);
+  return findBucketForSelection(read, bucketCount);
 }
 
-/** What Lua's `tostring` makes of a field of a tuple. */
+/** Above this magnitude, a double cannot represent every integer. */
+const maxExactInteger = 2 ** 53;
+/** From this magnitude on, Tarantool decodes an integer as 64-bit cdata, which prints with the suffix LL or ULL. */
+const minCdataInteger = 1e14;
+
+/** Formats a value as Lua's `tostring` formats that field of a tuple. Nodes hash this text. */
 export function luaTextOf(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {
   if (type === 'string') return String(value);
   if (type === 'uuid') return String(value).toLowerCase();
+
+  if (typeof value === 'number') {
+    const isExactInteger = Number.isInteger(value) && Math.abs(value) <= maxExactInteger;
+    if (!isExactInteger) return formatLuaFloat(value);
+  }
+
   const number = Number(value);
-  if (typeof value === 'number' && !(Number.isInteger(value) && Math.abs(value) <= 2 ** 53))
-    return floatText(value);
-  // From here on, Tarantool decodes integers as cdata.
-  return Math.abs(number) >= 1e14 ? `${value}${number < 0 ? 'LL' : 'ULL'}` : String(number);
+  const isCdata = Math.abs(number) >= minCdataInteger;
+  if (!isCdata) return String(number);
+  return number < 0 ? `${value}LL` : `${value}ULL`;
 }
 
-/** The format `%.14g`. */
-function floatText(value: number): string {
+/**
+ * Formats a number like `%.14g` in C: 14 significant digits, and outside of [1e-4, 1e14) an exponent of at least
+ * two digits.
+ */
+function formatLuaFloat(value: number): string {
   const rounded = Number(value.toPrecision(14));
-  if (Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e14) return String(rounded);
-  return rounded.toExponential().replace(/(?<=e[+-])\d$/, '0$&');
+  const magnitude = Math.abs(rounded);
+  if (magnitude >= 1e-4 && magnitude < 1e14) return String(rounded);
+
+  const singleExponentDigit = /(?<=e[+-])\d$/;
+  return rounded.toExponential().replace(singleExponentDigit, (digit) => `0${digit}`);
 }

@@ -1,114 +1,159 @@
 import { keyOfId, type Id } from '../../model/ids.js';
 import { idOf, Row } from '../../model/row.js';
 import { findSpace, type Referrer, type Space, type SpaceField } from '../../model/space.js';
-import type { Finding } from '../../protocol/writes.js';
+import type { StepFinding } from '../../protocol/writes.js';
 import { everyRow, withEqual, type RowFilter } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
 import { firstRows, rowById, type Readable } from '../../query/read.js';
 import { idOfStep, newValueOf, type Step } from '../../query/write.js';
-import { bucketOf, bucketOfRow, bucketOfStep, sharesBuckets } from './bucket-of.js';
+import { bucketOf, findBucketForRow, findBucketForStep, sharesBuckets } from './bucket-of.js';
 
 /*
- * Reads from the leaders, just before a write, what its node cannot see. The node rejects the write, never the gateway: only
- * the node knows whether an earlier attempt was applied.
+ * A node cannot check ids and references against rows on other shards. So just before a write, the gateway reads
+ * these rows from the leaders, and sends the results along as "findings", one for each step (the change of one
+ * row).
+ *
+ * The gateway never rejects a write because of a finding: only the node knows whether an earlier attempt was
+ * applied.
  */
 
-interface Search {
+interface LookupScope {
   readonly spaces: readonly Space[];
-  /** Sees every row: uniqueness and references must hold also for hidden ones. */
+  /** Reads without row-level rules, because uniqueness and references must also hold for hidden rows. */
   readonly store: Readable;
-  /** By space: the rows that exist for the caller, where rules hide some. */
+  /** The filter of the rows that the caller can see, by the name of each space with rules. */
   readonly visible: Readonly<Record<string, RowFilter>>;
   readonly bucketCount: number;
 }
 
-const hasIdsWithBucket = ({ shardingKey }: Space): boolean =>
-  shardingKey?.every(({ isKey }) => isKey) ?? true;
+/** True if the space is not sharded, or its primary key contains the whole sharding key. */
+const idDeterminesBucket = ({ shardingKey }: Space): boolean =>
+  shardingKey === null || shardingKey.every(({ isKey }) => isKey);
 
-/** True unless the references between two spaces stay on the home shard. */
-const crossesShards = (space: Space, other: string | null, spaces: readonly Space[]): boolean =>
-  other !== null && (space.shardingKey !== null || findSpace(other, spaces).shardingKey !== null);
+/** True if a reference between two spaces can lead to another shard. All unsharded spaces are on the same shard. */
+const canCrossShards = (space: Space, otherName: string, spaces: readonly Space[]): boolean =>
+  space.shardingKey !== null || findSpace(otherName, spaces).shardingKey !== null;
 
-/** The node finds the rows of a cascade, which are in the bucket of the removed one. */
-function mustAsk(space: Space, { space: name, field }: Referrer, spaces: readonly Space[]): boolean {
-  const other = findSpace(name, spaces);
-  const isCascade = field.onRemove !== 'restrict' && sharesBuckets([other, field], [space, space.key[0]]);
-  return other.renamedTo === null && !isCascade && crossesShards(space, name, spaces);
+/** True if the gateway must look for rows of `referrer` before a row of `space` is removed. */
+function needsReferrerLookup(space: Space, referrer: Referrer, spaces: readonly Space[]): boolean {
+  const referringSpace = findSpace(referrer.space, spaces);
+  const isAliasOfRenamedSpace = referringSpace.renamedTo !== null;
+  if (isAliasOfRenamedSpace) return false;
+
+  // The node finds the rows of a cascade itself, because they are in the bucket of the removed row.
+  const isInSameBucket = sharesBuckets(
+    { space: referringSpace, field: referrer.field },
+    { space, field: space.key[0] },
+  );
+  if (referrer.field.onRemove !== 'restrict' && isInSameBucket) return false;
+
+  return canCrossShards(space, referrer.space, spaces);
 }
 
+/** True if the outcome of a step can depend on rows of other shards. */
 export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): boolean {
-  if (!hasIdsWithBucket(space)) return true;
-  return kind === 'remove'
-    ? space.referrers.some((referrer) => mustAsk(space, referrer, spaces))
-    : space.fields.some(({ references }) => crossesShards(space, references, spaces));
+  if (!idDeterminesBucket(space)) return true;
+  if (kind === 'remove')
+    return space.referrers.some((referrer) => needsReferrerLookup(space, referrer, spaces));
+  return space.fields.some(
+    ({ references }) => references !== null && canCrossShards(space, references, spaces),
+  );
 }
 
-/** One finding for each step. Rejects like a read. */
-export function readFindings(steps: readonly Step[], search: Search): Promise<readonly Finding[]> {
-  const read = async (step: Step): Promise<Finding & { readonly referrer?: string }> => {
-    const { space } = step;
-    const referrers = space.referrers.filter(
-      (referrer) => step.kind === 'remove' && mustAsk(space, referrer, search.spaces),
-    );
-    const [bucket, missing, uses] = await Promise.all([
-      locate(step, search),
-      findMissing(step, search),
-      Promise.all(referrers.map((referrer) => isUsedBy(referrer, { id: idOfStep(step), steps }, search))),
-    ]);
-    const referrer = referrers[uses.indexOf(true)];
-    if (referrer === undefined) return { bucket, missing, is_referenced: false };
-    return { bucket, missing, is_referenced: true, referrer: referrer.space };
-  };
-  return Promise.all(steps.map(read));
+/** Reads one finding for each step. Rejects like a read. */
+export function readFindings(steps: readonly Step[], scope: LookupScope): Promise<readonly StepFinding[]> {
+  return Promise.all(steps.map((step) => readFinding(step, steps, scope)));
 }
 
-async function locate(step: Step, { store, visible, bucketCount }: Search): Promise<number | null> {
+async function readFinding(
+  step: Step,
+  steps: readonly Step[],
+  scope: LookupScope,
+): Promise<StepFinding & { readonly referrer?: string }> {
+  const allReferrers = step.kind === 'remove' ? step.space.referrers : [];
+  const referrers = allReferrers.filter((referrer) =>
+    needsReferrerLookup(step.space, referrer, scope.spaces),
+  );
+  const checkReferrer = (referrer: Referrer) =>
+    hasReferringRow(referrer, { id: idOfStep(step), steps }, scope);
+
+  const [bucket, missing, hasReferringRows] = await Promise.all([
+    findStoredBucket(step, scope),
+    findMissingReferences(step, scope),
+    Promise.all(referrers.map(checkReferrer)),
+  ]);
+
+  const blockingReferrer = referrers.find((_, index) => hasReferringRows[index]);
+  if (blockingReferrer === undefined) return { bucket, missing, is_referenced: false };
+  return { bucket, missing, is_referenced: true, referrer: blockingReferrer.space };
+}
+
+/**
+ * Finds the bucket of the stored row with the id of a step. Null if there is no such row, or the id alone tells
+ * the bucket.
+ */
+async function findStoredBucket(
+  step: Step,
+  { store, visible, bucketCount }: LookupScope,
+): Promise<number | null> {
   const { space } = step;
   const id = idOfStep(step);
-  if (space.shardingKey === null || hasIdsWithBucket(space) || id === null) return null;
+  if (space.shardingKey === null || idDeterminesBucket(space) || id === null) return null;
+
+  // An update or removal finds only visible rows. The id of a new row also conflicts with a hidden row.
   const rule = 'id' in step ? visible[space.name] : undefined;
   const row = await store.read({ ...rowById(space, id, leaderMode), rule });
   if (row === null) return null;
+
   const values = space.shardingKey.map((field) => Row.idPart(row, field));
   return bucketOf(space.shardingKey, values, bucketCount);
 }
 
-async function findMissing(
+/** Returns the names of the fields in which a step writes a reference to a missing or hidden row. */
+async function findMissingReferences(
   step: Step,
-  { spaces, store, visible, bucketCount }: Search,
+  { spaces, store, visible, bucketCount }: LookupScope,
 ): Promise<readonly string[]> {
-  const bucket = bucketOfStep(step, bucketCount);
-  const check = async (field: SpaceField): Promise<readonly string[]> => {
+  const stepBucket = findBucketForStep(step, bucketCount);
+  const isTargetMissing = async (field: SpaceField): Promise<boolean> => {
     const id = newValueOf(step, field);
-    if (field.references === null || id === null) return [];
+    if (field.references === null || id === null) return false;
+
     const target = findSpace(field.references, spaces);
-    // The transaction checks a row of the same bucket.
-    if (bucket !== null && bucket === bucketOfRow(target, id, bucketCount)) return [];
-    return (await store.read({ ...rowById(target, id, leaderMode), rule: visible[target.name] })) === null
-      ? [field.name]
-      : [];
+    // The node checks a reference within the same bucket itself.
+    if (stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount)) return false;
+
+    const row = await store.read({ ...rowById(target, id, leaderMode), rule: visible[target.name] });
+    return row === null;
   };
-  return (await Promise.all(step.space.fields.map(check))).flat();
+
+  const { fields } = step.space;
+  const isMissing = await Promise.all(fields.map(isTargetMissing));
+  return fields.filter((_, index) => isMissing[index]).map(({ name }) => name);
 }
 
-/** The rows of `steps` do not count: the transaction checks them, after their changes. */
-async function isUsedBy(
-  { space: name, field }: Referrer,
+/**
+ * True if a row of `referrer` refers to `id`. Rows that `steps` update or remove do not count: the node checks
+ * them after their changes.
+ */
+async function hasReferringRow(
+  referrer: Referrer,
   { id, steps }: { readonly id: Id; readonly steps: readonly Step[] },
-  { spaces, store }: Search,
+  { spaces, store }: LookupScope,
 ): Promise<boolean> {
-  const space = findSpace(name, spaces);
-  const written = new Set(
-    steps
-      .filter((step) => (step.space.renamedTo ?? step.space.name) === name && 'id' in step)
-      .map((step) => keyOfId(space, idOfStep(step))),
-  );
-  const filter = withEqual(everyRow, field, [id].flat()[0] ?? null);
-  const { rows } = await store.read(
-    firstRows(
-      { space, filter, rule: space.hasRules ? everyRow : undefined, mode: leaderMode },
-      written.size + 1,
-    ),
-  );
-  return rows.some((row) => !written.has(keyOfId(space, idOf(space, row))));
+  const space = findSpace(referrer.space, spaces);
+  const changedIds = new Set<ReturnType<typeof keyOfId>>();
+  for (const step of steps) {
+    const spaceName = step.space.renamedTo ?? step.space.name;
+    if (spaceName === referrer.space && 'id' in step) changedIds.add(keyOfId(space, step.id));
+  }
+
+  const [firstIdPart = null] = [id].flat();
+  const filter = withEqual(everyRow, referrer.field, firstIdPart);
+  // Nodes refuse a read without a rule if the space has rules.
+  const rule = space.hasRules ? everyRow : undefined;
+  // One row more than the write changes is enough to find an unchanged row.
+  const limit = changedIds.size + 1;
+  const { rows } = await store.read(firstRows({ space, filter, rule, mode: leaderMode }, limit));
+  return rows.some((row) => !changedIds.has(keyOfId(space, idOf(space, row))));
 }

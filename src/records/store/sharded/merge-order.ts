@@ -5,72 +5,95 @@ import type { Read } from '../../query/read.js';
 import { compareBytes } from '../../values/collation.js';
 import { isFloat, fieldTypes } from '../../values/field-types.js';
 
+/** The values of the sort fields of one row. */
 type SortKey = readonly unknown[];
 
 type Compare = (a: unknown, b: unknown) => number;
 
-/** Null if only a node knows the order. The versions of ICU in Node.js and in Tarantool differ in a few characters. */
-function comparisonOf({ type, collation }: SpaceField): Compare | null {
+/** Returns the comparison for the values of a field, or null if only a node knows their order. */
+function findComparison({ type, collation }: SpaceField): Compare | null {
+  // The versions of ICU in Node.js and in Tarantool sort a few characters differently.
   if (collation !== null) return null;
   if (type === 'uuid' || type === 'boolean') return (a, b) => compareBytes(String(a), String(b));
   return fieldTypes[type].operators.includes('range') ? fieldTypes[type].compare : null;
 }
 
-/** The order of a scan, as in read/plans.lua and read/sorting.lua. */
+interface SortField {
+  readonly field: SpaceField;
+  /** 1 for ascending, -1 for descending. */
+  readonly sign: number;
+  readonly compare: Compare | null;
+}
+
+/**
+ * Reproduces the order in which nodes return the rows of a page (read/plans.lua and read/sorting.lua), so that the
+ * gateway can merge the pages of several shards.
+ */
 export class MergeOrder {
-  readonly #parts: readonly { field: SpaceField; sign: number; compare: Compare | null }[];
+  readonly #sortFields: readonly SortField[];
 
-  constructor({ order: { parts, thenBy }, descending }: Read<'page'>) {
-    this.#parts = parts.map((field, at) => ({
-      field,
-      sign: descending === (thenBy?.[at - 1]?.isReversed ?? false) ? 1 : -1,
-      compare: comparisonOf(field),
-    }));
-  }
-
-  keyOf(row: Row): SortKey {
-    return this.parseKey(this.#parts.map(({ field }) => Row.raw(row, field)));
-  }
-
-  /** For a key as a node has sent it. */
-  parseKey(values: readonly unknown[] | null): SortKey {
-    return this.#parts.map(({ field }, at): unknown => {
-      const value: unknown = values?.[at] ?? field.default;
-      if (typeof value !== 'bigint') return value;
-      return field.type === 'number' && !field.isExisting && !field.isKey ? Number(value) : String(value);
+  constructor({ order, descending }: Read<'page'>) {
+    this.#sortFields = order.parts.map((field, index) => {
+      // `thenBy` describes the fields after the first. Each can reverse the direction of the page.
+      const isReversed = order.thenBy?.[index - 1]?.isReversed ?? false;
+      const isDescending = isReversed ? !descending : descending;
+      return { field, sign: isDescending ? -1 : 1, compare: findComparison(field) };
     });
   }
 
-  /** The places of the keys, in this order. Null if only a node can compare them. */
-  placesOf(keys: readonly SortKey[]): readonly number[] | null {
-    if (!keys.every((key) => this.#canCompare(key))) return null;
-    return keys.map((_, place) => place).toSorted((a, b) => this.#compare(keys[a] ?? [], keys[b] ?? []));
+  keyOf(row: Row): SortKey {
+    return this.parseKey(this.#sortFields.map(({ field }) => Row.raw(row, field)));
   }
 
-  /** True if `a` comes before `b`; false also if only a node can tell. */
+  /** Converts key values as a node has sent them to comparable values: fills in defaults, and replaces bigints. */
+  parseKey(values: readonly unknown[] | null): SortKey {
+    return this.#sortFields.map(({ field }, index): unknown => {
+      const value: unknown = values?.[index] ?? field.default;
+      if (typeof value !== 'bigint') return value;
+
+      // Any other field can hold exact 64-bit integers, which a JavaScript number would round.
+      const holdsOnlyDoubles = field.type === 'number' && !field.isExisting && !field.isKey;
+      return holdsOnlyDoubles ? Number(value) : String(value);
+    });
+  }
+
+  /** Returns the indexes of the keys in sorted order, or null if only a node can compare the keys. */
+  sortIndexes(keys: readonly SortKey[]): readonly number[] | null {
+    if (!keys.every((key) => this.#canCompare(key))) return null;
+    const indexes = keys.map((_, index) => index);
+    return indexes.toSorted((a, b) => this.#compare(keys[a] ?? [], keys[b] ?? []));
+  }
+
+  /** True if `a` comes before `b`. False if it does not, or if only a node can tell. */
   isKnownBefore(a: SortKey, b: SortKey): boolean {
     return this.#canCompare(a) && this.#canCompare(b) && this.#compare(a, b) < 0;
   }
 
-  /** An existing space can have values of another type, and any space NaN. */
   #canCompare(key: SortKey): boolean {
-    return this.#parts.every(
-      ({ field, compare }, at) =>
-        compare !== null &&
-        (key[at] === null || (!field.isExisting && !isFloat(field.type)) || hasType(key[at], field.type)),
-    );
+    return this.#sortFields.every(({ field, compare }, index) => {
+      if (compare === null) return false;
+      if (key[index] === null) return true;
+
+      // A space that another application has created can hold values of another type, and a float can be NaN.
+      const canBeInvalid = field.isExisting || isFloat(field.type);
+      return !canBeInvalid || hasType(key[index], field.type);
+    });
   }
 
-  /** Nulls are the smallest values. */
   #compare(a: SortKey, b: SortKey): number {
-    let at = 0;
-    for (const { sign, compare } of this.#parts) {
-      const x = a[at];
-      const y = b[at++];
-      if (x === y) continue;
-      const difference = x === null ? -1 : y === null ? 1 : (compare?.(x, y) ?? 0);
+    let index = 0;
+    for (const { sign, compare } of this.#sortFields) {
+      const difference = compareNullsFirst(a[index], b[index], compare);
       if (difference !== 0) return sign * difference;
+      index += 1;
     }
     return 0;
   }
+}
+
+function compareNullsFirst(a: unknown, b: unknown, compare: Compare | null): number {
+  if (a === b) return 0;
+  if (a === null) return -1;
+  if (b === null) return 1;
+  return compare?.(a, b) ?? 0;
 }

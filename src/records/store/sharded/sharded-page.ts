@@ -1,66 +1,121 @@
 import type { Answer } from '../../../shards/scatter.js';
 import type { Shard } from '../../../shards/shards.js';
 import { Row } from '../../model/row.js';
-import { pageRequestOf, type PageReply, type PageRequest } from '../../protocol/reads.js';
+import { pageRequestOf, type PageReply, type NodePageRequest } from '../../protocol/reads.js';
 import { beginning, type Position, type Positions } from '../../query/position.js';
 import type { Read, Results } from '../../query/read.js';
-import { concat, mergePages, type Part, type Run } from '../lists.js';
+import { concat, mergePages, type ListPart, type SortedRun } from '../lists.js';
 import { MergeOrder } from './merge-order.js';
 
-type Ask = (request: PageRequest) => Promise<readonly (Part<'page'> & Answer<PageReply>)[]>;
+/** The reply of one shard to the request for a page. */
+type ShardPage = ListPart<'page'> & Answer<PageReply>;
 
-interface Shards {
-  /** Those that can have matching rows. */
-  readonly ask: Ask;
-  readonly askAll: Ask;
-  /** For a request that needs no rows of the shard. */
-  readonly askOne: (shard: Shard, request: PageRequest) => Promise<PageReply>;
+interface PageSenders {
+  /** Sends a request to the shards that can have matching rows. */
+  readonly sendToMatching: (request: NodePageRequest) => Promise<readonly ShardPage[]>;
+  readonly sendToAll: (request: NodePageRequest) => Promise<readonly ShardPage[]>;
+  /** Sends a request that does not depend on which rows the shard has. */
+  readonly sendToOne: (shard: Shard, request: NodePageRequest) => Promise<PageReply>;
 }
 
-/** A page of a sharded space. */
-export async function readShardedPage(read: Read<'page'>, shards: Shards): Promise<Results['page']> {
-  const [request, order] = [pageRequestOf(read), new MergeOrder(read)];
-  const { budget: _, ...unlimited } = request;
-  const first = await shards.ask(request);
-  const [one, ...others] = first;
-  if (one === undefined) throw new TypeError('A list without a reply');
-  const keyOf = (entry: Run[number]) =>
-    entry instanceof Row ? order.keyOf(entry) : order.parseKey(entry.result.scanned_to);
+/**
+ * Reads a page of a sharded space: reads a page from each shard that can have matching rows, and merges these
+ * pages.
+ */
+export async function readShardedPage(read: Read<'page'>, senders: PageSenders): Promise<Results['page']> {
+  const request = pageRequestOf(read);
+  const { budget: _, ...requestWithoutBudget } = request;
 
-  const merge = async (runs: readonly Run[]): Promise<Run> => {
-    const [entries, keys] = [concat(runs), runs.map((run) => run.map(keyOf))];
-    const sorted = first.some(({ result }) => result.is_collated) ? null : order.placesOf(concat(keys));
-    // Each run has at most one entry that is no row.
-    const limit = read.limit + runs.length;
-    const places = sorted ?? (await shards.askOne(one.shard, { ...unlimited, limit, merge: keys })).merged;
-    if (places === undefined) throw new TypeError('A reply without an order');
-    return places.flatMap((place) => entries[place] ?? []);
+  const pages = await senders.sendToMatching(request);
+  const [firstPage, ...otherPages] = pages;
+  if (firstPage === undefined) throw new TypeError('A list without a reply');
+
+  const mergeOptions: MergeOptions = {
+    order: new MergeOrder(read),
+    isCollated: pages.some(({ result }) => result.is_collated),
+    mergeOnNode: (keysByRun) => {
+      // Besides its rows, each run has at most one marker of a stopped scan.
+      const limit = read.limit + keysByRun.length;
+      return senders.sendToOne(firstPage.shard, { ...requestWithoutBudget, limit, merge: keysByRun });
+    },
   };
-  const position = async () =>
-    one.isWholeShard
-      ? positionsOf(first)
-      : positionsAround(one, await shards.askAll({ ...unlimited, limit: 1 }));
-  const answeredBy = [...new Set(first.map(({ result }) => result.answeredBy))].toSorted().join(', ');
-  return { rows: (await mergePages([one, ...others], read.limit, merge)).rows, answeredBy, position };
+  const { rows } = await mergePages([firstPage, ...otherPages], read.limit, (runs) =>
+    mergeRuns(runs, mergeOptions),
+  );
+
+  // The positions in the change logs are computed on demand: a page of one bucket needs another read for them.
+  const readPositions = async () => {
+    if (firstPage.isWholeShard) return positionsOf(pages);
+    const laterPages = await senders.sendToAll({ ...requestWithoutBudget, limit: 1 });
+    return completePositions(firstPage, laterPages);
+  };
+
+  const nodeNames = new Set(pages.map(({ result }) => result.answeredBy));
+  return { rows, answeredBy: [...nodeNames].toSorted().join(', '), position: readPositions };
 }
 
-type Positioned = Answer<{ readonly position: Position | null }>;
+interface MergeOptions {
+  readonly order: MergeOrder;
+  /** True if the keys are sorted by a collation, which only a node can apply. */
+  readonly isCollated: boolean;
+  readonly mergeOnNode: (keysByRun: NonNullable<NodePageRequest['merge']>) => Promise<PageReply>;
+}
 
-/** Where the change logs ended when a list was begun. Null if a shard does not know it. */
-export function positionsOf(answers: readonly Positioned[]): Positions | null {
-  const positions = new Map<string, Position>(answers.map(({ shard }) => [shard.name, beginning]));
-  // Only the first round counts. Afterwards, a bucket that was read elsewhere can have arrived and changed.
-  for (const { shard, result } of answers.filter(({ isWholeShard }) => isWholeShard)) {
+/**
+ * Merges sorted runs into one. An entry of a run is a row, or a marker of the key at which a shard has stopped its
+ * scan. If the gateway cannot compare the keys, a node sorts them.
+ */
+async function mergeRuns(
+  runs: readonly SortedRun[],
+  { order, isCollated, mergeOnNode }: MergeOptions,
+): Promise<SortedRun> {
+  const getSortKey = (entry: SortedRun[number]) =>
+    entry instanceof Row ? order.keyOf(entry) : order.parseKey(entry.result.scanned_to);
+  const keysByRun = runs.map((run) => run.map(getSortKey));
+
+  let sortedIndexes = isCollated ? null : order.sortIndexes(concat(keysByRun));
+  if (sortedIndexes === null) {
+    const { merged } = await mergeOnNode(keysByRun);
+    if (merged === undefined) throw new TypeError('A reply without an order');
+    sortedIndexes = merged;
+  }
+
+  const entries = concat(runs);
+  return sortedIndexes.flatMap((index) => entries[index] ?? []);
+}
+
+type ReplyWithPosition = Answer<{ readonly position: Position | null }>;
+
+/**
+ * Returns the end of each shard's change log at the start of a read, from where a subscription misses no change.
+ * Returns null if a shard has not reported its position.
+ */
+export function positionsOf(replies: readonly ReplyWithPosition[]): Positions | null {
+  const positions = new Map<string, Position>(replies.map(({ shard }) => [shard.name, beginning]));
+
+  // Only the first round of requests, which asks for whole shards, has safe positions. By a later round,
+  // a bucket that was read on another shard can have arrived and changed.
+  const firstRound = replies.filter(({ isWholeShard }) => isWholeShard);
+  for (const { shard, result } of firstRound) {
     if (result.position === null) return null;
     positions.set(shard.name, result.position);
   }
   return positions;
 }
 
-/** For a list that only one shard has answered. Positions from `later` miss nothing on the shards that its bucket has not reached. */
-export function positionsAround(answer: Positioned, later: readonly Positioned[]): Positions | null {
-  const others = later.map((other) =>
-    other.buckets.intersection(answer.buckets).isEmpty ? other : { ...other, isWholeShard: false },
-  );
-  return positionsOf([...others, { ...answer, isWholeShard: true }]);
+/**
+ * Returns the positions of all shards for a page that was read from a single bucket. The later position of another
+ * shard is safe unless the bucket has moved to that shard. Safe positions are marked as `isWholeShard`, so that
+ * they are used.
+ */
+function completePositions(
+  page: ReplyWithPosition,
+  laterReplies: readonly ReplyWithPosition[],
+): Positions | null {
+  const replies = laterReplies.map((reply) => {
+    const hasBucket = !reply.buckets.intersection(page.buckets).isEmpty;
+    return hasBucket ? { ...reply, isWholeShard: false } : reply;
+  });
+  replies.push({ ...page, isWholeShard: true });
+  return positionsOf(replies);
 }

@@ -6,22 +6,32 @@ import { Scatter, type Answer, type Question } from '../../../shards/scatter.js'
 import type { Shard } from '../../../shards/shards.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import type { Lists } from '../../protocol/reads.js';
+import type { ListCalls } from '../../protocol/reads.js';
 import { everyRow } from '../../query/filter.js';
 import type { Read, Results, Selection } from '../../query/read.js';
-import { assertCanContinue, type Part } from '../lists.js';
+import { assertCanContinue, type ListPart } from '../lists.js';
 import type { Operation } from '../operation.js';
 import { ShardReader, type ListRead } from '../shard-reader.js';
-import { bucketOfId, bucketOfSelection } from './bucket-of.js';
-import { modeOnShard } from './shard-mode.js';
+import { findBucketForId, findBucketForSelection } from './bucket-of.js';
+import { adaptModeToShard } from './shard-mode.js';
 import { readShardedPage } from './sharded-page.js';
 import { assertSameSharding } from './sharding-conflict.js';
 
-interface Options {
+/** Buckets to read, with the shard on which they were last seen, if any. */
+interface BucketLocation {
+  readonly buckets: BucketSet;
+  readonly shard: Shard | null;
+}
+
+/** The replies to one request for a list. Together they cover each requested bucket exactly once. */
+type ShardParts<Kind extends keyof ListCalls> = readonly (ListPart<Kind> &
+  Answer<ListCalls[Kind]['reply']>)[];
+
+interface ShardedReadOptions {
   readonly clock: Clock;
 }
 
-/** Several calls are no snapshot. @throws BadInputError */
+/** Refuses a linearizable read, because calls to several shards are not one snapshot. @throws BadInputError */
 export function assertNotLinearizable({ mode }: Selection): void {
   if (mode.assurance !== 'linearizable') return;
   throw new BadInputError(
@@ -30,109 +40,149 @@ export function assertNotLinearizable({ mode }: Selection): void {
   );
 }
 
-/** What reads need in a cluster with `sharding`. */
+/**
+ * Routes reads in a sharded cluster. Each row belongs to a bucket, and buckets can move between shards during a
+ * read. Spaces without a sharding key are on the home shard. A "list" is a page, a count or an aggregation.
+ */
 export class ShardedReads {
   readonly #router: BucketRouter;
-  readonly #options: Options;
+  readonly #options: ShardedReadOptions;
   readonly #readers = new WeakMap<Shard, ShardReader>();
 
-  constructor(router: BucketRouter, options: Options) {
+  constructor(router: BucketRouter, options: ShardedReadOptions) {
     this.#router = router;
     this.#options = options;
   }
 
-  /** A row of a sharded space. */
-  async find(read: Read<'row'>, operation: Operation): Promise<Row | null> {
-    const [{ space, id, mode }, router] = [read, this.#router];
-    const ask = (question: { shard: Shard; needsLeader: boolean }) =>
-      this.#readerOf(question.shard, space).row(
-        { ...read, mode: modeOnShard(mode, question, router) },
-        operation,
-      );
-    const bucket = bucketOfId(space, id, router.bucketCount);
+  /** Reads a row of a sharded space by its id. Asks all shards if the id does not tell the bucket. */
+  async findRow(read: Read<'row'>, operation: Operation): Promise<Row | null> {
+    const router = this.#router;
+    const readOnShard = (target: { shard: Shard; needsLeader: boolean }) => {
+      const reader = this.#getReader(target.shard, read.space);
+      const mode = adaptModeToShard(read.mode, target, router);
+      return reader.readRow({ ...read, mode }, operation);
+    };
+
+    const bucket = findBucketForId(read.space, read.id, router.bucketCount);
     if (bucket === null) {
-      const answers = await new Scatter(router, operation, ask).all();
-      return answers.find(({ result }) => result.row !== null)?.result.row ?? null;
+      const replies = await new Scatter(router, operation, readOnShard).all();
+      const replyWithRow = replies.find(({ result }) => result.row !== null);
+      return replyWithRow?.result.row ?? null;
     }
+
+    // The router tries again whenever the callback returns undefined.
     return router.retry(operation, async (failures) => {
       const shard = router.map.ownerOf(bucket);
-      const found =
-        shard && (await ask({ shard, needsLeader: failures > 0 }).catch(router.ignoreIfRemoved(shard)));
-      return found && router.map.parse(found.buckets).has(bucket) ? found.row : undefined;
+      if (shard === null) return undefined;
+
+      // A retry goes to the leader, because a lagging follower can be wrong about its buckets.
+      const needsLeader = failures > 0;
+      const result = await readOnShard({ shard, needsLeader }).catch(router.ignoreIfRemoved(shard));
+      if (result === undefined) return undefined;
+
+      const shardHasBucket = router.map.parse(result.buckets).has(bucket);
+      return shardHasBucket ? result.row : undefined;
     });
   }
 
-  /** Makes the function that sends a request to the shards of a list. Its parts cover each of its buckets once. */
-  askerOf<Kind extends keyof Lists>(read: ListRead<Kind>, operation: Operation) {
-    type Parts = readonly (Part<Kind> & Answer<Lists[Kind]['reply']>)[];
-    const router = this.#router;
-    const bucket = bucketOfSelection(read, router.bucketCount);
-    const only =
-      bucket === null
-        ? null
-        : { buckets: BucketSet.range(bucket, bucket), shard: router.map.ownerOf(bucket) };
-    const ask = async (request: Lists[Kind]['request'], last = only): Promise<Parts> => {
-      const scatter = new Scatter(router, operation, this.#callerOf(read, request, operation));
-      const answers = await (last === null ? scatter.all() : scatter.some(last.buckets, last.shard));
-      return answers.map((answer) => {
-        const resume: Part<Kind>['resume'] = async (next) => {
-          assertCanContinue(answer.result, read.mode, operation.deadlineAt - this.#options.clock.now());
-          return ask(next, answer);
+  /** Creates the function that sends a request to all shards that can have rows of a list. */
+  createListSender<Kind extends keyof ListCalls>(
+    read: ListRead<Kind>,
+    operation: Operation,
+  ): (request: ListCalls[Kind]['request']) => Promise<ShardParts<Kind>> {
+    const send = async (
+      request: ListCalls[Kind]['request'],
+      location: BucketLocation | null,
+    ): Promise<ShardParts<Kind>> => {
+      const scatter = new Scatter(this.#router, operation, this.#createShardCall(read, request, operation));
+      const replies =
+        location === null ? await scatter.all() : await scatter.some(location.buckets, location.shard);
+
+      return replies.map((reply) => {
+        // Continues a scan that the node has stopped early, for the buckets of this reply only.
+        const resume: ListPart<Kind>['resume'] = async (nextRequest) => {
+          const timeLeftMs = operation.deadlineAt - this.#options.clock.now();
+          assertCanContinue(reply.result, read.mode, timeLeftMs);
+          return send(nextRequest, reply);
         };
-        return Object.assign(answer, { request, resume });
+        return Object.assign(reply, { request, resume });
       });
     };
-    return ask;
+
+    const firstLocation = this.#locateSingleBucket(read);
+    return (request) => send(request, firstLocation);
   }
 
-  page(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
+  readPage(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
     return readShardedPage(read, {
-      ask: this.askerOf(read, operation),
-      askAll: (request) => this.askerOf({ ...read, filter: everyRow, rule: undefined }, operation)(request),
-      askOne: (shard, request) =>
-        this.#callerOf(read, request, operation)({ shard, buckets: true, needsLeader: false }),
+      sendToMatching: this.createListSender(read, operation),
+      sendToAll: (request) => {
+        const send = this.createListSender({ ...read, filter: everyRow, rule: undefined }, operation);
+        return send(request);
+      },
+      sendToOne: (shard, request) => {
+        const callShard = this.#createShardCall(read, request, operation);
+        return callShard({ shard, buckets: true, needsLeader: false });
+      },
     });
   }
 
-  /** The same read of a list, as the nodes can serve it. */
-  async prepare<T extends Selection>(read: T, operation: Operation): Promise<T> {
-    if (read.space.shardingKey === null) return this.atHome(read, operation);
+  /**
+   * Returns the read of a list with a mode that its shards can serve. Rejects a linearizable list of a sharded
+   * space.
+   */
+  async prepareList<T extends Selection>(read: T, operation: Operation): Promise<T> {
+    if (read.space.shardingKey === null) return this.adaptToHomeShard(read, operation);
     assertNotLinearizable(read);
     return read;
   }
 
-  /** The same read, in the mode of the home shard. */
-  async atHome<T extends Selection>(read: T, operation: Operation): Promise<T> {
+  /**
+   * Returns the read with its mode adapted to the home shard. Waits until the home shard is known, if the mode
+   * depends on it.
+   */
+  async adaptToHomeShard<T extends Selection>(read: T, operation: Operation): Promise<T> {
     if (read.mode.target.kind === 'leader') return read;
+
     const router = this.#router;
     const shard = await router.retry(operation, async () => router.map.ownerOf(homeBucket) ?? undefined);
-    return { ...read, mode: modeOnShard(read.mode, { shard }, router) };
+    return { ...read, mode: adaptModeToShard(read.mode, { shard }, router) };
   }
 
-  #callerOf<Kind extends keyof Lists>(
+  /** Locates the only bucket that can have matching rows. Returns null if all buckets must be read. */
+  #locateSingleBucket(selection: Selection): BucketLocation | null {
+    const bucket = findBucketForSelection(selection, this.#router.bucketCount);
+    if (bucket === null) return null;
+    return { buckets: BucketSet.range(bucket, bucket), shard: this.#router.map.ownerOf(bucket) };
+  }
+
+  /** Creates the function that sends a request to one shard, for some or all of its buckets. */
+  #createShardCall<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
-    request: Lists[Kind]['request'],
+    request: ListCalls[Kind]['request'],
     operation: Operation,
   ) {
-    return (question: Question): Promise<Lists[Kind]['reply']> => {
-      const onShard = { ...read, mode: modeOnShard(read.mode, question, this.#router) };
-      return this.#readerOf(question.shard, read.space).list(
-        onShard,
-        { ...request, buckets: question.buckets },
-        operation,
-      );
+    return (target: Question): Promise<ListCalls[Kind]['reply']> => {
+      const mode = adaptModeToShard(read.mode, target, this.#router);
+      const reader = this.#getReader(target.shard, read.space);
+      return reader.readList({ ...read, mode }, { ...request, buckets: target.buckets }, operation);
     };
   }
 
-  #readerOf(shard: Shard, space: Space): ShardReader {
+  /**
+   * Returns the reader of a shard.
+   * @throws NotAvailableError if the shard distributes the space differently than the gateway
+   */
+  #getReader(shard: Shard, space: Space): ShardReader {
     assertSameSharding(space, shard, this.#router.bucketCount);
-    const reader =
-      this.#readers.get(shard) ??
-      new ShardReader(shard.replicaSet, {
-        clock: this.#options.clock,
-        target: { buckets: true },
-        shardName: () => shard.name,
-      });
+    const cached = this.#readers.get(shard);
+    if (cached !== undefined) return cached;
+
+    const reader = new ShardReader(shard.replicaSet, {
+      clock: this.#options.clock,
+      target: { buckets: true },
+      shardName: () => shard.name,
+    });
     this.#readers.set(shard, reader);
     return reader;
   }

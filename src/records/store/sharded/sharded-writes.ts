@@ -6,9 +6,9 @@ import { isRejected, type Reply } from '../../../tarantool/reply.js';
 import { ReadNotRepeatableError, SeveralShardsError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
-import { repetitionOf } from '../../protocol/reads.js';
+import { encodeRepeatedRead } from '../../protocol/reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
-import { encodeAccess, writeArgumentsOf, type Attempt, type WriteRequest } from '../../protocol/writes.js';
+import { encodeAccess, buildWriteArguments, type Attempt, type WriteRequest } from '../../protocol/writes.js';
 import { leaderMode } from '../../query/read-mode.js';
 import type { Readable, SeenRead } from '../../query/read.js';
 import { isComputed, type Write } from '../../query/write.js';
@@ -16,110 +16,150 @@ import { Join, type JoinScope } from '../joins/join.js';
 import { Reach } from '../joins/reach.js';
 import type { Operation } from '../operation.js';
 import type { TextJudge } from '../text-judge.js';
-import { bucketOfRead, bucketOfRow, bucketOfStep } from './bucket-of.js';
+import { findBucketForRead, findBucketForRow, findBucketForStep } from './bucket-of.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
-import { needsOtherShards, solveRules } from './write-rules.js';
+import { hasCrossShardRules, solveRules } from './write-rules.js';
 
-/** Repeats `draw` until the id is on the shard of the steps and reads so far, or of the earlier ids. */
+/**
+ * Calls `draw` for random ids until an id falls on the shard that the write already uses for its steps, reads or
+ * earlier ids.
+ */
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
 
 type SendOptions = WriteOptions & Pick<Attempt, 'author'>;
 
-interface Source {
+interface ShardedWriteScope {
   readonly spaces: readonly Space[];
+  /** Opens a reader that applies no row-level rules. */
   readonly openUnrestricted: (operation: Operation) => Readable;
   readonly judge: TextJudge;
 }
 
-/** Sends each write to the bucket that stores its outcome, by the rules of write/placement.lua. */
+/**
+ * Routes writes in a sharded cluster, by the rules of write/placement.lua. A write is one transaction, so the rows
+ * of all its steps must be on one shard. Each row belongs to a bucket, and one bucket stores the outcome of the
+ * write for retries. Spaces without a sharding key are in the home bucket.
+ */
 export class ShardedWrites {
-  readonly #buckets: BucketRouter;
-  readonly #source: Source;
+  readonly #router: BucketRouter;
+  readonly #scope: ShardedWriteScope;
   readonly #reach: Reach;
 
-  constructor(buckets: BucketRouter, source: Source) {
-    this.#buckets = buckets;
-    this.#source = source;
-    this.#reach = new Reach(source.spaces, { isPlain: false });
+  constructor(router: BucketRouter, scope: ShardedWriteScope) {
+    this.#router = router;
+    this.#scope = scope;
+    this.#reach = new Reach(scope.spaces, { isPlain: false });
   }
 
-  /** Rejects like `ReplicaSet.write`, like a read, and with SeveralShardsError. */
+  /**
+   * Reads what the writing node cannot see on other shards, and sends the write. Rejects like `ReplicaSet.write`,
+   * like a read, or with SeveralShardsError.
+   */
   async send(request: WriteRequest, write: Write, options: SendOptions): Promise<Reply> {
-    const [{ bucketCount }, { spaces, openUnrestricted }] = [this.#buckets, this.#source];
-    const findings = write.steps.some((step) => needsFindings(step, spaces))
-      ? await readFindings(write.steps, {
-          spaces,
-          bucketCount,
-          visible: write.access?.read ?? {},
-          store: openUnrestricted({ ...options }),
-        })
-      : null;
-    const reads = write.reads?.map((seen) => this.#placeRead(seen));
-    const access =
-      needsOtherShards(write, { spaces, reach: this.#reach }) && (await this.#solveRules(write, options));
-    const placed = { ...request, findings, ...(reads?.[0] && { reads }), ...(access && { access }) };
-    const sendTo = (bucket: number) => this.#call({ ...placed, bucket }, write, options);
-    const first = await sendTo(this.#firstBucket(request, write));
-    const reply = isRejected(first, 'FORWARDED') ? await sendTo(parseRejection(first).bucket) : first;
+    const { spaces } = this.#scope;
+    const needsLookups = write.steps.some((step) => needsFindings(step, spaces));
+    const findings = needsLookups ? await this.#readFindings(write, options) : null;
+    const prepared: WriteRequest = { ...request, findings };
+
+    const { reads = [], access } = write;
+    if (reads.length > 0) prepared.reads = reads.map((read) => this.#encodeReadWithBucket(read));
+    if (access !== undefined && hasCrossShardRules(write, { spaces, reach: this.#reach }))
+      prepared.access = await this.#encodeRulesForOneShard(access, write, options);
+
+    const sendTo = (bucket: number) => this.#sendToBucket({ ...prepared, bucket }, write, options);
+    let reply = await sendTo(this.#chooseFirstBucket(request, write));
+    // FORWARDED names the bucket of the rows, if they are on another shard than the first bucket.
+    if (isRejected(reply, 'FORWARDED')) reply = await sendTo(parseRejection(reply).bucket);
+
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
-    throw this.#severalShards(parseRejection(reply).row_buckets, write);
+    throw this.#createSeveralShardsError(parseRejection(reply).row_buckets, write);
   }
 
-  async #solveRules({ access, steps }: Write, options: WriteOptions) {
-    const { spaces, openUnrestricted, judge } = this.#source;
-    const reach = this.#reach;
-    const read: JoinScope['read'] = (wanted, operation) => openUnrestricted(operation).read(wanted);
-    const join = new Join({ reach, judge, read, operation: { ...options }, mode: leaderMode });
-    const store = openUnrestricted({ ...options });
-    return access && encodeAccess(await solveRules(access, steps, { spaces, reach, join, store }));
-  }
-
-  /** `buckets` has those of the steps, then those of the reads. */
-  #severalShards(buckets: readonly (number | null)[], { origin, steps, reads = [] }: Write): Error {
-    const groups = this.#group(reads.length > 0 ? buckets.slice(0, steps.length) : buckets);
-    const [, [foreign = 0] = []] = this.#group(buckets);
-    const seen = groups.length > 1 ? undefined : reads[foreign - steps.length];
-    return seen === undefined
-      ? new SeveralShardsError(groups, { isList: origin.kind === 'list' })
-      : new ReadNotRepeatableError({ reason: 'shard', space: seen.read.space.name, max: 0 });
-  }
-
-  #placeRead(seen: SeenRead) {
-    const [repetition, bucket] = [repetitionOf(seen), bucketOfRead(seen.read, this.#buckets.bucketCount)];
-    if (bucket === null) return repetition;
-    const buckets = seen.read.space.shardingKey === null ? {} : { buckets: String(bucket) };
-    return Object.assign(repetition, { bucket }, { request: { ...repetition.request, ...buckets } });
-  }
-
+  /** Creates the id drawer for a write that is still being built: `steps` and `reads` can grow between its calls. */
   createIdDrawer({ spaces, steps, reads = [] }: Pick<Write, 'spaces' | 'steps' | 'reads'>): IdDrawer {
-    const { bucketCount, map } = this.#buckets;
-    let wanted = spaces.some(({ shardingKey }) => shardingKey === null) ? homeBucket : null;
+    const { bucketCount } = this.#router;
+    const hasUnshardedSpace = spaces.some(({ shardingKey }) => shardingKey === null);
+    let targetBucket = hasUnshardedSpace ? homeBucket : null;
+
     return (space, draw) => {
-      const known = [
-        ...steps.map((step) => bucketOfStep(step, bucketCount)),
-        ...reads.map(({ read }) => bucketOfRead(read, bucketCount)),
-      ];
-      wanted = known.find((each) => each !== null) ?? wanted;
+      const stepBuckets = steps.map((step) => findBucketForStep(step, bucketCount));
+      const readBuckets = reads.map(({ read }) => findBucketForRead(read, bucketCount));
+      const usedBucket = [...stepBuckets, ...readBuckets].find((bucket) => bucket !== null);
+      if (usedBucket !== undefined) targetBucket = usedBucket;
+
       while (true) {
         const id = draw();
-        const bucket = space.shardingKey === null ? null : bucketOfRow(space, id, bucketCount);
-        if (bucket === null || bucket === (wanted ??= bucket)) return id;
-        if (map.ownerOf(bucket) !== null && map.ownerOf(bucket) === map.ownerOf(wanted)) return id;
+        const bucket = space.shardingKey === null ? null : findBucketForRow(space, id, bucketCount);
+        // Any id will do if ids do not decide the bucket.
+        if (bucket === null) return id;
+
+        targetBucket ??= bucket;
+        if (this.#areOnSameShard(bucket, targetBucket)) return id;
       }
     };
   }
 
-  /** The same for every attempt. Computed steps can differ. */
-  #firstBucket({ request_id: key }: WriteRequest, { origin, spaces, steps: [first] }: Write): number {
-    const { bucketCount } = this.#buckets;
-    if (spaces.every(({ shardingKey }) => shardingKey === null)) return homeBucket;
-    const given = isComputed(origin) || first === undefined ? null : bucketOfStep(first, bucketCount);
-    return given ?? bucketOfText(key, bucketCount);
+  #areOnSameShard(bucket: number, otherBucket: number): boolean {
+    if (bucket === otherBucket) return true;
+    const shard = this.#router.map.ownerOf(bucket);
+    return shard !== null && shard === this.#router.map.ownerOf(otherBucket);
   }
 
-  /** WRONG_BUCKET does not settle an earlier attempt: its outcome can have left with the bucket. */
-  async #call(
+  /** Looks up the rows and references of the steps on other shards. */
+  #readFindings({ steps, access }: Write, options: SendOptions) {
+    return readFindings(steps, {
+      spaces: this.#scope.spaces,
+      bucketCount: this.#router.bucketCount,
+      visible: access?.read ?? {},
+      store: this.#scope.openUnrestricted({ ...options }),
+    });
+  }
+
+  /** Encodes the row-level rules of a write, after replacing their relations to other shards by values. */
+  async #encodeRulesForOneShard(
+    access: NonNullable<Write['access']>,
+    { steps }: Write,
+    options: WriteOptions,
+  ) {
+    const { spaces, openUnrestricted, judge } = this.#scope;
+    const reach = this.#reach;
+    const read: JoinScope['read'] = (requested, operation) => openUnrestricted(operation).read(requested);
+    const join = new Join({ reach, judge, read, operation: { ...options }, mode: leaderMode });
+    const store = openUnrestricted({ ...options });
+
+    const localRules = await solveRules(access, steps, { spaces, reach, join, store });
+    return encodeAccess(localRules);
+  }
+
+  /** Encodes a read that the node repeats in a serializable write. Adds its bucket, if the read is limited to one. */
+  #encodeReadWithBucket(seen: SeenRead) {
+    const encoded = encodeRepeatedRead(seen);
+    const bucket = findBucketForRead(seen.read, this.#router.bucketCount);
+    if (bucket === null) return encoded;
+
+    const isSharded = seen.read.space.shardingKey !== null;
+    const request = isSharded ? { ...encoded.request, buckets: String(bucket) } : encoded.request;
+    return Object.assign(encoded, { bucket, request });
+  }
+
+  /** Chooses a bucket that is the same for every attempt, so that a retry finds the stored outcome. */
+  #chooseFirstBucket({ request_id: idempotencyKey }: WriteRequest, { origin, spaces, steps }: Write): number {
+    const { bucketCount } = this.#router;
+    if (spaces.every(({ shardingKey }) => shardingKey === null)) return homeBucket;
+
+    // Steps that custom code has computed can differ between attempts.
+    const stableStep = isComputed(origin) ? undefined : steps[0];
+    const stepBucket = stableStep && findBucketForStep(stableStep, bucketCount);
+    return stepBucket ?? bucketOfText(idempotencyKey, bucketCount);
+  }
+
+  /**
+   * Sends a write to the shard that has its bucket, and follows the bucket if it moves. Failed attempts are
+   * collected across shards: WRONG_BUCKET does not prove that an earlier attempt was not applied, because its
+   * outcome can have moved with the bucket.
+   */
+  async #sendToBucket(
     request: WriteRequest & { readonly bucket: number },
     write: Write,
     options: SendOptions,
@@ -127,26 +167,51 @@ export class ShardedWrites {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
-      return await this.#buckets.withBucket(request.bucket, options, (shard) => {
-        for (const space of write.spaces) assertSameSharding(space, shard, this.#buckets.bucketCount);
-        return shard.replicaSet.write('records.write', writeArgumentsOf(write, request, options.author), {
-          ...options,
-          onRetried,
-        });
+      return await this.#router.withBucket(request.bucket, options, (shard) => {
+        for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);
+        const args = buildWriteArguments(write, request, options.author);
+        return shard.replicaSet.write('records.write', args, { ...options, onRetried });
       });
     } catch (error) {
       throw unknownOutcomeOf(attempts, error) ?? error;
     }
   }
 
-  /** The places of the rows by shard; by bucket if the map does not show why the node has refused them. */
-  #group(given: readonly (number | null)[]): readonly (readonly number[])[] {
-    // A row without a bucket can join any other.
-    const buckets = given.map((bucket) => Number(bucket ?? given.find((other) => other !== null)));
-    const shards = buckets.map((bucket) => this.#buckets.map.ownerOf(bucket) ?? bucket);
-    const owners = new Set(shards).size > 1 ? shards : buckets;
-    return [...new Set(owners)].map((owner) =>
-      owners.flatMap((each, place) => (each === owner ? place : [])),
-    );
+  /**
+   * Explains a rejection with SEVERAL_SHARDS. `buckets` has the bucket of each step, followed by the bucket of
+   * each read.
+   */
+  #createSeveralShardsError(
+    buckets: readonly (number | null)[],
+    { origin, steps, reads = [] }: Write,
+  ): Error {
+    const stepBuckets = reads.length > 0 ? buckets.slice(0, steps.length) : buckets;
+    const stepGroups = this.#groupIndexesByShard(stepBuckets);
+
+    if (stepGroups.length <= 1) {
+      // The steps are on one shard, so the cause is the first read on a second shard.
+      const secondShardIndexes = this.#groupIndexesByShard(buckets)[1];
+      const foreignIndex = secondShardIndexes?.[0] ?? 0;
+      const foreignRead = reads[foreignIndex - steps.length]?.read;
+      if (foreignRead !== undefined)
+        return new ReadNotRepeatableError({ reason: 'shard', space: foreignRead.space.name, max: 0 });
+    }
+    return new SeveralShardsError(stepGroups, { isList: origin.kind === 'list' });
+  }
+
+  /**
+   * Groups the indexes of a list of buckets by shard. If the gateway's map, which can be stale, has all buckets on
+   * one shard, groups them by bucket instead.
+   */
+  #groupIndexesByShard(rowBuckets: readonly (number | null)[]): readonly (readonly number[])[] {
+    // A row without a bucket can be stored together with any other row.
+    const firstKnownBucket = rowBuckets.find((bucket) => bucket !== null);
+    const buckets = rowBuckets.map((bucket) => Number(bucket ?? firstKnownBucket));
+    const shards = buckets.map((bucket) => this.#router.map.ownerOf(bucket) ?? bucket);
+
+    const groupKeys = new Set(shards).size > 1 ? shards : buckets;
+    const distinctKeys = [...new Set(groupKeys)];
+    const indexes = [...groupKeys.keys()];
+    return distinctKeys.map((key) => indexes.filter((index) => groupKeys[index] === key));
   }
 }

@@ -4,38 +4,53 @@ import type { Shard } from '../../../shards/shards.js';
 import type { BucketStatus } from '../../../tarantool/node-status.js';
 import { isShardedById, type Space, type SpaceField } from '../../model/space.js';
 
-/* A gateway whose config.yaml spreads a space differently than that of the nodes would look for its rows on the wrong shards. */
+/*
+ * Detects that the gateway and the nodes disagree on the sharding key of a space, or on the number of buckets.
+ * Such a gateway would look for rows on the wrong shards.
+ */
 
 export const sameConfigAdvice =
   'use the same config.yaml for nodes and gateway, and restart the nodes before the gateways';
 
 const noKey = 'no sharding_key';
 
-/** The same text as in sharding/shard.lua. */
-const describeKey = ({ shardingKey: key }: Space, nameOf: (field: SpaceField) => string): string =>
-  key === null
-    ? noKey
-    : `sharding_key [${key.map(nameOf).join(', ')}]${isShardedById(key) ? ' (a generated id)' : ''}`;
-
-/** Null if the keys are equal, by present or former names, or the nodes have no declaration. */
-export function findKeyConflict(space: Space, { keys }: BucketStatus): string | null {
-  if (keys === undefined || space.renamedTo !== null) return null;
-  const own = describeKey(space, ({ name }) => name);
-  const [ofNodes = noKey, ...others] = keys.flatMap((key) => (key.space === space.name ? key.text : []));
-  const isSame =
-    own === ofNodes ||
-    others.includes(own) ||
-    describeKey(space, (field) => field.renamedFrom ?? field.name) === ofNodes;
-  return isSame ? null : `${space.name} has ${ofNodes} on the nodes, but ${own} in CLUSTER_CONFIG`;
+/**
+ * Describes the sharding key of a space. The text is compared with that of sharding/shard.lua, so the formats must
+ * match.
+ */
+function describeKey({ shardingKey }: Space, getName: (field: SpaceField) => string): string {
+  if (shardingKey === null) return noKey;
+  const names = shardingKey.map(getName).join(', ');
+  const note = isShardedById(shardingKey) ? ' (a generated id)' : '';
+  return `sharding_key [${names}]${note}`;
 }
 
 /**
- * If only one side has a key, the nodes refuse the request themselves: their status can be older than a new space.
- * @throws NotAvailableError if this shard computes other buckets for the rows of the space
+ * Returns a message if the nodes report another sharding key for the space. Returns null if the keys are equal by
+ * their current or former field names, or if the nodes report no keys at all.
  */
+export function findKeyConflict(space: Space, { keys }: BucketStatus): string | null {
+  const isAliasOfRenamedSpace = space.renamedTo !== null;
+  if (keys === undefined || isAliasOfRenamedSpace) return null;
+
+  const reportedKeys = keys.filter((key) => key.space === space.name).map((key) => key.text);
+  const [nodeKey = noKey, ...alternativeNodeKeys] = reportedKeys;
+  const gatewayKey = describeKey(space, ({ name }) => name);
+  if (gatewayKey === nodeKey || alternativeNodeKeys.includes(gatewayKey)) return null;
+
+  const formerGatewayKey = describeKey(space, (field) => field.renamedFrom ?? field.name);
+  if (formerGatewayKey === nodeKey) return null;
+  return `${space.name} has ${nodeKey} on the nodes, but ${gatewayKey} in CLUSTER_CONFIG`;
+}
+
+/** @throws NotAvailableError if the shard computes other buckets for the rows of the space than the gateway does */
 export function assertSameSharding(space: Space, { replicaSet }: Shard, bucketCount: number): void {
   const status = bucketStatusOf(replicaSet.view);
-  if (space.shardingKey === null || status?.keys?.some((key) => key.space === space.name) !== true) return;
+  // If only one side has a key, the nodes refuse the request themselves. The gateway cannot decide that case,
+  // because the polled status can be older than a new space.
+  const nodesHaveKey = status?.keys?.some((key) => key.space === space.name) === true;
+  if (space.shardingKey === null || !nodesHaveKey) return;
+
   const conflict =
     status.count === bucketCount
       ? findKeyConflict(space, status)

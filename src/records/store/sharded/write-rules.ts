@@ -1,4 +1,5 @@
 import { RuleTooExpensiveError } from '../../model/errors.js';
+import type { Id } from '../../model/ids.js';
 import type { Row } from '../../model/row.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import {
@@ -15,171 +16,241 @@ import { firstRows, rowById, type Readable } from '../../query/read.js';
 import { newValueOf, type Step, type Write } from '../../query/write.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import type { Join } from '../joins/join.js';
-import type { Link, Reach } from '../joins/reach.js';
-import { oneOf, substitute } from '../joins/substitution.js';
+import type { JoinLink, Reach } from '../joins/reach.js';
+import type { RelationMatches } from '../joins/relation.js';
+import { buildValuesFilter, substitute } from '../joins/substitution.js';
 import { linkOf } from '../row-tests.js';
 
 /*
- * The rules of a write, with relations that lead to other shards. Just before the write, the gateway tests each for the rows that
- * the node will test, and sends the values of these rows in its place. A row with another value has changed since, and does not
- * match, also inside `not`. As with findings.ts, only the node rejects the write.
+ * Rewrites the row-level rules of a write so that one shard can evaluate them. A rule can have a relation, such as
+ * "the customer of the order is active", whose related rows are on another shard. Just before the write, the
+ * gateway evaluates the relation for the rows that the node will test, and replaces it by their join values:
+ * "customer_id is 3 or 7".
+ *
+ * A row with any other join value has changed in the meantime, and fails the rule, even inside `not`. The gateway
+ * never rejects the write itself: only the node knows whether an earlier attempt was applied.
  */
 
-type Access = NonNullable<Write['access']>;
+/** The read rules by space name, and the write rules of each step (the change of one row). */
+type WriteRules = NonNullable<Write['access']>;
 
-interface Scope {
+interface RuleScope {
   readonly spaces: readonly Space[];
+  /** Tells which relations a node can evaluate itself. */
   readonly reach: Reach;
+  /** Evaluates relations in the gateway. */
   readonly join: Join;
-  /** Sees every row. */
+  /** Reads without row-level rules. */
   readonly store: Readable;
 }
 
-/** The rows of a relation within the shard whose own relations lead to other shards. Each can add a value to the request. */
-const maxRowsBetween = 2_000;
+/**
+ * The limit of intermediate rows: related rows on the writing shard whose own relations lead to other shards. Each
+ * such row can add a value to the request.
+ */
+const maxIntermediateRows = 2_000;
 
-const rulesOf = ({ read, write }: Access, steps: readonly Step[], spaces: readonly Space[]) => [
-  ...Object.entries(read).map(([name, rule]) => ({ space: findSpace(name, spaces), rule })),
-  ...steps.flatMap(({ space }, at) => (write[at] ?? []).map((rule) => ({ space, rule }))),
-];
-
-export const needsOtherShards = (
+/** True if a rule of the write has a relation that the writing node cannot evaluate. */
+export function hasCrossShardRules(
   { access, steps }: Write,
-  { spaces, reach }: Pick<Scope, 'spaces' | 'reach'>,
-): boolean =>
-  access !== undefined &&
-  rulesOf(access, steps, spaces).some(({ space, rule }) => !reach.coversFilter(space, rule));
+  { spaces, reach }: Pick<RuleScope, 'spaces' | 'reach'>,
+): boolean {
+  if (access === undefined) return false;
 
-/** The same rules, as one shard can test them. Rejects like a read, and with RuleTooExpensiveError. */
-export async function solveRules(access: Access, steps: readonly Step[], scope: Scope): Promise<Access> {
-  const solver = new Solver(steps, scope);
-  const solve = (space: Space, rule: RowFilter) =>
-    solver.solve(space, rule, () => solver.storedRowsOf(space));
-  const read = Object.entries(access.read).map(
-    async ([name, rule]) => [name, await solve(findSpace(name, scope.spaces), rule)] as const,
-  );
-  const write = steps.map(({ space }, at) =>
-    Promise.all((access.write[at] ?? []).map((rule) => solve(space, rule))),
-  );
-  const [visible, writable] = await Promise.all([Promise.all(read), Promise.all(write)]);
-  return { read: Object.fromEntries(visible), write: writable };
+  for (const [spaceName, rule] of Object.entries(access.read)) {
+    if (!reach.coversFilter(findSpace(spaceName, spaces), rule)) return true;
+  }
+  return steps.some(({ space }, index) => {
+    const stepRules = access.write[index] ?? [];
+    return stepRules.some((rule) => !reach.coversFilter(space, rule));
+  });
 }
 
-/** Two filters for a relation: all rows that match `atLeast` have it, and all that have it match `atMost`. */
+/**
+ * Returns the rules with join values in place of relations to other shards. Rejects like a read, or with
+ * RuleTooExpensiveError.
+ */
+export async function solveRules(
+  rules: WriteRules,
+  steps: readonly Step[],
+  scope: RuleScope,
+): Promise<WriteRules> {
+  const rewriter = new RuleRewriter(steps, scope);
+  const pendingReadRules = Object.entries(rules.read).map(async ([spaceName, rule]) => {
+    const localRule = await rewriter.rewrite(findSpace(spaceName, scope.spaces), rule);
+    return [spaceName, localRule] as const;
+  });
+  const pendingWriteRules = steps.map(({ space }, index) => {
+    const stepRules = rules.write[index] ?? [];
+    return Promise.all(stepRules.map((rule) => rewriter.rewrite(space, rule)));
+  });
+
+  const [readRules, writeRules] = await Promise.all([
+    Promise.all(pendingReadRules),
+    Promise.all(pendingWriteRules),
+  ]);
+  return { read: Object.fromEntries(readRules), write: writeRules };
+}
+
+/**
+ * Two approximations of a condition that one shard can evaluate. They differ for join values that were not looked
+ * up.
+ */
 interface Bounds {
-  readonly atLeast: RowFilter;
-  readonly atMost: RowFilter;
+  /** Matches only the rows that are known to satisfy the condition. */
+  readonly certain: RowFilter;
+  /** Matches all rows except those that are known to fail the condition. */
+  readonly possible: RowFilter;
 }
 
-type StoredRows = () => Promise<readonly Row[]>;
+/**
+ * Loads the stored rows on which the node will evaluate a condition. Called only if the condition leads to another
+ * shard.
+ */
+type LoadRows = () => Promise<readonly Row[]>;
 
-class Solver {
+class RuleRewriter {
   readonly #steps: readonly Step[];
-  readonly #scope: Scope;
-  readonly #bounds = new Map<Related, Promise<Bounds>>();
-  readonly #stored = new Map<Space, Promise<readonly Row[]>>();
+  readonly #scope: RuleScope;
+  readonly #boundsByRelation = new Map<Related, Promise<Bounds>>();
+  readonly #affectedRows = new Map<Space, Promise<readonly Row[]>>();
 
-  constructor(steps: readonly Step[], scope: Scope) {
-    [this.#steps, this.#scope] = [steps, scope];
+  constructor(steps: readonly Step[], scope: RuleScope) {
+    this.#steps = steps;
+    this.#scope = scope;
   }
 
-  async solve(space: Space, rule: RowFilter, stored: StoredRows): Promise<RowFilter> {
-    return (await this.#boundsOfRule(space, rule, stored)).atLeast;
+  /** Returns a filter that one shard can evaluate, and that matches only rows which are known to satisfy the rule. */
+  async rewrite(space: Space, rule: RowFilter): Promise<RowFilter> {
+    const bounds = await this.#approximateFilter(space, rule, () => this.#loadAffectedRows(space));
+    return bounds.certain;
   }
 
-  /** Those that the steps change or refer to. */
-  storedRowsOf(space: Space): Promise<readonly Row[]> {
-    const rows =
-      this.#stored.get(space) ??
-      Promise.all(this.#steps.flatMap((step) => this.#readFor(step, space))).then((found) =>
-        found.filter((row) => row !== null),
-      );
-    this.#stored.set(space, rows);
+  async #approximateFilter(space: Space, filter: RowFilter, loadRows: LoadRows): Promise<Bounds> {
+    const pendingEntries = relationsIn(filter).map(async (related) => {
+      const bounds =
+        this.#boundsByRelation.get(related) ?? this.#approximateRelation(space, related, loadRows);
+      this.#boundsByRelation.set(related, bounds);
+      return [related, await bounds] as const;
+    });
+    const relationBounds = new Map(await Promise.all(pendingEntries));
+
+    // Negation swaps the bounds: `not X` is certain where X is not even possible.
+    const substituteBound = (bound: keyof Bounds, boundInsideNot: keyof Bounds) =>
+      substitute(filter, (related, { isNegated }) => {
+        const bounds = relationBounds.get(related);
+        if (bounds === undefined) throw new TypeError('A relation that was not solved');
+        return isNegated ? bounds[boundInsideNot] : bounds[bound];
+      });
+    return {
+      certain: substituteBound('certain', 'possible'),
+      possible: substituteBound('possible', 'certain'),
+    };
+  }
+
+  #approximateRelation(space: Space, related: Related, loadRows: LoadRows): Promise<Bounds> {
+    const matches = this.#scope.join.getMatches(space, related, 'rule');
+    if (this.#scope.reach.canFollow(matches.link))
+      return this.#approximateLocalRelation(related, matches.link, loadRows);
+    return this.#approximateRemoteRelation(space, matches, loadRows);
+  }
+
+  /** Keeps a relation that stays within the shard, and rewrites only the relations that are nested in its filter. */
+  async #approximateLocalRelation(related: Related, link: JoinLink, loadRows: LoadRows): Promise<Bounds> {
+    let intermediateRows: Promise<readonly Row[]> | undefined;
+    const loadIntermediateRows = () => {
+      intermediateRows ??= this.#readIntermediateRows(link, loadRows);
+      return intermediateRows;
+    };
+    const nested = await this.#approximateFilter(link.other.space, related.filter, loadIntermediateRows);
+
+    const buildRelation = (filter: RowFilter) => combined({ $related: [{ ...related, filter }] });
+    return { certain: buildRelation(nested.certain), possible: buildRelation(nested.possible) };
+  }
+
+  /** Looks up the related rows on other shards, and replaces the relation by conditions on the join field. */
+  async #approximateRemoteRelation(
+    space: Space,
+    matches: RelationMatches,
+    loadRows: LoadRows,
+  ): Promise<Bounds> {
+    const joinField = matches.link.near;
+    const values = this.#collectJoinValues(space, joinField, await loadRows());
+    await matches.probe(values);
+
+    const matchingValues = values.filter((value) => matches.hasMatch(value));
+    const failingValues = values.filter((value) => !matches.hasMatch(value));
+    // Null relates to no row. A new row has null in place of an id that is not generated yet.
+    const hasNull = { [joinField.name]: { is_null: true } };
+    const knownToFail = anyOf([buildValuesFilter(joinField, failingValues), hasNull]);
+    return { certain: buildValuesFilter(joinField, matchingValues), possible: notOf(knownToFail) };
+  }
+
+  /** Returns the distinct values, except null, that a field has in the stored rows or gets from the steps. */
+  #collectJoinValues(space: Space, field: SpaceField, rows: readonly Row[]): readonly StoredValue[] {
+    const values = new Set(rows.map((row) => linkOf(row, field)));
+    for (const step of this.#steps) {
+      if (isSameSpace(step.space, space)) values.add(newValueOf(step, field));
+    }
+    values.delete(null);
+    return [...values];
+  }
+
+  /** Reads, once for each space, the stored rows that the steps change or refer to. */
+  #loadAffectedRows(space: Space): Promise<readonly Row[]> {
+    const cached = this.#affectedRows.get(space);
+    if (cached !== undefined) return cached;
+
+    const lookups = this.#steps.flatMap((step) => this.#lookUpAffectedRows(step, space));
+    const rows = Promise.all(lookups).then((results) => results.filter((row) => row !== null));
+    this.#affectedRows.set(space, rows);
     return rows;
   }
 
-  #readFor(step: Step, space: Space): readonly Promise<Row | null>[] {
-    const { store } = this.#scope;
-    const references = step.space.fields.filter(
-      ({ references: name }) => name === (space.renamedTo ?? space.name),
+  /** Starts a read for each row of `space` that one step changes or refers to. */
+  #lookUpAffectedRows(step: Step, space: Space): readonly Promise<Row | null>[] {
+    const writesSpace = isSameSpace(step.space, space);
+    const referenceFields = step.space.fields.filter(
+      ({ references }) => references === getCurrentName(space),
     );
-    const isOwn = isSame(step.space, space);
-    const ids = [
-      ...references.map((field) => newValueOf(step, field)),
-      isOwn && 'id' in step ? step.id : null,
-    ];
-    const byId = ids.filter((id) => id !== null).map((id) => store.read(rowById(space, id, leaderMode)));
-    if (!isOwn || step.kind !== 'upsert') return byId;
-    const key = step.by.map((field) => [field.name, { eq: newValueOf(step, field) }] as const);
-    if (key.some(([, { eq }]) => eq === null)) return byId;
-    return [...byId, this.#readRows(space, Object.fromEntries(key), 1).then(([row]) => row ?? null)];
+    const ids: Id[] = referenceFields.map((field) => newValueOf(step, field));
+    if (writesSpace && 'id' in step) ids.push(step.id);
+
+    const { store } = this.#scope;
+    const lookups = ids.filter((id) => id !== null).map((id) => store.read(rowById(space, id, leaderMode)));
+    if (!writesSpace || step.kind !== 'upsert') return lookups;
+
+    // An upsert finds its row by a unique key. A key with a null finds no row.
+    if (step.by.some((field) => newValueOf(step, field) === null)) return lookups;
+    const keyConditions = step.by.map((field) => [field.name, { eq: newValueOf(step, field) }] as const);
+    const rowsWithKey = this.#readRows(space, Object.fromEntries(keyConditions), 1);
+    lookups.push(rowsWithKey.then(([row]) => row ?? null));
+    return lookups;
+  }
+
+  /**
+   * Reads the related rows of a link: the rows whose field `far` equals the field `near` of a loaded or written
+   * row.
+   */
+  async #readIntermediateRows(
+    { space, near, far, other }: JoinLink,
+    loadRows: LoadRows,
+  ): Promise<readonly Row[]> {
+    const values = this.#collectJoinValues(space, near, await loadRows());
+    const rows = await this.#readRows(other.space, buildValuesFilter(far, values), maxIntermediateRows + 1);
+    if (rows.length > maxIntermediateRows) throw new RuleTooExpensiveError(maxIntermediateRows);
+    return rows;
   }
 
   async #readRows(space: Space, filter: RowFilter, limit: number): Promise<readonly Row[]> {
+    // Nodes refuse a read without a rule if the space has rules.
     const rule = space.hasRules ? everyRow : undefined;
-    return (await this.#scope.store.read(firstRows({ space, filter, rule, mode: leaderMode }, limit))).rows;
-  }
-
-  async #boundsOfRule(space: Space, rule: RowFilter, stored: StoredRows): Promise<Bounds> {
-    const solving = relationsIn(rule).map(async (related) => {
-      const bounds = this.#bounds.get(related) ?? this.#boundsOf(space, related, stored);
-      this.#bounds.set(related, bounds);
-      return [related, await bounds] as const;
-    });
-    const solved = new Map(await Promise.all(solving));
-    const withBound = (plain: keyof Bounds, negated: keyof Bounds) =>
-      substitute(rule, (related, { isNegated }) => {
-        const bounds = solved.get(related);
-        if (bounds === undefined) throw new TypeError('A relation that was not solved');
-        return bounds[isNegated ? negated : plain];
-      });
-    return { atLeast: withBound('atLeast', 'atMost'), atMost: withBound('atMost', 'atLeast') };
-  }
-
-  async #boundsOf(space: Space, related: Related, stored: StoredRows): Promise<Bounds> {
-    const { reach, join } = this.#scope;
-    const withFilter = (filter: RowFilter) => combined({ $related: [{ ...related, filter }] });
-    const relation = join.relationOf(space, related, 'rule');
-    const { link } = relation;
-    if (reach.canFollow(link)) {
-      let between: Promise<readonly Row[]> | undefined;
-      const inner = await this.#boundsOfRule(
-        link.other.space,
-        related.filter,
-        () => (between ??= this.#readBetween(link, stored)),
-      );
-      return { atLeast: withFilter(inner.atLeast), atMost: withFilter(inner.atMost) };
-    }
-    const values = this.#valuesOf(space, link.near, await stored());
-    await relation.probe(values);
-    const holding = oneOf(
-      link.near,
-      values.filter((value) => relation.holdsFor(value)),
-    );
-    const failing = oneOf(
-      link.near,
-      values.filter((value) => !relation.holdsFor(value)),
-    );
-    // Null relates to nothing, and a new row has it in place of a generated id.
-    return { atLeast: holding, atMost: notOf(anyOf([failing, { [link.near.name]: { is_null: true } }])) };
-  }
-
-  async #readBetween({ space, near, far, other }: Link, stored: StoredRows): Promise<readonly Row[]> {
-    const filter = oneOf(far, this.#valuesOf(space, near, await stored()));
-    const rows = await this.#readRows(other.space, filter, maxRowsBetween + 1);
-    if (rows.length > maxRowsBetween) throw new RuleTooExpensiveError(maxRowsBetween);
-    return rows;
-  }
-
-  /** Before and after the steps. */
-  #valuesOf(space: Space, field: SpaceField, rows: readonly Row[]): readonly StoredValue[] {
-    const written = this.#steps
-      .filter((step) => isSame(step.space, space))
-      .map((step) => newValueOf(step, field));
-    return [...new Set([...rows.map((row) => linkOf(row, field)), ...written])].filter(
-      (value) => value !== null,
-    );
+    const page = await this.#scope.store.read(firstRows({ space, filter, rule, mode: leaderMode }, limit));
+    return page.rows;
   }
 }
 
-const isSame = (a: Space, b: Space): boolean => (a.renamedTo ?? a.name) === (b.renamedTo ?? b.name);
+/** Returns the declared name of a space, also for the alias that keeps the former name of a renamed space. */
+const getCurrentName = (space: Space): string => space.renamedTo ?? space.name;
+
+const isSameSpace = (a: Space, b: Space): boolean => getCurrentName(a) === getCurrentName(b);
