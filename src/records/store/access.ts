@@ -37,183 +37,260 @@ import {
 import type { StoredValue } from '../values/stored-value.js';
 import { FieldMask } from './masks.js';
 
-export interface Caller {
+export interface StoreCaller {
   readonly subject: string;
   readonly permissions: Permissions;
-  /** Null if no rules apply. */
+  /** The claims of the caller's token. Null if no rules apply to the caller. */
   readonly claims: Claims | null;
 }
 
-export interface Declaration {
+interface AccessOptions {
   readonly spaces: readonly Space[];
-  /** True if the nodes lack the role. */
+  /** True in select-only mode: the nodes do not run our Lua role. */
   readonly isPlain?: boolean | undefined;
 }
 
-/** The rules of a declaration for one caller, as filters. Its methods throw for a space whose rules have a mistake. */
+/**
+ * Row-level security for one caller. Turns the rules of config.yaml into filters by filling in the claims of the
+ * caller, and adds these filters to reads and writes. Also applies presets: values that a new row takes from a
+ * claim. Methods throw NotAvailableError for a space whose rules are invalid.
+ */
 export class Access {
   readonly #spaces: readonly Space[];
   readonly #isPlain: boolean;
-  readonly #caller: Caller;
+  readonly #caller: StoreCaller;
   readonly #isRestricted: boolean;
-  readonly #filters = new Map<string, RowFilter>();
+  readonly #filtersByRulePath = new Map<string, RowFilter>();
   readonly #masks = new Map<Space, FieldMask>();
 
-  /** With `all` rows, the caller has only its presets. */
-  constructor({ spaces, isPlain = false }: Declaration, caller: Caller, rows: 'all' | 'own' = 'own') {
+  /** With `rows` set to 'all', rules are bypassed, but presets still apply. */
+  constructor({ spaces, isPlain = false }: AccessOptions, caller: StoreCaller, rows: 'all' | 'own' = 'own') {
     this.#isPlain = isPlain;
     this.#spaces = spaces;
     this.#caller = caller;
     this.#isRestricted = rows === 'own' && caller.claims !== null;
   }
 
-  /** Equal for callers with the same permissions and the same rules. */
+  /** The values of all claims that rules use. Callers with equal permissions and equal keys get the same filters. */
   get key(): unknown {
     const { claims } = this.#caller;
     if (claims === null || !this.#isRestricted) return null;
     const parts = this.#spaces.flatMap(({ rules }) => [...rules.values()].flatMap(partsOf));
-    return parts.flatMap((part) => (part.kind === 'claim' ? [claimIn(claims, part.claim)] : []));
+    const claimParts = parts.filter((part) => part.kind === 'claim');
+    return claimParts.map((part) => claimIn(claims, part.claim));
   }
 
-  /** The filter of the rule at a path. Without a rule, all rows match. */
-  filterOf(space: Space, path: string | null): RowFilter {
+  /** Returns the filter for the rule at a path of config.yaml. Without a rule, the filter matches all rows. */
+  getRuleFilter(space: Space, path: string | null): RowFilter {
     const [mistake] = space.ruleMistakes;
     if (mistake !== undefined) {
-      const message = `${space.name} is closed: config.yaml has a mistake in ${mistake.split(': ', 1)[0]}`;
+      const [mistakePath] = mistake.split(': ', 1);
+      const message = `${space.name} is closed: config.yaml has a mistake in ${mistakePath}`;
       throw new NotAvailableError({ message });
     }
+
     const { permissions, claims } = this.#caller;
-    const rule = path === null ? undefined : space.rules.get(path);
-    if (path === null || rule === undefined || claims === null || !this.#isRestricted) return everyRow;
+    if (path === null || claims === null || !this.#isRestricted) return everyRow;
+    const rule = space.rules.get(path);
+    if (rule === undefined) return everyRow;
+
     const scope = { permissions, claims, spaces: this.#spaces, isPlain: this.#isPlain };
-    const filter = this.#filters.get(path) ?? filterOfRule(rule, space, scope);
-    this.#filters.set(path, filter);
+    const filter = this.#filtersByRulePath.get(path) ?? filterOfRule(rule, space, scope);
+    this.#filtersByRulePath.set(path, filter);
     return filter;
   }
 
-  /** The rows that exist for the caller. */
+  /** Returns the filter of the rows that the caller can see. */
   rowsOf(space: Space): RowFilter {
-    return this.filterOf(space, rulePathOf(space, 'read'));
+    return this.getRuleFilter(space, rulePathOf(space, 'read'));
   }
 
+  /** Returns the mask that hides fields of a space from the caller. */
   maskFor(space: Space): FieldMask {
     const mask = this.#masks.get(space) ?? new FieldMask(space, this);
     this.#masks.set(space, mask);
     return mask;
   }
 
-  /** The names of the spaces whose rows decide what the caller sees of a space. */
-  dependenciesOf(space: Space): readonly string[] {
-    const filters = [
-      this.rowsOf(space),
-      ...space.fields.map(({ readRule }) => this.filterOf(space, readRule)),
-    ];
-    const namesIn = (filter: RowFilter): readonly string[] =>
-      relationsIn(filter).flatMap((related) => [related.space, ...namesIn(related.filter)]);
-    return [...new Set(filters.flatMap(namesIn))];
+  /** Lists the names of the related spaces whose rows decide which rows and fields of a space the caller sees. */
+  listRuleDependencies(space: Space): readonly string[] {
+    const rowFilter = this.rowsOf(space);
+    const fieldFilters = space.fields.map(({ readRule }) => this.getRuleFilter(space, readRule));
+    const names = [rowFilter, ...fieldFilters].flatMap(listRelatedSpaceNames);
+    return [...new Set(names)];
   }
 
-  /** The same read of the rows that exist for the caller. @throws FORBIDDEN if it compares a field that a rule hides */
+  /**
+   * Returns the read, limited to the rows that the caller can see.
+   * @throws FORBIDDEN if the read filters, sorts or groups by a field that a rule can hide
+   */
   restrictRead<Kind extends ReadKind>(read: Read<Kind>): Read<Kind>;
   restrictRead(read: Read): Read {
     const { space } = read;
-    const [rule, filter] = [this.rowsOf(space), this.#restrictFilter(space, read.filter)];
+    const rule = this.rowsOf(space);
+    const filter = this.#restrictFilter(space, read.filter);
     if (!space.hasRules) return { ...read, filter };
+
     if (read.kind === 'groups') this.#assertVisible(space, fieldsOfGrouping(read.grouping));
     if (read.kind !== 'page') return { ...read, filter, rule };
     this.#assertVisible(space, read.order.parts);
-    return { ...read, filter, rule, dependencies: this.dependenciesOf(space) };
+    return { ...read, filter, rule, dependencies: this.listRuleDependencies(space) };
   }
 
-  /** The same write with its presets, and with the rules that its node must test. @throws BadInputError, FORBIDDEN */
+  /**
+   * Returns the write with its presets filled in, and with the rules that the node must evaluate.
+   * @throws BadInputError, FORBIDDEN
+   */
   restrictWrite(write: Write): Write {
     const steps = parseEach(write.steps, (step) => this.#withPresets(step));
-    const referenced = steps.flatMap((step) =>
-      step.space.fields.flatMap((field) =>
-        field.references === null || newValueOf(step, field) === null
-          ? []
-          : findSpace(field.references, this.#spaces),
-      ),
-    );
-    const visible = [...write.spaces, ...referenced].map((space) => [space, this.rowsOf(space)] as const);
-    const access = {
-      read: Object.fromEntries(
-        visible.flatMap(([{ name, hasRules }, rows]) => (hasRules ? [[name, rows]] : [])),
-      ),
-      write: write.steps.map((step) => this.#writableBy(step)),
-    };
-    return { ...write, steps, ...(Object.keys(access.read).length > 0 && { access }) };
+    const referencedSpaces = steps.flatMap((step) => this.#listReferencedSpaces(step));
+
+    const readFilters: Record<string, RowFilter> = {};
+    for (const space of [...write.spaces, ...referencedSpaces]) {
+      // Called for every space, so that invalid rules always throw.
+      const filter = this.rowsOf(space);
+      if (space.hasRules) readFilters[space.name] = filter;
+    }
+    const writeFilters = write.steps.map((step) => this.#buildWriteFilters(step));
+
+    if (Object.keys(readFilters).length === 0) return { ...write, steps };
+    return { ...write, steps, access: { read: readFilters, write: writeFilters } };
   }
 
-  /** Null unless the token has exactly one value for the preset of the field. @throws BadInputError */
-  presetOf(field: SpaceField, path: string): StoredValue {
+  /**
+   * Returns the preset of a field, or null unless its claim has exactly one valid value.
+   * @throws BadInputError for `inputPath`
+   */
+  getPreset(field: SpaceField, inputPath: string): StoredValue {
     if (field.preset === null) return null;
-    const [value = null, ...others] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
-    return value !== null && others.length === 0 ? parseValue(value, field, path) : null;
+    const [value = null, ...otherValues] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
+    if (value === null || otherValues.length > 0) return null;
+    return parseValue(value, field, inputPath);
   }
 
-  /** What the row of a step must match, before and after, if the step turns out to be of this kind. */
-  ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
-    return allOf([this.rowsOf(step.space), this.#writableBy(step).at(kind === 'add' ? -1 : 0) ?? everyRow]);
+  /**
+   * Builds the filter that the row of a step must match before and after the change. `kind` is what an upsert
+   * turns out to be.
+   */
+  buildStepFilter(step: Step, kind: 'add' | 'update'): RowFilter {
+    const readFilter = this.rowsOf(step.space);
+    const [mainFilter = everyRow, newRowFilter = mainFilter] = this.#buildWriteFilters(step);
+    return allOf([readFilter, kind === 'add' ? newRowFilter : mainFilter]);
   }
 
-  /** True if the outcome of a write can depend on the caller. The same for every attempt, whatever its steps are. */
-  isPersonal({ origin, spaces }: Write): boolean {
-    const dependsOnCaller = ({ preset, references }: SpaceField) =>
-      preset !== null || (references !== null && findSpace(references, this.#spaces).hasRules);
-    const isRuled = spaces.some(({ hasRules, fields }) => hasRules || fields.some(dependsOnCaller));
-    return this.#caller.claims !== null && (isRuled || isComputed(origin));
-  }
+  /**
+   * True if the outcome of a write can depend on who sends it. Ignores the steps, because they can differ in a
+   * retry.
+   */
+  isCallerSpecific({ origin, spaces }: Write): boolean {
+    if (this.#caller.claims === null) return false;
+    if (isComputed(origin)) return true;
 
-  /** Adds the rule of the other space to each relation. */
-  #restrictFilter(space: Space, filter: RowFilter): RowFilter {
-    if (filter === everyRow) return filter;
-    const assertVisible = (part: RowFilter): void => {
-      this.#assertVisible(space, testedFieldsOf(space, part));
-      for (const inner of [part.$and ?? [], part.$or ?? [], part.$not ?? []].flat()) assertVisible(inner);
+    const dependsOnCaller = ({ preset, references }: SpaceField): boolean => {
+      if (preset !== null) return true;
+      return references !== null && findSpace(references, this.#spaces).hasRules;
     };
-    assertVisible(filter);
-    return replaceRelations(filter, (related) => {
-      const other = findSpace(related.space, this.#spaces);
-      const referrer = related.is_list ? other : space;
-      this.#assertVisible(referrer, [findField(related.by, referrer)]);
-      const [access, inner] = [this.rowsOf(other), this.#restrictFilter(other, related.filter)];
-      return combined({ $related: [{ ...related, filter: inner, ...(other.hasRules && { access }) }] });
+    return spaces.some(({ hasRules, fields }) => hasRules || fields.some(dependsOnCaller));
+  }
+
+  /** Lists the spaces to which the values written by a step refer. */
+  #listReferencedSpaces(step: Step): readonly Space[] {
+    return step.space.fields.flatMap((field) => {
+      if (field.references === null || newValueOf(step, field) === null) return [];
+      return findSpace(field.references, this.#spaces);
     });
   }
 
-  /** GraphQL refuses such arguments before the execution. Own operations get here. */
+  /**
+   * Limits each relation of a filter to the related rows that the caller can see.
+   * @throws FORBIDDEN for a hidden field
+   */
+  #restrictFilter(space: Space, filter: RowFilter): RowFilter {
+    if (filter === everyRow) return filter;
+    this.#assertFilteredFieldsVisible(space, filter);
+
+    return replaceRelations(filter, (related) => {
+      const relatedSpace = findSpace(related.space, this.#spaces);
+      const referringSpace = related.is_list ? relatedSpace : space;
+      this.#assertVisible(referringSpace, [findField(related.by, referringSpace)]);
+
+      const access = this.rowsOf(relatedSpace);
+      const restricted = { ...related, filter: this.#restrictFilter(relatedSpace, related.filter) };
+      if (relatedSpace.hasRules) restricted.access = access;
+      return combined({ $related: [restricted] });
+    });
+  }
+
+  #assertFilteredFieldsVisible(space: Space, filter: RowFilter): void {
+    this.#assertVisible(space, testedFieldsOf(space, filter));
+    const { $and = [], $or = [], $not = [] } = filter;
+    for (const nested of [$and, $or, $not].flat()) this.#assertFilteredFieldsVisible(space, nested);
+  }
+
+  /**
+   * Throws FORBIDDEN if a rule can hide one of the fields, because comparing that field would reveal its value.
+   * GraphQL arguments are checked before the execution; this check is for custom operations.
+   */
   #assertVisible(space: Space, fields: readonly SpaceField[]): void {
-    const field = fields.find(({ readRule }) => this.filterOf(space, readRule) !== everyRow);
-    const [permission] = inAllRows(field?.readRule ?? null);
-    if (permission === undefined) return;
-    const { message, extensions } = refusalOf(`${space.names.type}.${field?.graphqlName}`, permission);
+    const hiddenField = fields.find(({ readRule }) => this.getRuleFilter(space, readRule) !== everyRow);
+    const [missingPermission] = inAllRows(hiddenField?.readRule ?? null);
+    if (missingPermission === undefined) return;
+
+    const coordinate = `${space.names.type}.${hiddenField?.graphqlName}`;
+    const { message, extensions } = refusalOf(coordinate, missingPermission);
     throw new GraphQLError(message, { extensions });
   }
 
-  /** What the row of a step must match, before and after. */
-  #writableBy(step: Step): readonly RowFilter[] {
-    const [{ space }, given] = [step, givenFieldsOf(step)];
-    const compared = { ...('expected' in step && step.expected), ...('increment' in step && step.increment) };
-    const expected = space.fields.filter(({ name }) => name in compared);
-    const unique = uniqueKeysOf(space).filter((key) => key.some((field) => given.includes(field)));
-    const foundBy = step.kind === 'upsert' ? step.by : step.parent && 'id' in step ? [step.parent.field] : [];
-    this.#assertVisible(space, [...expected, ...unique.flat(), ...foundBy]);
-    return writeRulesOf(step).map((paths) => allOf(paths.map((path) => this.filterOf(space, path))));
+  /**
+   * Builds the filter of the write rules of a step. An upsert has two filters: for an update, then for a new row.
+   * @throws FORBIDDEN if the step compares a hidden field
+   */
+  #buildWriteFilters(step: Step): readonly RowFilter[] {
+    this.#assertVisible(step.space, listComparedFields(step));
+    return writeRulesOf(step).map((paths) => {
+      const filters = paths.map((path) => this.getRuleFilter(step.space, path));
+      return allOf(filters);
+    });
   }
 
+  /** Returns the step with presets in the omitted fields of its new row. `given` keeps the original values. */
   #withPresets(step: Step): Step {
     const { space, path } = step;
     if (!('values' in step) || space.fields.every(({ preset }) => preset === null)) return step;
+
     const values = parseEach(space.fields, (field) => {
-      const given = step.values[field.index] ?? null;
-      if (given !== null || field.preset === null || field === step.parent?.field) return given;
-      const input = `${path}.${field.graphqlName}`;
-      const value = this.presetOf(field, input);
+      const givenValue = step.values[field.index] ?? null;
+      const takesPreset = field.preset !== null && field !== step.parent?.field;
+      if (givenValue !== null || !takesPreset) return givenValue;
+
+      const inputPath = `${path}.${field.graphqlName}`;
+      const value = this.getPreset(field, inputPath);
       if (value !== null || field.isNullable || canBeGenerated(space, field)) return value;
+
       const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}`;
-      throw new BadInputError(input, reason, [requiredInput(input)]);
+      throw new BadInputError(inputPath, reason, [requiredInput(inputPath)]);
     });
     return { ...step, values, given: step.values };
   }
+}
+
+/** Lists the spaces of the relations at any depth of a filter. */
+const listRelatedSpaceNames = (filter: RowFilter): readonly string[] =>
+  relationsIn(filter).flatMap((related) => [related.space, ...listRelatedSpaceNames(related.filter)]);
+
+/** Lists the fields whose stored values decide the outcome of a step, so that the outcome can reveal these values. */
+function listComparedFields(step: Step): readonly SpaceField[] {
+  const expected = 'expected' in step ? step.expected : {};
+  const increment = 'increment' in step ? (step.increment ?? {}) : {};
+  const fields = step.space.fields.filter(({ name }) => name in expected || name in increment);
+
+  const givenFields = givenFieldsOf(step);
+  for (const uniqueKey of uniqueKeysOf(step.space)) {
+    if (uniqueKey.some((field) => givenFields.includes(field))) fields.push(...uniqueKey);
+  }
+
+  // An upsert finds its row by a unique key, and an existing child row must refer to its parent.
+  if (step.kind === 'upsert') fields.push(...step.by);
+  else if (step.parent && 'id' in step) fields.push(step.parent.field);
+  return fields;
 }

@@ -5,62 +5,67 @@ import type { ReadCall } from '../protocol/reads.js';
 import { keyOfReadMode, type ReadMode } from '../query/read-mode.js';
 import type { Operation } from './operation.js';
 
-/** A read that waits for its batch. Equal reads of several operations share one. */
-export interface PendingRead<T, R> {
-  readonly item: T;
-  /** The first operation that requested it. */
+/** A read that waits for its batch. Equal reads of several operations share one `PendingRead`. */
+export interface PendingRead<Item, Result> {
+  readonly item: Item;
+  /** The first operation that requested the item. */
   readonly operation: Operation;
-  readonly resolve: (result: R) => void;
+  readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
 }
 
-interface Batch<T, R> {
+interface Batch<Item, Result> {
   readonly mode: ReadMode;
   readonly operations: Operation[];
-  readonly reads: PendingRead<T, R>[];
-  /** By the key of the item. */
-  readonly results: Map<string | number, Promise<R>>;
+  readonly reads: PendingRead<Item, Result>[];
+  /** The result of each distinct item, by its key. */
+  readonly results: Map<string | number, Promise<Result>>;
 }
 
 /**
- * Collects the reads of all operations of one wave (waves.ts), and runs them together; equal reads run once. The call is
- * sent after the last read was requested, so no result is older than its request.
+ * Collects the reads of all operations that run together (a wave: base/waves.ts), and sends them as one call;
+ * equal reads are sent once. The call is sent after the last read was requested, so no result is older than its
+ * request.
  *
- * Without a leader, each operation has its own batch: it needs its own entry in the request queue, which is removed if its client
- * disconnects.
+ * Without a leader, each operation has its own batch: it needs its own entry in the request queue, which is
+ * removed if its client disconnects.
  */
-export class Batcher<T, R> {
+export class Batcher<Item, Result> {
   readonly #replicaSet: Pick<ReplicaSetObserver, 'view'>;
-  readonly #run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<unknown>;
-  /** By operation, or null for all, and by read mode. New for each turn: see `tarantool/swap-remove-set.ts`. */
-  #batches = new Map<Operation | null, Map<string, Batch<T, R>>>();
+  readonly #run: (reads: readonly PendingRead<Item, Result>[], call: ReadCall) => Promise<unknown>;
+  /**
+   * The unsent batches by operation (null if shared by all operations), then by read mode. The map is replaced for
+   * each wave, not cleared: `tarantool/swap-remove-set.ts` has the reason.
+   */
+  #batches = new Map<Operation | null, Map<string, Batch<Item, Result>>>();
 
   /** `run` settles each read. If it rejects, so do all reads that it has not settled. */
   constructor(
     replicaSet: Pick<ReplicaSetObserver, 'view'>,
-    run: (reads: readonly PendingRead<T, R>[], call: ReadCall) => Promise<unknown>,
+    run: (reads: readonly PendingRead<Item, Result>[], call: ReadCall) => Promise<unknown>,
   ) {
     this.#replicaSet = replicaSet;
     this.#run = run;
   }
 
-  /** `key` is the same for equal items. */
-  read(key: string | number, item: T, mode: ReadMode, operation: Operation): Promise<R> {
-    // A call that it shared with other operations would not be canceled.
+  /** Adds a read to the next batch, and resolves to its result. `key` must be the same for equal items. */
+  read(key: string | number, item: Item, mode: ReadMode, operation: Operation): Promise<Result> {
+    // Checked here, because a call that several operations share ignores their signals.
     if (operation.signal?.aborted === true)
       return Promise.reject(new CancelledError('The operation was canceled'));
-    const { operations, reads, results } = this.#batchFor(mode, operation);
+    const { operations, reads, results } = this.#findOrStartBatch(mode, operation);
     if (operations.at(-1) !== operation) operations.push(operation);
     const known = results.get(key);
     if (known !== undefined) return known;
-    const result = new Promise<R>((resolve, reject) => reads.push({ item, operation, resolve, reject }));
+    const result = new Promise<Result>((resolve, reject) => reads.push({ item, operation, resolve, reject }));
     results.set(key, result);
     return result;
   }
 
-  #batchFor(mode: ReadMode, operation: Operation): Batch<T, R> {
+  /** Returns the batch that a read joins. The first batch of a wave schedules the sending of all batches. */
+  #findOrStartBatch(mode: ReadMode, operation: Operation): Batch<Item, Result> {
     // The promise keeps the trace of the first operation.
-    if (this.#batches.size === 0) void new Promise<void>(joinWave).then(() => this.#send());
+    if (this.#batches.size === 0) void new Promise<void>(joinWave).then(() => this.#sendBatches());
     const owner = this.#replicaSet.view.leader === null ? operation : null;
     let byMode = this.#batches.get(owner);
     if (byMode === undefined) this.#batches.set(owner, (byMode = new Map()));
@@ -73,15 +78,15 @@ export class Batcher<T, R> {
     return batch;
   }
 
-  #send(): void {
+  #sendBatches(): void {
     const batches = this.#batches;
     this.#batches = new Map();
-    for (const byMode of batches.values()) for (const batch of byMode.values()) void this.#settle(batch);
+    for (const byMode of batches.values()) for (const batch of byMode.values()) void this.#runBatch(batch);
   }
 
-  async #settle({ mode, operations, reads }: Batch<T, R>): Promise<void> {
+  async #runBatch({ mode, operations, reads }: Batch<Item, Result>): Promise<void> {
     try {
-      await this.#run(reads, { mode, ...combine(operations) });
+      await this.#run(reads, { mode, ...combineCallOptions(operations) });
     } catch (error) {
       for (const { reject } of reads) reject(error);
     }
@@ -89,7 +94,7 @@ export class Batcher<T, R> {
 }
 
 /** A shared call has the latest deadline, and is not canceled when only one of its clients disconnects. */
-function combine(operations: readonly Operation[]): Operation {
+function combineCallOptions(operations: readonly Operation[]): Operation {
   let deadlineAt = -Infinity;
   let signal = operations[0]?.signal ?? null;
   for (const operation of operations) {

@@ -5,72 +5,93 @@ import { combined, type Conditions, type RowFilter } from '../query/filter.js';
 import { isPortable } from '../values/collation.js';
 
 /*
- * The ICU of Node.js can be newer or older than that of Tarantool, and a row that the gateway tests must get the same result as in
- * a list. So a node tests the texts of a field with a collation, unless the versions cannot differ on them.
+ * A filter that the gateway evaluates on a row must give the same result as on a node. Strings of a field with a
+ * collation are compared by the ICU library, whose versions in Node.js and in Tarantool can differ. So the gateway
+ * asks a node to evaluate each string condition on which the versions could disagree.
  */
 
-/** Resolves to whether the text matches; to null if no node can tell. Rejects like a read. */
+/** Asks a node whether a string matches conditions. Resolves to null if no node can tell. Rejects like a read. */
 export type TestText = (test: TextTest) => Promise<boolean | null>;
 
 /** The conditions of a filter on one field with a collation. */
-export interface Collated {
+export interface CollatedConditions {
   readonly field: SpaceField;
   readonly conditions: Conditions;
 }
 
-/** The text of a row, with conditions that only a node can test on it. */
-export interface Doubt extends Collated {
+/** Conditions that only a node can evaluate reliably on `text`, the value of the field in one row. */
+export interface UncertainConditions extends CollatedConditions {
   readonly text: string;
 }
 
-/** The conditions on fields with a collation at any depth of a filter, without those inside relations. */
-export function findCollated(space: Space, filter: RowFilter): readonly Collated[] {
-  const { $and = [], $or = [], $not = [] } = filter;
-  const own = space.fields.flatMap((field) => {
+/** Finds the conditions on fields with a collation at any depth of a filter, except inside relations. */
+export function findCollated(space: Space, filter: RowFilter): readonly CollatedConditions[] {
+  const found: CollatedConditions[] = [];
+  for (const field of space.fields) {
     const conditions = filter[field.name];
-    return field.collation === null || conditions === undefined ? [] : { field, conditions };
-  });
-  const inner = [$and, $or, $not].flat().flatMap((part) => findCollated(space, part));
-  return [...own, ...inner];
+    if (field.collation !== null && conditions !== undefined) found.push({ field, conditions });
+  }
+
+  const { $and = [], $or = [], $not = [] } = filter;
+  const nestedFilters = [$and, $or, $not].flat();
+  for (const nested of nestedFilters) found.push(...findCollated(space, nested));
+  return found;
 }
 
-export function findDoubts(collated: readonly Collated[], row: Row): readonly Doubt[] {
-  return collated.flatMap(({ field, conditions }) => {
+/** Finds the conditions whose result for this row can depend on the version of ICU. */
+export function findDoubts(
+  collated: readonly CollatedConditions[],
+  row: Row,
+): readonly UncertainConditions[] {
+  const uncertain: UncertainConditions[] = [];
+  for (const { field, conditions } of collated) {
     const text = Row.readOrDefault(row, field);
-    if (typeof text !== 'string') return [];
-    const isCertain = (operand: unknown) => operand === text || isPortable.test(text + String(operand));
-    return Object.values(conditions).flat().every(isCertain) ? [] : { field, conditions, text };
-  });
+    if (typeof text !== 'string') continue;
+
+    const operands = Object.values(conditions).flat();
+    const isCertain = operands.every((operand) => isComparisonPortable(text, operand));
+    if (!isCertain) uncertain.push({ field, conditions, text });
+  }
+  return uncertain;
 }
 
-/** Resolves to a filter that the gateway can test on the row of these doubts. Rejects like `testText`. */
+/** True if the strings are identical, or have only characters on which all versions of ICU agree. */
+const isComparisonPortable = (text: string, operand: unknown): boolean =>
+  operand === text || isPortable.test(text + String(operand));
+
+/**
+ * Has a node evaluate the uncertain conditions of one row, and returns the filter with the results built in. The
+ * new filter is valid only for that row. Rejects like `testText`.
+ */
 export async function settleDoubts(
   filter: RowFilter,
-  doubts: readonly Doubt[],
+  uncertain: readonly UncertainConditions[],
   testText: TestText,
 ): Promise<RowFilter> {
   const results = new Map<Conditions, boolean | null>();
-  const settle = async ({ field, conditions, text }: Doubt): Promise<void> => {
-    results.set(conditions, await testText([field.name, conditions, text]));
+  const recordResult = async ({ field, conditions, text }: UncertainConditions): Promise<void> => {
+    const matches = await testText([field.name, conditions, text]);
+    results.set(conditions, matches);
   };
-  await Promise.all(doubts.map(settle));
-  return withResults(filter, results);
+  await Promise.all(uncertain.map(recordResult));
+  return substituteResults(filter, results);
 }
 
-/** Replaces tested conditions with ones that every text matches, or none. */
-function withResults(filter: RowFilter, results: ReadonlyMap<Conditions, boolean | null>): RowFilter {
-  const { $and, $or, $not } = filter;
-  const inner = (part: RowFilter): RowFilter => withResults(part, results);
-  const fields = Object.entries<Conditions>(filter).map(([key, conditions]) => {
-    const result = results.get(conditions) ?? null;
-    return [key, result === null ? conditions : { is_null: !result }] as const;
+/** Returns a copy of the filter in which the conditions with a known result are replaced by that result. */
+function substituteResults(filter: RowFilter, results: ReadonlyMap<Conditions, boolean | null>): RowFilter {
+  const entries = Object.entries<Conditions>(filter).map(([key, conditions]) => {
+    const matches = results.get(conditions) ?? null;
+    if (matches === null) return [key, conditions] as const;
+    // The value of the row is a string, so `is_null: false` always matches and `is_null: true` never does.
+    return [key, { is_null: !matches }] as const;
   });
-  return combined(
-    {
-      ...($and && { $and: $and.map(inner) }),
-      ...($or && { $or: $or.map(inner) }),
-      ...($not && { $not: inner($not) }),
-    },
-    Object.fromEntries(fields),
-  );
+
+  const { $and, $or, $not } = filter;
+  const substituteNested = (nested: RowFilter): RowFilter => substituteResults(nested, results);
+  const combinations = {
+    ...($and && { $and: $and.map(substituteNested) }),
+    ...($or && { $or: $or.map(substituteNested) }),
+    ...($not && { $not: substituteNested($not) }),
+  };
+  return combined(combinations, Object.fromEntries(entries));
 }

@@ -1,9 +1,14 @@
 import { GraphQLError } from 'graphql';
 
-/** The largest list of groups needs about 75 MB. The default heap of a gateway has 512 MB. */
-const maxGroupBytes = 96 * 2 ** 20;
+const mebibyte = 2 ** 20;
 
-/** Counts the memory of all groups that one operation forms, also in aliases and relations. */
+/** The largest list of groups needs about 75 MB. The default heap of a gateway has 512 MB. */
+const maxGroupBytes = 96 * mebibyte;
+
+/**
+ * Limits the memory of all aggregation groups (GROUP BY) of one GraphQL operation, across its aliases and
+ * relations.
+ */
 export class GroupBudget {
   #bytes = 0;
   #error: GraphQLError | null = null;
@@ -13,11 +18,12 @@ export class GroupBudget {
     return this.#error;
   }
 
-  /** @throws GraphQLError with LIMIT_EXCEEDED */
-  take(bytes: number): void {
+  /** Adds to the used memory. @throws GraphQLError with LIMIT_EXCEEDED if the total exceeds the limit */
+  charge(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes <= maxGroupBytes) return;
-    const message = `The groups of an operation may need ${maxGroupBytes / 2 ** 20} MiB at most: narrow the filters, or select fewer lists of groups`;
+
+    const message = `The groups of an operation may need ${maxGroupBytes / mebibyte} MiB at most: narrow the filters, or select fewer lists of groups`;
     const extensions = { code: 'LIMIT_EXCEEDED', limit: 'groupBytes', max: maxGroupBytes };
     this.#error ??= new GraphQLError(message, { extensions });
     throw this.#error;

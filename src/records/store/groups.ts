@@ -4,7 +4,7 @@ import type { Row } from '../model/row.js';
 import type { SpaceField } from '../model/space.js';
 import { keyOfValue, toStored } from '../model/values.js';
 import {
-  groupsRequestOf,
+  buildGroupsRequest,
   partialGroupMakerOf,
   type PartialGroup,
   type PartialSum,
@@ -23,39 +23,55 @@ import {
 } from '../values/exact-sum.js';
 import { isFloat } from '../values/field-types.js';
 import type { GroupBudget } from './group-budget.js';
-import { eachReply, type Part } from './lists.js';
+import { forEachReply, type ListPart } from './lists.js';
 
-/* Puts groups together from their parts in the replies of all calls and shards. */
+/*
+ * Completes an aggregation (GROUP BY). Each reply of a node has partial groups, which cover only the rows of one
+ * call on one shard. This file merges the partial groups that have equal keys.
+ */
 
-/** The gateway holds all groups of a read until it can order them: about 40 MB, or the characters of their keys. */
-const [maxGroups, maxKeyLength] = [100_000, 16 * 2 ** 20];
+const mebibyte = 2 ** 20;
+/** The gateway holds all groups of a read until it can sort them. This many groups need about 40 MB. */
+const maxGroups = 100_000;
+/** The limit for the characters of all group keys of a read. */
+const maxTotalKeyLength = 16 * mebibyte;
 /** Estimated memory of a group and of each of its totals, without their strings. */
 const overheadBytes = { group: 300, total: 50 };
 
-/** The groups of a list, in no order. Rejects like its parts, and with LIMIT_EXCEEDED. */
-export async function joinGroups(
+/**
+ * Reads the parts of a list to their end, and returns the merged groups, unsorted. Rejects like a read, or with
+ * LIMIT_EXCEEDED.
+ */
+export async function mergePartialGroups(
   grouping: Grouping,
-  parts: readonly Part<'groups'>[],
+  parts: readonly ListPart<'groups'>[],
   budget: GroupBudget,
 ): Promise<readonly Group[]> {
   const table = new GroupTable(grouping, budget);
-  await eachReply(parts, ({ groups }) => table.add(groups));
+  await forEachReply(parts, ({ groups }) => table.add(groups));
   return table.finish();
 }
 
-/** The same for rows that the gateway has tested itself. */
+/**
+ * Aggregates rows that the gateway has filtered itself, and returns the groups, unsorted. Can reject with
+ * LIMIT_EXCEEDED.
+ */
 export async function groupRows(
   { space, grouping }: Read<'groups'>,
   rows: AsyncIterable<readonly Row[]>,
   budget: GroupBudget,
 ): Promise<readonly Group[]> {
   const table = new GroupTable(grouping, budget);
-  const partOf = partialGroupMakerOf(space, groupsRequestOf(grouping));
-  for await (const batch of rows) table.add(batch.map(partOf));
+  const toPartialGroup = partialGroupMakerOf(space, buildGroupsRequest(grouping));
+  for await (const batch of rows) table.add(batch.map(toPartialGroup));
   return table.finish();
 }
 
-class Sum {
+/**
+ * The running sum of one field in one group. Integers and decimals are summed exactly. Without values, the results
+ * are null.
+ */
+class SumAccumulator {
   readonly #field: SpaceField;
   #count = 0;
   #float = 0;
@@ -65,12 +81,15 @@ class Sum {
     this.#field = field;
   }
 
+  /** Adds a partial sum, whose `terms` alternate between an exponent of ten and an amount. */
   add([count, ...terms]: PartialSum): void {
     this.#count += count;
-    for (let at = 0; at < terms.length; at += 2) {
-      const [exponent, amount = 0] = [Number(terms[at]), terms[at + 1]];
+    for (let index = 0; index < terms.length; index += 2) {
+      const exponent = Number(terms[index]);
+      const amount = terms[index + 1] ?? 0;
       if (isFloat(this.#field.type)) this.#float += Number(amount);
-      else this.#addExact(typeof amount === 'string' ? parseExact(amount) : exactOf(amount, exponent));
+      else if (typeof amount === 'string') this.#addExact(parseExact(amount));
+      else this.#addExact(exactOf(amount, exponent));
     }
   }
 
@@ -90,11 +109,11 @@ class Sum {
   }
 }
 
-/** It formats its totals on first use: most groups of a top list are never shown. */
-class JoinedGroup implements Group {
+/** A group whose sums and averages are formatted on first use, because a top-N query discards most groups. */
+class MergedGroup implements Group {
   readonly by: readonly unknown[];
   count = 0;
-  readonly sums: readonly Sum[];
+  readonly accumulators: readonly SumAccumulator[];
   readonly min: unknown[];
   readonly max: unknown[];
   #sum: Group['sum'] | null = null;
@@ -102,39 +121,59 @@ class JoinedGroup implements Group {
 
   constructor(by: readonly unknown[], { sum, min, max }: Grouping) {
     this.by = by;
-    this.sums = sum.map((field) => new Sum(field));
-    [this.min, this.max] = [min.map(() => null), max.map(() => null)];
+    this.accumulators = sum.map((field) => new SumAccumulator(field));
+    this.min = min.map(() => null);
+    this.max = max.map(() => null);
   }
 
   get sum(): Group['sum'] {
-    return (this.#sum ??= this.sums.map(({ total }) => total));
+    this.#sum ??= this.accumulators.map(({ total }) => total);
+    return this.#sum;
   }
 
   get average(): Group['average'] {
-    return (this.#average ??= this.sums.map(({ average }) => average));
+    this.#average ??= this.accumulators.map(({ average }) => average);
+    return this.#average;
   }
 }
 
-/** Makes the function that returns the same text for equal values of a key. */
-function identityOf({ field, period }: GroupKey): (value: unknown) => string | null {
-  const firstSpellingOf = field.collation === null ? String : firstSpellings();
+/**
+ * Maps the values of one group key to strings, so that values of the same group get the same string. Null stays
+ * null.
+ */
+type KeyNormalizer = (value: unknown) => string | null;
+
+function createKeyNormalizer({ field, period }: GroupKey): KeyNormalizer {
+  // With a collation, different spellings such as "Ann" and "ann" can be equal.
+  const toCanonicalSpelling = field.collation === null ? String : firstSpellings();
+  // Equal decimals can arrive as numbers or as strings, so their numbers must be normalized too.
+  const hasCanonicalNumbers = period !== null || field.type !== 'decimal';
+
   return (value) => {
-    if (typeof value === 'object') return value === null ? null : '';
-    const isNumber = typeof value === 'number' && (period !== null || field.type !== 'decimal');
-    return `=${isNumber ? value : firstSpellingOf(keyOfValue(toStored(value), field))}`;
+    if (value === null) return null;
+    // An object is the placeholder for an invalid stored value. The prefix "=" keeps valid values apart from it.
+    if (typeof value === 'object') return '';
+    if (typeof value === 'number' && hasCanonicalNumbers) return `=${value}`;
+
+    const key = keyOfValue(toStored(value), field);
+    return `=${toCanonicalSpelling(key)}`;
   };
 }
 
-/** Makes the function that keeps the smaller values of two lists, or with -1 the larger ones. */
-function extremesOf(
-  fields: readonly SpaceField[],
-  sign: number,
-): (known: unknown[], values: readonly unknown[]) => void {
+/** Replaces each minimum or maximum in `extremes` that the candidate at the same index surpasses. Nulls are ignored. */
+type ExtremesUpdater = (extremes: unknown[], candidates: readonly unknown[]) => void;
+
+function createExtremesUpdater(fields: readonly SpaceField[], kind: 'min' | 'max'): ExtremesUpdater {
   const comparisons = fields.map(comparisonOf);
-  return (known, values) => {
-    for (const [at, compare] of comparisons.entries()) {
-      const value = values[at] ?? null;
-      if (value !== null && (known[at] === null || sign * compare(value, known[at]) < 0)) known[at] = value;
+  const sign = kind === 'min' ? 1 : -1;
+
+  return (extremes, candidates) => {
+    for (const [index, compare] of comparisons.entries()) {
+      const candidate = candidates[index] ?? null;
+      if (candidate === null) continue;
+
+      const current = extremes[index];
+      if (current === null || sign * compare(candidate, current) < 0) extremes[index] = candidate;
     }
   };
 }
@@ -145,57 +184,64 @@ function countStringBytes(values: readonly unknown[]): number {
   return bytes;
 }
 
-const countExtremeBytes = ({ min, max }: JoinedGroup): number =>
+const countExtremeBytes = ({ min, max }: MergedGroup): number =>
   countStringBytes(min) + countStringBytes(max);
 
+/** Collects groups by their keys, and charges their memory to the budget of the operation. */
 class GroupTable {
   readonly #budget: GroupBudget;
   readonly #groupOverheadBytes: number;
   readonly #grouping: Grouping;
-  readonly #identities: readonly ReturnType<typeof identityOf>[];
-  readonly #keep: Readonly<Record<'min' | 'max', ReturnType<typeof extremesOf>>>;
-  readonly #groups = new Map<string, JoinedGroup>();
-  #keyLength = 0;
+  readonly #keyNormalizers: readonly KeyNormalizer[];
+  readonly #updateMinimums: ExtremesUpdater;
+  readonly #updateMaximums: ExtremesUpdater;
+  readonly #groups = new Map<string, MergedGroup>();
+  #totalKeyLength = 0;
 
   constructor(grouping: Grouping, budget: GroupBudget) {
     const totals = grouping.sum.length + grouping.min.length + grouping.max.length;
     this.#budget = budget;
     this.#groupOverheadBytes = overheadBytes.group + totals * overheadBytes.total;
     this.#grouping = grouping;
-    this.#identities = grouping.by.map(identityOf);
-    this.#keep = { min: extremesOf(grouping.min, 1), max: extremesOf(grouping.max, -1) };
+    this.#keyNormalizers = grouping.by.map(createKeyNormalizer);
+    this.#updateMinimums = createExtremesUpdater(grouping.min, 'min');
+    this.#updateMaximums = createExtremesUpdater(grouping.max, 'max');
   }
 
   add(parts: readonly PartialGroup[]): void {
     for (const [by, count, sums, min, max] of parts) {
-      const group = this.#find(by);
+      const group = this.#findOrAddGroup(by);
       group.count += count;
-      for (const [at, sum] of sums.entries()) group.sums[at]?.add(sum);
+      for (const [index, sum] of sums.entries()) group.accumulators[index]?.add(sum);
+
       const bytesBefore = countExtremeBytes(group);
-      this.#keep.min(group.min, min);
-      this.#keep.max(group.max, max);
-      this.#budget.take(countExtremeBytes(group) - bytesBefore);
+      this.#updateMinimums(group.min, min);
+      this.#updateMaximums(group.max, max);
+      this.#budget.charge(countExtremeBytes(group) - bytesBefore);
     }
   }
 
-  /** Without keys there is one group, also of no rows. */
+  /** Returns all groups. An aggregation without keys always has one group, even if no row matches. */
   finish(): readonly Group[] {
-    return this.#identities.length === 0 ? [this.#find([])] : [...this.#groups.values()];
+    return this.#keyNormalizers.length === 0 ? [this.#findOrAddGroup([])] : [...this.#groups.values()];
   }
 
-  #find(by: readonly unknown[]): JoinedGroup {
-    const key = JSON.stringify(this.#identities.map((identify, at) => identify(by[at] ?? null)));
+  #findOrAddGroup(by: readonly unknown[]): MergedGroup {
+    const keyParts = this.#keyNormalizers.map((normalize, index) => normalize(by[index] ?? null));
+    const key = JSON.stringify(keyParts);
     const known = this.#groups.get(key);
     if (known !== undefined) return known;
-    this.#keyLength += key.length;
-    if (this.#groups.size === maxGroups || this.#keyLength > maxKeyLength) {
-      const message = `The rows may form ${maxGroups} groups at most, with ${maxKeyLength / 2 ** 20} MiB of keys: narrow the filter, or group by fewer fields`;
+
+    this.#totalKeyLength += key.length;
+    if (this.#groups.size === maxGroups || this.#totalKeyLength > maxTotalKeyLength) {
+      const message = `The rows may form ${maxGroups} groups at most, with ${maxTotalKeyLength / mebibyte} MiB of keys: narrow the filter, or group by fewer fields`;
       throw new GraphQLError(message, {
         extensions: { code: 'LIMIT_EXCEEDED', limit: 'formedGroups', max: maxGroups },
       });
     }
-    this.#budget.take(this.#groupOverheadBytes + Buffer.byteLength(key) + countStringBytes(by));
-    const group = new JoinedGroup(by, this.#grouping);
+    this.#budget.charge(this.#groupOverheadBytes + Buffer.byteLength(key) + countStringBytes(by));
+
+    const group = new MergedGroup(by, this.#grouping);
     this.#groups.set(key, group);
     return group;
   }

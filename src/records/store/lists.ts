@@ -1,95 +1,124 @@
 import { ClusterUnavailableError, NodeOutdatedError } from '../../replicaset/errors.js';
 import { ScanUnfinishedError } from '../model/errors.js';
 import { Row } from '../model/row.js';
-import { requestAfter, type ListReply, type Lists, type PageReply } from '../protocol/reads.js';
+import {
+  buildContinuationRequest,
+  type ListReply,
+  type ListCalls,
+  type PageReply,
+} from '../protocol/reads.js';
 import type { ReadMode } from '../query/read-mode.js';
 
-/* Puts pages and counts together from their replies. There are several if a node stops early, or if there are several shards. */
+/*
+ * Assembles a list (a page, a count or an aggregation) from its replies. A list has several replies if it spans
+ * several shards, or if a node stops its scan early and reports the key that it has reached as `scanned_to`.
+ */
 
-/** One reply. No two parts of a list cover the same rows. */
-export interface Part<Kind extends keyof Lists> {
-  readonly request: Lists[Kind]['request'];
-  readonly result: Lists[Kind]['reply'];
-  /** Sends another request about the same rows, wherever they are now. */
-  readonly resume: (request: Lists[Kind]['request']) => Promise<readonly Part<Kind>[]>;
+/** One reply with its request. No two parts of a list cover the same rows. */
+export interface ListPart<Kind extends keyof ListCalls> {
+  readonly request: ListCalls[Kind]['request'];
+  readonly result: ListCalls[Kind]['reply'];
+  /**
+   * Sends another request for the rows of this part. Returns several parts if the rows have moved to several
+   * shards.
+   */
+  readonly resume: (request: ListCalls[Kind]['request']) => Promise<readonly ListPart<Kind>[]>;
 }
 
-/** Called before each further call. The replica set checks the deadline of the first. */
+/**
+ * Throws if a stopped list must not be continuePart with another call. The replica set checks the deadline of the
+ * first call.
+ */
 export function assertCanContinue(last: ListReply, mode: ReadMode, timeLeftMs: number): void {
   // Several calls are no consistent snapshot. Only an older node returns a part of a linearizable read.
   if (mode.assurance === 'linearizable') throw new NodeOutdatedError(last.answeredBy);
   if (timeLeftMs <= 0) throw new ScanUnfinishedError();
 }
 
-/** A step of a scan takes milliseconds. If the deadline has ended one within this time, the earlier steps have used it up. */
-const maxStepMs = 100;
+/**
+ * One call of a scan takes milliseconds. If a call times out sooner than this, the cluster is not at fault: the
+ * earlier calls have used up the time.
+ */
+const maxScanCallMs = 100;
 
 /** Sends the next request of a part. */
-async function continued<Kind extends keyof Lists>({ resume }: Part<Kind>, request: Lists[Kind]['request']) {
+async function continuePart<Kind extends keyof ListCalls>(
+  { resume }: ListPart<Kind>,
+  request: ListCalls[Kind]['request'],
+) {
   try {
     return await resume(request);
   } catch (error) {
-    throw error instanceof ClusterUnavailableError && error.waitedMs < maxStepMs
+    throw error instanceof ClusterUnavailableError && error.waitedMs < maxScanCallMs
       ? new ScanUnfinishedError()
       : error;
   }
 }
 
-/** Visits the replies for all rows of a list, in no order. After a failure, no part is continued. */
-export async function eachReply<Kind extends 'count' | 'groups'>(
-  first: readonly Part<Kind>[],
-  visit: (reply: Lists[Kind]['reply']) => void,
+/** Visits the replies for all rows of a list, in no order. After a failure, no part is continuePart. */
+export async function forEachReply<Kind extends 'count' | 'groups'>(
+  first: readonly ListPart<Kind>[],
+  visit: (reply: ListCalls[Kind]['reply']) => void,
 ): Promise<void> {
   for (let parts = first; parts.length > 0;) {
     for (const { result } of parts) visit(result);
     const stopped = parts.filter(({ result }) => result.scanned_to !== null);
     parts = concat(
-      await Promise.all(stopped.map((part) => continued(part, requestAfter(part.request, part.result)))),
+      await Promise.all(
+        stopped.map((part) => continuePart(part, buildContinuationRequest(part.request, part.result))),
+      ),
     );
   }
 }
 
-export async function sumCounts(parts: readonly Part<'count'>[]): Promise<number> {
+export async function sumCounts(parts: readonly ListPart<'count'>[]): Promise<number> {
   let sum = 0;
-  await eachReply(parts, ({ count }) => (sum += count));
+  await forEachReply(parts, ({ count }) => (sum += count));
   return sum;
 }
 
-/** Rows in the order of a page. A part stands where it has stopped: it can have more rows behind `scanned_to`. */
-export type Run = readonly (Row | Part<'page'>)[];
+/**
+ * Rows in the order of a page. A part in the run marks the key at which its scan has stopped: more rows can follow
+ * that key.
+ */
+export type SortedRun = readonly (Row | ListPart<'page'>)[];
 
-export const hasStopped = ({ request, result }: Omit<Part<'page'>, 'resume'>): boolean =>
+/** True if the node has stopped its scan before the page was full. */
+export const hasStoppedEarly = ({ request, result }: Omit<ListPart<'page'>, 'resume'>): boolean =>
   result.scanned_to !== null && result.rows.length < request.limit;
 
-const runOf = (part: Part<'page'>): Run =>
-  hasStopped(part) ? [...part.result.rows, part] : part.result.rows;
+const toSortedRun = (part: ListPart<'page'>): SortedRun =>
+  hasStoppedEarly(part) ? [...part.result.rows, part] : part.result.rows;
 
-/** Unlike `flat`, it does not visit each item. */
+/** Concatenates lists. Faster than `flat`, which visits each item. */
 export const concat = <T>(lists: readonly (readonly T[])[]): T[] => new Array<T>().concat(...lists);
 
-/** The first `limit` rows, and the last reply. It continues only the parts that have stopped before the last of these rows. */
+/**
+ * Merges the parts of a page, and returns its first `limit` rows and the last reply. A stopped part is
+ * continuePart only if its remaining rows can still belong to the page.
+ */
 export async function mergePages(
-  first: readonly [Part<'page'>, ...Part<'page'>[]],
+  first: readonly [ListPart<'page'>, ...ListPart<'page'>[]],
   limit: number,
-  merge: (runs: readonly Run[]) => Promise<Run>,
+  merge: (runs: readonly SortedRun[]) => Promise<SortedRun>,
 ): Promise<{ readonly rows: readonly Row[]; readonly last: PageReply }> {
-  let [runs, last] = [first.map(runOf), first[0].result];
+  let [runs, last] = [first.map(toSortedRun), first[0].result];
   while (true) {
-    const filled = runs.filter((run) => run.length > 0);
+    const nonEmptyRuns = runs.filter((run) => run.length > 0);
     const rows: Row[] = [];
-    const further: Promise<readonly Part<'page'>[]>[] = [];
-    for (const entry of filled.length > 1 ? await merge(filled) : concat(filled)) {
+    const continuations: Promise<readonly ListPart<'page'>[]>[] = [];
+    for (const entry of nonEmptyRuns.length > 1 ? await merge(nonEmptyRuns) : concat(nonEmptyRuns)) {
       if (rows.length === limit) break;
       if (entry instanceof Row) rows.push(entry);
-      else further.push(resumePage(entry, limit - rows.length));
+      else continuations.push(resumePage(entry, limit - rows.length));
     }
-    if (further.length === 0) return { rows, last };
-    const parts = concat(await Promise.all(further));
-    [runs, last] = [[rows, ...parts.map(runOf)], parts.at(-1)?.result ?? last];
+    if (continuations.length === 0) return { rows, last };
+    const parts = concat(await Promise.all(continuations));
+    [runs, last] = [[rows, ...parts.map(toSortedRun)], parts.at(-1)?.result ?? last];
   }
 }
 
-async function resumePage(part: Part<'page'>, limit: number) {
+async function resumePage(part: ListPart<'page'>, limit: number) {
   const { offset: _, ...request } = part.request;
-  return continued(part, { ...requestAfter(request, part.result), limit });
+  return continuePart(part, { ...buildContinuationRequest(request, part.result), limit });
 }

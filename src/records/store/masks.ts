@@ -3,13 +3,18 @@ import type { Space, SpaceField } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { Written } from '../query/write.js';
 
-/* Removes the values that the rules of fields hide from a caller. Only this file keeps the way back to a stored row. */
+/*
+ * Masks rows: makes copies without the values that a caller may not see. A field can have a read rule, a filter
+ * that a row must match for the field to be visible. Only this file can get from a masked copy back to the stored
+ * row.
+ */
 
 declare const isMasked: unique symbol;
 
 /**
- * A row that has no value which a rule hides from its caller. A rule can cost a read, so a field with a rule has no value until
- * `Store.reveal` has tested it. The `permission` of a field is no rule: GraphQL checks it before the execution.
+ * A row without the values that rules hide from its caller. Evaluating a rule can cost a read, so a field with a
+ * rule has no value until `Store.reveal` has evaluated the rule. The `permission` of a field is not handled here:
+ * GraphQL checks it before the execution.
  */
 export type MaskedRow = Row & { readonly [isMasked]: true };
 
@@ -18,23 +23,25 @@ export interface MaskedWritten extends Written {
   readonly rows: readonly MaskedRow[] | null;
 }
 
-interface Origin {
+/** The source of a masked copy. */
+interface MaskOrigin {
   readonly stored: Row;
-  /** True if the rules were tested, so that the fields which the copy lacks stay hidden. */
+  /** True if the rules were evaluated, so the fields that the copy lacks stay hidden. */
   readonly isDecided: boolean;
 }
 
-const origins = new WeakMap<Row, Origin>();
+const origins = new WeakMap<Row, MaskOrigin>();
 
+/** Changes only the type of a row. */
 function markAsMasked(row: Row): MaskedRow;
 function markAsMasked(row: Row): Row {
   return row;
 }
 
-/** For tests of rules, whose results are no values. */
-export const storedRowBehind = (row: Row): Row => origins.get(row)?.stored ?? row;
+/** Returns the unmasked row. Use it only to evaluate rules: its values must not reach the caller. */
+export const unmaskRow = (row: Row): Row => origins.get(row)?.stored ?? row;
 
-function copyWithout(space: Space, hidden: readonly SpaceField[], origin: Origin): MaskedRow {
+function copyWithout(space: Space, hidden: readonly SpaceField[], origin: MaskOrigin): MaskedRow {
   const copy = Row.without(space, origin.stored, hidden);
   origins.set(copy, origin);
   return markAsMasked(copy);
@@ -44,18 +51,26 @@ function copyWithout(space: Space, hidden: readonly SpaceField[], origin: Origin
 export const hideFields = (space: Space, stored: Row, hidden: readonly SpaceField[] | null): MaskedRow =>
   hidden === null ? markAsMasked(stored) : copyWithout(space, hidden, { stored, isDecided: true });
 
-/** Masks a row that custom code has made from `original`. The rules are not tested again: the code can have changed what they read. */
+/**
+ * Masks a row that custom code has made from `original`, by hiding the same fields. The rules are not evaluated
+ * again, because the code can have changed the values that they depend on.
+ */
 export function maskLike(space: Space, copy: Row, original: MaskedRow): MaskedRow {
   const hidden = space.fields.filter((field) => Row.hides(original, field));
-  const stored = storedRowBehind(original);
-  const values = space.fields.map((field) => Row.raw(hidden.includes(field) ? stored : copy, field));
-  return hideFields(space, new (rowClassOf(space))(values), hidden);
+  const stored = unmaskRow(original);
+  const values = space.fields.map((field) => {
+    const source = hidden.includes(field) ? stored : copy;
+    return Row.raw(source, field);
+  });
+
+  const SpaceRow = rowClassOf(space);
+  return hideFields(space, new SpaceRow(values), hidden);
 }
 
 export type TestRule = (rule: RowFilter, stored: Row) => boolean | Promise<boolean>;
 
-interface Rules {
-  filterOf(space: Space, path: string): RowFilter;
+interface RuleSource {
+  getRuleFilter(space: Space, path: string): RowFilter;
 }
 
 /** The rules of the fields of one space for one caller. */
@@ -63,38 +78,43 @@ export class FieldMask {
   /** The filter of each field that is not visible in all rows. */
   readonly rules = new Map<SpaceField, RowFilter>();
   readonly #space: Space;
-  readonly #ruled: readonly SpaceField[];
+  readonly #fieldsWithRules: readonly SpaceField[];
 
-  /** Throws like `Access`. */
-  constructor(space: Space, access: Rules | null) {
+  /** `access` is null if no rules apply. @throws NotAvailableError if the rules of the space are invalid */
+  constructor(space: Space, access: RuleSource | null) {
     this.#space = space;
     for (const field of space.fields) {
-      const rule = field.readRule === null ? undefined : access?.filterOf(space, field.readRule);
-      if (rule !== undefined && rule !== everyRow) this.rules.set(field, rule);
+      if (access === null || field.readRule === null) continue;
+      const rule = access.getRuleFilter(space, field.readRule);
+      if (rule !== everyRow) this.rules.set(field, rule);
     }
-    this.#ruled = [...this.rules.keys()];
+    this.#fieldsWithRules = [...this.rules.keys()];
   }
 
-  /** Removes the values of all fields with a rule, without testing it. */
+  /** Returns the row without the values of all fields that have a rule. Evaluates no rule. */
   withhold(stored: Row): MaskedRow {
-    if (this.#ruled.length === 0) return markAsMasked(stored);
-    return copyWithout(this.#space, this.#ruled, { stored, isDecided: false });
+    if (this.#fieldsWithRules.length === 0) return markAsMasked(stored);
+    return copyWithout(this.#space, this.#fieldsWithRules, { stored, isDecided: false });
   }
 
-  /** The row with each of the `wanted` fields that its rule shows. A promise only if `test` returns one. */
-  reveal(row: Row, wanted: readonly SpaceField[], test: TestRule): MaskedRow | Promise<MaskedRow> {
-    const stored = storedRowBehind(row);
-    if (this.#ruled.length === 0) return markAsMasked(stored);
+  /** Returns the row with each of the `wanted` fields whose rule matches. Returns a promise only if `testRule` does. */
+  reveal(row: Row, wanted: readonly SpaceField[], testRule: TestRule): MaskedRow | Promise<MaskedRow> {
+    const stored = unmaskRow(row);
+    if (this.#fieldsWithRules.length === 0) return markAsMasked(stored);
+
     const isDecided = origins.get(row)?.isDecided === true;
-    const results = [...this.rules].map(([field, rule]) => {
+    const visibilities = [...this.rules].map(([field, rule]) => {
       if (!wanted.includes(field)) return false;
-      return isDecided ? !Row.hides(row, field) : test(rule, stored);
+      return isDecided ? !Row.hides(row, field) : testRule(rule, stored);
     });
-    const mask = (shown: readonly boolean[]) => {
-      const hidden = this.#ruled.filter((_, at) => shown[at] !== true);
+
+    const applyMask = (isVisible: readonly boolean[]) => {
+      const hidden = this.#fieldsWithRules.filter((_, index) => isVisible[index] !== true);
       return hideFields(this.#space, stored, hidden);
     };
-    if (results.every((result) => typeof result === 'boolean')) return mask(results);
-    return Promise.all(results.map(async (result) => result)).then(mask);
+    if (visibilities.every((visibility) => typeof visibility === 'boolean')) return applyMask(visibilities);
+
+    const promises = visibilities.map(async (visibility) => visibility);
+    return Promise.all(promises).then(applyMask);
   }
 }

@@ -1,10 +1,13 @@
 import { GraphQLError } from 'graphql';
 import type { Read, Results } from '../query/read.js';
 
-/** As many rows as a linearizable list can examine. */
+/** The same number of rows as a linearizable list may examine. */
 const maxSkippedRows = 10_000;
 
-/** Serves an offset that no index can: reads the rows before it, too. Rejects like `readPage`, and with LIMIT_EXCEEDED. */
+/**
+ * Serves a page whose offset no index can apply: reads the skipped rows too, and drops them. Rejects like
+ * `readPage`, or with LIMIT_EXCEEDED if the offset is too large.
+ */
 export async function skipRows(
   { offset = 0, ...read }: Read<'page'>,
   readPage: (read: Read<'page'>) => Promise<Results['page']>,
@@ -15,6 +18,7 @@ export async function skipRows(
       extensions: { code: 'LIMIT_EXCEEDED', limit: 'offset', max: maxSkippedRows },
     });
   }
+
   const page = await readPage({ ...read, limit: offset + read.limit });
   return { ...page, rows: page.rows.slice(offset) };
 }

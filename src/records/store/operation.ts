@@ -5,16 +5,19 @@ import type { Stamp } from '../query/position.js';
 import type { ReadLog } from '../query/read.js';
 import { GroupBudget } from './group-budget.js';
 
-/** The operation that a read belongs to. All reads of one operation share this object. */
+/** The deadline, limits and observers of one GraphQL operation. All reads of the operation share this object. */
 export interface Operation extends WriteOptions {
-  /** Of the large pages and rows that it has read. */
+  /** The total size of the large pages and rows read so far. If defined, the size of the response must be checked. */
   bytes?: number;
-  /** Copies of an operation share it, if it was set before they were made. */
+  /**
+   * The memory budget for aggregations. Copies of an operation share the budget only if it was set before they
+   * were made.
+   */
   groupBudget?: GroupBudget;
   readonly observer?: ReadObserver | undefined;
-  /** Gets all of its reads, which then go to the leader. */
+  /** Records all reads of a serializable mutation. If set, all reads go to the leader. */
   readonly log?: ReadLog;
-  /** Called for each reply to a read whose mode has `logs`. */
+  /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */
   readonly onStamp?: (shard: string, stamp: Stamp) => void;
 }
 
@@ -23,17 +26,19 @@ export const maxResponseBytes = 32 * 2 ** 20;
 // Smaller pages are not counted: the cost limit allows an operation only a few hundred.
 const minCountedBytes = 16 * 2 ** 10;
 
-/** Returns the error if the operation has read too much. */
+/** Adds the size of a result to `operation.bytes`. Returns an error if the total exceeds the limit, otherwise null. */
 export function countBytes(operation: Operation, bytes: number): BytesExceededError | null {
   if (bytes < minCountedBytes) return null;
+
   operation.bytes = (operation.bytes ?? 0) + bytes;
   return operation.bytes > maxResponseBytes
     ? new BytesExceededError('responseBytes', maxResponseBytes)
     : null;
 }
 
-/** Returns the budget for a read of groups. Aliases can repeat their texts, so the response must then be measured. */
+/** Prepares an operation for an aggregation, and returns its memory budget for groups. */
 export function beginGroups(operation: Operation): GroupBudget {
+  // Turns on the size check of the response, in which aliases can repeat the strings of a group.
   operation.bytes ??= 0;
   operation.groupBudget ??= new GroupBudget();
   return operation.groupBudget;

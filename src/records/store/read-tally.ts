@@ -4,11 +4,15 @@ import type { Space } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { MissingIndex, Read, Tally } from '../query/read.js';
 
-/** Adds up the work of the nodes for one list, over all of its calls, shards and joined spaces. */
+/**
+ * Counts the rows that the nodes examine for one read, over all of its calls, shards and joined spaces, for
+ * metrics and logs.
+ */
 export class ReadTally implements Tally, ObservedRead {
   rowsExamined = 0;
   readonly #read: Read;
   readonly #observer: ReadObserver;
+  /** The first index that a node has advised to add. */
   #missingIndex: MissingIndex | undefined;
 
   constructor(read: Read, observer: ReadObserver) {
@@ -23,12 +27,15 @@ export class ReadTally implements Tally, ObservedRead {
   }
 
   describe(): ReadDescription {
-    const [read, index] = [this.#read, this.#missingIndex];
+    const read = this.#read;
+    const index = this.#missingIndex;
+    const conditions = [read.filter, read.rule ?? everyRow].flatMap(describeConditions);
     const order = read.kind === 'page' ? [read.order, ...(read.order.thenBy ?? [])] : [];
+
     return {
       space: read.space.name,
       read: read.kind,
-      filter: [...new Set([read.filter, read.rule ?? everyRow].flatMap(conditionsOf))].toSorted(),
+      filter: [...new Set(conditions)].toSorted(),
       order: order.map(({ field }) => field.name),
       rowsExamined: this.rowsExamined,
       missingIndex: index
@@ -38,19 +45,25 @@ export class ReadTally implements Tally, ObservedRead {
   }
 }
 
-/** Fields and operators, without operands: `salary gte`, `authors.name eq`. */
-function conditionsOf(filter: RowFilter): readonly string[] {
+/** Lists the fields and operators of a filter without their operands, such as `salary gte` or `authors.name eq`. */
+function describeConditions(filter: RowFilter): readonly string[] {
   const { $and = [], $or = [], $not = everyRow, $related = [], $search, ...fields } = filter;
-  return [
-    ...Object.entries(fields).flatMap(([name, operands]) =>
-      Object.keys(operands).map((each) => `${name} ${each}`),
-    ),
-    ...($search?.fields.map((name) => `${name} search`) ?? []),
-    ...[...$and, ...$or].flatMap(conditionsOf),
-    ...($not === everyRow ? [] : conditionsOf($not).map((each) => `${each} (not)`)),
-    ...$related.flatMap(({ space, filter: inner }) => {
-      const conditions = conditionsOf(inner);
-      return conditions.length === 0 ? space : conditions.map((each) => `${space}.${each}`);
-    }),
-  ];
+  const descriptions: string[] = [];
+
+  for (const [name, conditions] of Object.entries(fields)) {
+    for (const operator of Object.keys(conditions)) descriptions.push(`${name} ${operator}`);
+  }
+  for (const name of $search?.fields ?? []) descriptions.push(`${name} search`);
+  for (const nested of [...$and, ...$or]) descriptions.push(...describeConditions(nested));
+
+  if ($not !== everyRow) {
+    for (const condition of describeConditions($not)) descriptions.push(`${condition} (not)`);
+  }
+
+  for (const related of $related) {
+    const conditions = describeConditions(related.filter);
+    if (conditions.length === 0) descriptions.push(related.space);
+    for (const condition of conditions) descriptions.push(`${related.space}.${condition}`);
+  }
+  return descriptions;
 }

@@ -2,34 +2,35 @@ import type { Clock } from '../../base/clock.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { countRequestOf, pageRequestOf, type Lists, type PageReply } from '../protocol/reads.js';
+import { countRequestOf, pageRequestOf, type ListCalls, type PageReply } from '../protocol/reads.js';
 import { everyRow } from '../query/filter.js';
 import { ownLog, parsePosition, type Position, type Positions } from '../query/position.js';
 import { asPage, isEmpty, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
-import { joinGroups } from './groups.js';
+import { mergePartialGroups } from './groups.js';
 import { Join } from './joins/join.js';
 import { Reach } from './joins/reach.js';
-import { assertCanContinue, concat, hasStopped, mergePages, sumCounts, type Part } from './lists.js';
+import { assertCanContinue, concat, hasStoppedEarly, mergePages, sumCounts, type ListPart } from './lists.js';
 import { skipRows } from './offsets.js';
 import { beginGroups, type Operation } from './operation.js';
 import { ReadTally } from './read-tally.js';
-import { compile, matchRow } from './row-tests.js';
-import { ShardReader, type Found, type ListRead } from './shard-reader.js';
+import { compileFilter, matchRow } from './row-tests.js';
+import { ShardReader, type RowLookup, type ListRead } from './shard-reader.js';
 import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js';
 import { createTextJudge, type TextJudge } from './text-judge.js';
 
+/** The declared spaces, and the replica sets that store them. */
 export interface Cluster {
   readonly spaces: readonly Space[];
-  /** Has the spaces without a sharding key. A cluster without sharding is this one shard. */
+  /** The home shard, which stores the spaces without a sharding key. A cluster without sharding is this one shard. */
   readonly home: BucketRouter['home'];
   /** Null without sharding. */
   readonly router: BucketRouter | null;
   readonly clock: Clock;
-  /** True if the nodes lack the role. */
+  /** True in select-only mode: the nodes do not run our Lua role. */
   readonly isPlain?: boolean | undefined;
 }
 
-/** Empty without sharding. */
+/** Returns the name of the home shard, or an empty string without sharding. */
 export const homeNameOf = (router: BucketRouter | null): string =>
   router?.map.ownerOf(homeBucket)?.name ?? '';
 
@@ -37,13 +38,17 @@ type Readers = {
   readonly [Kind in ReadKind]: (read: Read<Kind>, operation: Operation) => Promise<Results[Kind]>;
 };
 
-/** Answers the reads of all callers, in batches. Rejects like the calls of the protocol, like `BucketRouter.retry`, and with model/errors.ts. */
+/**
+ * Serves the reads of all callers: chooses the shards, continues lists that a node has stopped early, and joins
+ * the relations that no node can evaluate. Rejects like the calls of protocol/reads.ts, like `BucketRouter.retry`,
+ * or with an error of model/errors.ts.
+ */
 export class Reader {
   readonly judge: TextJudge;
   readonly #home: ShardReader;
   readonly #clock: Clock;
   readonly #sharded: ShardedReads | null;
-  /** Null if the nodes test all relations. */
+  /** Tells which relations the nodes can evaluate. Null if the nodes can evaluate all relations. */
   readonly #reach: Reach | null;
 
   constructor({ spaces, home, router, clock, isPlain = false }: Cluster) {
@@ -58,71 +63,77 @@ export class Reader {
   read(read: Read, operation: Operation): Promise<Results[ReadKind]> {
     const { observer } = operation;
     if (read.kind === 'row' || observer === undefined || read.tally !== undefined)
-      return this.#read(read, operation);
+      return this.#dispatch(read, operation);
     const [tally, startedAt] = [new ReadTally(read, observer), this.#clock.now()];
     const report = () => observer.reportRead(tally, this.#clock.now() - startedAt);
-    const result = this.#read(Object.assign({ tally }, read), operation);
+    const result = this.#dispatch(Object.assign({ tally }, read), operation);
     result.then(report, report);
     return result;
   }
 
-  #read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
+  #dispatch<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
     return this.#readers[read.kind](read, operation);
   }
 
   readonly #readers: Readers = {
     row: (read, operation) => {
       const { space, rule = everyRow } = read;
-      if (rule === everyRow) return this.#find(read, operation);
+      if (rule === everyRow) return this.#findRow(read, operation);
       // Callers with different rules share a read by id, but only a node sees a row and its relations at one moment.
-      if (compile(space, rule).relations.length > 0)
+      if (compileFilter(space, rule).relations.length > 0)
         return this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
-      return this.#find(read, operation).then(async (row) =>
+      return this.#findRow(read, operation).then(async (row) =>
         row !== null && (await matchRow(row, { space, filter: rule }, this.judge)) ? row : null,
       );
     },
-    page: async (given, operation) => {
-      const join = this.#joinFor(given, operation);
-      if (join !== null) return given.offset === undefined ? join.page(given) : this.#skip(given, operation);
-      const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
+    page: async (requested, operation) => {
+      const join = this.#createJoinIfNeeded(requested, operation);
+      if (join !== null)
+        return requested.offset === undefined
+          ? join.page(requested)
+          : this.#readAndSkipOffset(requested, operation);
+      const read = this.#sharded === null ? requested : await this.#sharded.prepareList(requested, operation);
       if (isEmpty(read)) return { rows: [], answeredBy: null, position: null };
       if (this.#sharded !== null && read.space.shardingKey !== null)
-        return read.offset === undefined ? this.#sharded.page(read, operation) : this.#skip(read, operation);
+        return read.offset === undefined
+          ? this.#sharded.readPage(read, operation)
+          : this.#readAndSkipOffset(read, operation);
       const request = pageRequestOf(read);
-      const result = await this.#home.list(read, request, operation);
-      if (read.offset !== undefined && result.has_skipped !== true) return this.#skip(read, operation);
-      const position = request.logs ? positionsOf(read.space, request.logs, result) : result.position;
-      if (!hasStopped({ request, result }))
+      const result = await this.#home.readList(read, request, operation);
+      if (read.offset !== undefined && result.has_skipped !== true)
+        return this.#readAndSkipOffset(read, operation);
+      const position = request.logs ? parseLogPositions(read.space, request.logs, result) : result.position;
+      if (!hasStoppedEarly({ request, result }))
         return position === result.position ? result : { ...result, position };
-      const part = this.#partOf(read, { request, result }, operation);
+      const part = this.#toResumablePart(read, { request, result }, operation);
       const { rows, last } = await mergePages([part], read.limit, async (runs) => concat(runs));
       return { rows, answeredBy: last.answeredBy, position };
     },
-    count: async (given, operation) => {
-      const join = this.#joinFor(given, operation);
-      if (join !== null) return join.count(given);
-      const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
-      return isEmpty(read) ? 0 : sumCounts(await this.#ask(read, countRequestOf(read), operation));
+    count: async (requested, operation) => {
+      const join = this.#createJoinIfNeeded(requested, operation);
+      if (join !== null) return join.count(requested);
+      const read = this.#sharded === null ? requested : await this.#sharded.prepareList(requested, operation);
+      return isEmpty(read) ? 0 : sumCounts(await this.#requestParts(read, countRequestOf(read), operation));
     },
-    groups: async (given, operation) => {
+    groups: async (requested, operation) => {
       const budget = beginGroups(operation);
-      const join = this.#joinFor(given, operation);
-      if (join !== null) return join.groups(given);
-      const read = this.#sharded === null ? given : await this.#sharded.prepare(given, operation);
-      return joinGroups(
+      const join = this.#createJoinIfNeeded(requested, operation);
+      if (join !== null) return join.groups(requested);
+      const read = this.#sharded === null ? requested : await this.#sharded.prepareList(requested, operation);
+      return mergePartialGroups(
         read.grouping,
-        isEmpty(read) ? [] : await this.#ask(read, countRequestOf(read), operation),
+        isEmpty(read) ? [] : await this.#requestParts(read, countRequestOf(read), operation),
         budget,
       );
     },
   };
 
-  #skip(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
+  #readAndSkipOffset(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
     return skipRows(read, (longer) => this.read(longer, operation));
   }
 
-  /** Null if the nodes can answer the read alone. */
-  #joinFor(selection: Selection, operation: Operation): Join | null {
+  /** Creates a join in the gateway. Returns null if the nodes can serve the read alone. */
+  #createJoinIfNeeded(selection: Selection, operation: Operation): Join | null {
     const reach = this.#reach;
     if (reach === null || reach.covers(selection)) return null;
     if (this.#sharded !== null) assertNotLinearizable(selection);
@@ -135,45 +146,57 @@ export class Reader {
     });
   }
 
-  #find(read: Read<'row'>, operation: Operation): Promise<Row | null> {
-    if (this.#sharded === null) return this.#home.row(read, operation).then(rowOf);
-    if (read.space.shardingKey !== null) return this.#sharded.find(read, operation);
+  #findRow(read: Read<'row'>, operation: Operation): Promise<Row | null> {
+    if (this.#sharded === null) return this.#home.readRow(read, operation).then(unwrapRow);
+    if (read.space.shardingKey !== null) return this.#sharded.findRow(read, operation);
     return this.#sharded
-      .atHome(read, operation)
-      .then((local) => this.#home.row(local, operation))
-      .then(rowOf);
+      .adaptToHomeShard(read, operation)
+      .then((local) => this.#home.readRow(local, operation))
+      .then(unwrapRow);
   }
 
   /** Sends a request to the shards of a list. The parts cover each of its rows once. */
-  async #ask<Kind extends keyof Lists>(
+  async #requestParts<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
-    request: Lists[Kind]['request'],
+    request: ListCalls[Kind]['request'],
     operation: Operation,
-  ): Promise<readonly Part<Kind>[]> {
+  ): Promise<readonly ListPart<Kind>[]> {
     if (this.#sharded !== null && read.space.shardingKey !== null)
-      return this.#sharded.askerOf(read, operation)(request);
+      return this.#sharded.createListSender(read, operation)(request);
     return [
-      this.#partOf(read, { request, result: await this.#home.list(read, request, operation) }, operation),
+      this.#toResumablePart(
+        read,
+        { request, result: await this.#home.readList(read, request, operation) },
+        operation,
+      ),
     ];
   }
 
-  #partOf<Kind extends keyof Lists>(
+  /** Adds the function that continues the list to a reply of the home shard. */
+  #toResumablePart<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
-    part: Omit<Part<Kind>, 'resume'>,
+    part: Omit<ListPart<Kind>, 'resume'>,
     operation: Operation,
-  ): Part<Kind> {
-    const resume: Part<Kind>['resume'] = async (next) => {
+  ): ListPart<Kind> {
+    const resume: ListPart<Kind>['resume'] = async (next) => {
       assertCanContinue(part.result, read.mode, operation.deadlineAt - this.#clock.now());
-      return this.#ask(read, next, operation);
+      return this.#requestParts(read, next, operation);
     };
     return { ...part, resume };
   }
 }
 
-const rowOf = ({ row }: Found): Row | null => row;
+const unwrapRow = ({ row }: RowLookup): Row | null => row;
 
-/** Null unless all logs are recorded. */
-function positionsOf(space: Space, related: readonly string[], { positions }: PageReply): Positions | null {
+/**
+ * Returns the ends of the change logs of a space and its related spaces. Null unless all of these logs are
+ * recorded.
+ */
+function parseLogPositions(
+  space: Space,
+  related: readonly string[],
+  { positions }: PageReply,
+): Positions | null {
   const found = new Map<string, Position>();
   for (const name of [ownLog, ...related]) {
     const position = parsePosition(positions[name === ownLog ? space.name : name]);

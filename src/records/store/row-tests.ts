@@ -12,59 +12,77 @@ import {
 import type { ReadMode } from '../query/read-mode.js';
 import { firstRows, rowById, type Readable } from '../query/read.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { findCollated, findDoubts, settleDoubts, type Collated } from './collated-conditions.js';
+import { findCollated, findDoubts, settleDoubts, type CollatedConditions } from './collated-conditions.js';
 import type { TextJudge } from './text-judge.js';
 
-/* Tests the filter of a rule on a row that the gateway has: for its fields, and for changes. */
+/*
+ * Evaluates a filter, usually that of a row-level rule, on a row that the gateway already has: to decide which
+ * fields or changes a caller may see. A relation in a filter is a condition that a related row of another space
+ * must match.
+ */
 
 export interface TestScope {
   readonly spaces: readonly Space[];
-  /** Applies no rules of its own: inside a rule, no other applies. */
+  /** Reads related rows without applying rules: inside a rule, no other rule applies. */
   readonly source: Readable;
   readonly mode: ReadMode;
+  /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
 }
 
-/** A promise only if a node must be asked, such as for the rows of a relation, which are read now. */
+/**
+ * True if the row matches the filter. Reads the current related rows. Returns a promise only if a node must be
+ * asked.
+ */
 export function testRow(
   space: Space,
   filter: RowFilter,
   row: Row,
   scope: TestScope,
 ): boolean | Promise<boolean> {
-  if (filter === everyRow || filter === noRow) return filter === everyRow;
-  const { relations } = compile(space, filter);
+  if (filter === everyRow) return true;
+  if (filter === noRow) return false;
+
+  const { relations } = compileFilter(space, filter);
   if (relations.length === 0) return matchRow(row, { space, filter }, scope.judge);
-  const solving = relations.map(async (related) =>
-    (await isRelated(space, related, row, scope)) ? [related] : [],
-  );
-  return Promise.all(solving).then((holding) =>
-    matchRow(row, { space, filter, holding: new Set(holding.flat()) }, scope.judge),
-  );
+
+  const holding = new Set<Related>();
+  const lookups = relations.map(async (related) => {
+    if (await isRelated(space, related, row, scope)) holding.add(related);
+  });
+  return Promise.all(lookups).then(() => matchRow(row, { space, filter, holding }, scope.judge));
 }
 
-interface Match {
+interface MatchOptions {
   readonly space: Space;
   readonly filter: RowFilter;
-  /** The relations of the filter that the row has. Required if the filter has any. */
+  /** The relations of the filter for which the row has a matching related row. Required if the filter has relations. */
   readonly holding?: ReadonlySet<Related>;
 }
 
-/** Tests a row with the result that a node would have. A promise only if a node must compare a text. */
+/**
+ * True if the row matches a filter whose relations are already evaluated. Returns a promise only if a node must
+ * compare a string.
+ */
 export function matchRow(
   row: Row,
-  { space, filter, holding }: Match,
+  { space, filter, holding }: MatchOptions,
   judge: TextJudge,
 ): boolean | Promise<boolean> {
-  const { matches, collated } = compile(space, filter);
-  const doubts = findDoubts(collated, row);
-  if (doubts.length === 0) return matches(row, holding);
-  return settleDoubts(filter, doubts, judge(space)).then((settled) =>
-    matcherOf(space, settled)(row, holding),
-  );
+  const { matches, collated } = compileFilter(space, filter);
+  const uncertainConditions = findDoubts(collated, row);
+  if (uncertainConditions.length === 0) return matches(row, holding);
+
+  return settleDoubts(filter, uncertainConditions, judge(space)).then((resolvedFilter) => {
+    const matchesResolved = matcherOf(space, resolvedFilter);
+    return matchesResolved(row, holding);
+  });
 }
 
-/** The value by which a row is related to others. Null relates to nothing, and so does a value of another type. */
+/**
+ * Returns the value by which a row is joined to other rows. Returns null, which joins nothing, for a value of the
+ * wrong type.
+ */
 export const linkOf = (row: Row, field: SpaceField): StoredValue =>
   fits(Row.readOrDefault(row, field), field) ? Row.idPart(row, field) : null;
 
@@ -77,30 +95,39 @@ export async function isRelated(
 ) {
   const other = findSpace(related.space, spaces);
   const [near, far] = endsOf(space, related, other);
-  const [value, rule] = [linkOf(row, near), related.filter];
+  const value = linkOf(row, near);
   if (value === null) return false;
-  if (!related.is_list) return (await source.read({ ...rowById(other, value, mode), rule })) !== null;
-  const { rows } = await source.read(
-    firstRows({ space: other, filter: { [far.name]: { eq: value } }, rule, mode }, 1),
-  );
+
+  const rule = related.filter;
+  if (!related.is_list) {
+    const referencedRow = await source.read({ ...rowById(other, value, mode), rule });
+    return referencedRow !== null;
+  }
+
+  const filter = { [far.name]: { eq: value } };
+  const { rows } = await source.read(firstRows({ space: other, filter, rule, mode }, 1));
   return rows.length > 0;
 }
 
-interface Compiled {
+interface CompiledFilter {
   readonly matches: ReturnType<typeof matcherOf>;
   readonly relations: readonly Related[];
-  readonly collated: readonly Collated[];
+  /** The conditions on fields with a collation. */
+  readonly collated: readonly CollatedConditions[];
 }
 
-const compiled = new WeakMap<RowFilter, Compiled>();
+const compiledFilters = new WeakMap<RowFilter, CompiledFilter>();
 
-/** Once for each filter, which belongs to one space. */
-export function compile(space: Space, filter: RowFilter): Compiled {
-  const known = compiled.get(filter) ?? {
+/**
+ * Prepares a filter for evaluation. The cache is keyed by the filter alone, because each filter belongs to one
+ * space.
+ */
+export function compileFilter(space: Space, filter: RowFilter): CompiledFilter {
+  const compiled = compiledFilters.get(filter) ?? {
     matches: matcherOf(space, filter),
     relations: relationsIn(filter),
     collated: findCollated(space, filter),
   };
-  compiled.set(filter, known);
-  return known;
+  compiledFilters.set(filter, compiled);
+  return compiled;
 }

@@ -6,20 +6,27 @@ import { keyOfId, type Id } from '../model/ids.js';
 import { idOf, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import * as protocol from '../protocol/reads.js';
-import type { Lists, PageReply, PageRequest, ReadCall, Wanted } from '../protocol/reads.js';
+import type { ListCalls, PageReply, NodePageRequest, ReadCall, SpaceRequest } from '../protocol/reads.js';
 import type { Read, Selection } from '../query/read.js';
 import { Batcher, type PendingRead } from './batcher.js';
 import { countBytes, type Operation } from './operation.js';
 
-export type ListRead<Kind extends keyof Lists> = Selection & { readonly kind: Kind };
+/** A read of a list: a page, a count or an aggregation. */
+export type ListRead<Kind extends keyof ListCalls> = Selection & { readonly kind: Kind };
 
 type Batchers = {
-  readonly [Kind in keyof Lists]: Batcher<Wanted<Lists[Kind]['request']>, Lists[Kind]['reply']>;
+  readonly [Kind in keyof ListCalls]: Batcher<
+    SpaceRequest<ListCalls[Kind]['request']>,
+    ListCalls[Kind]['reply']
+  >;
 };
-type PendingPage = PendingRead<Wanted<PageRequest>, PageReply>;
+type PendingPage = PendingRead<SpaceRequest<NodePageRequest>, PageReply>;
 
-/** `row` is null if the reply has none with that id. Its absence means something only for the buckets that the node has covered. */
-export interface Found extends Pick<protocol.RowsReply, 'buckets' | 'stamp'> {
+/**
+ * The result of a read by id. A null `row` proves only that the row is not in the `buckets` that the node has
+ * covered.
+ */
+export interface RowLookup extends Pick<protocol.RowsReply, 'buckets' | 'stamp'> {
   readonly row: Row | null;
 }
 
@@ -31,22 +38,28 @@ interface ReaderOptions {
 }
 
 /** Errors that one page causes for a whole call. Only nodes before version 0.4 send a reply that is too large. */
-const errorsOfOnePage = [NotAvailableError, NodeOutdatedError, BytesExceededError];
+const singlePageErrors = [NotAvailableError, NodeOutdatedError, BytesExceededError];
 
-/** Batches the single calls to one shard, so that no read waits for a shard that it does not need. Equal requests share a result. */
+/**
+ * Batches the reads of one shard into calls. Each shard has its own reader, so that no read waits for a shard that
+ * it does not need. Equal requests share a result.
+ */
 export class ShardReader {
   readonly #replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>;
   readonly #options: ReaderOptions;
-  readonly #rows = new Map<Space, Batcher<Id, Found>>();
-  readonly #lists: Batchers;
-  /** They have their own calls, which an older node refuses. */
-  readonly #listsWithBudget: Batchers;
+  readonly #rowBatchers = new Map<Space, Batcher<Id, RowLookup>>();
+  readonly #listBatchers: Batchers;
+  /**
+   * Requests with a budget of examined rows are batched separately, because an older node refuses a whole call
+   * that has a budget.
+   */
+  readonly #budgetedListBatchers: Batchers;
 
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#options = options;
-    const createCounter = <Kind extends 'count' | 'groups'>() =>
-      new Batcher<Wanted<protocol.CountRequest>, Lists[Kind]['reply']>(replicaSet, (reads, call) =>
+    const createCountBatcher = <Kind extends 'count' | 'groups'>() =>
+      new Batcher<SpaceRequest<protocol.CountRequest>, ListCalls[Kind]['reply']>(replicaSet, (reads, call) =>
         Promise.all(
           reads.map((read) =>
             protocol
@@ -57,44 +70,48 @@ export class ShardReader {
       );
     const createBatchers = (): Batchers => ({
       page: new Batcher(replicaSet, (reads, call) => this.#readPages(reads, call)),
-      count: createCounter<'count'>(),
-      groups: createCounter<'groups'>(),
+      count: createCountBatcher<'count'>(),
+      groups: createCountBatcher<'groups'>(),
     });
-    [this.#lists, this.#listsWithBudget] = [createBatchers(), createBatchers()];
+    [this.#listBatchers, this.#budgetedListBatchers] = [createBatchers(), createBatchers()];
   }
 
-  row({ space, id, mode }: Read<'row'>, operation: Operation): Promise<Found> {
-    if (this.#wouldStall(operation)) return Promise.reject(this.#noLeader());
-    let batcher = this.#rows.get(space);
+  readRow({ space, id, mode }: Read<'row'>, operation: Operation): Promise<RowLookup> {
+    if (this.#wouldStall(operation)) return Promise.reject(this.#createNoLeaderError());
+    let batcher = this.#rowBatchers.get(space);
     if (batcher === undefined) {
       batcher = new Batcher(this.#replicaSet, (reads, call) => this.#readRows(space, reads, call));
-      this.#rows.set(space, batcher);
+      this.#rowBatchers.set(space, batcher);
     }
-    return this.#stamped(batcher.read(keyOfId(space, id), id, mode, operation), operation);
+    return this.#reportStamp(batcher.read(keyOfId(space, id), id, mode, operation), operation);
   }
 
-  list<Kind extends keyof Lists>(
+  readList<Kind extends keyof ListCalls>(
     { kind, space, mode, tally }: ListRead<Kind>,
-    request: Lists[Kind]['request'],
+    request: ListCalls[Kind]['request'],
     operation: Operation,
-  ): Promise<Lists[Kind]['reply']> {
-    if (this.#wouldStall(operation)) return Promise.reject(this.#noLeader());
-    const batchers = request.budget === undefined ? this.#lists : this.#listsWithBudget;
+  ): Promise<ListCalls[Kind]['reply']> {
+    if (this.#wouldStall(operation)) return Promise.reject(this.#createNoLeaderError());
+    const batchers = request.budget === undefined ? this.#listBatchers : this.#budgetedListBatchers;
     const reading = batchers[kind].read(protocol.textOf(request), { space, request, tally }, mode, operation);
-    return this.#stamped(reading, operation);
+    return this.#reportStamp(reading, operation);
   }
 
-  /** Live queries run a few at a time: those that waited for this shard would hold up all others. */
+  /**
+   * True for a live query while the shard has no leader. Only a few live queries run at a time, so waiting would
+   * hold up all others.
+   */
   #wouldStall({ onStamp }: Operation): boolean {
     return onStamp !== undefined && this.#replicaSet.view.leader === null;
   }
 
-  #noLeader(): ClusterUnavailableError {
+  #createNoLeaderError(): ClusterUnavailableError {
     const { term, previousLeader: lastLeader } = this.#replicaSet.view;
     return new ClusterUnavailableError({ summary: 'There is no leader', term, lastLeader, waitedMs: 0 });
   }
 
-  #stamped<T extends Pick<Found, 'stamp'>>(reading: Promise<T>, { onStamp }: Operation): Promise<T> {
+  /** Passes the stamp of the reply (where the change logs ended) to the operation, if the operation wants stamps. */
+  #reportStamp<T extends Pick<RowLookup, 'stamp'>>(reading: Promise<T>, { onStamp }: Operation): Promise<T> {
     if (onStamp === undefined) return reading;
     return reading.then((reply) => {
       if (reply.stamp === undefined) throw new TypeError('A reply without a stamp');
@@ -103,12 +120,24 @@ export class ShardReader {
     });
   }
 
-  async #readRows(space: Space, reads: readonly PendingRead<Id, Found>[], call: ReadCall): Promise<unknown> {
+  /**
+   * Reads rows by id, and settles their reads. Splits the batch if it has too many ids, or if the reply is too
+   * large.
+   */
+  async #readRows(
+    space: Space,
+    reads: readonly PendingRead<Id, RowLookup>[],
+    call: ReadCall,
+  ): Promise<unknown> {
     const readSlice = (from: number, to?: number) => this.#readRows(space, reads.slice(from, to), call);
     const max = protocol.maxIdsPerCall;
     if (reads.length > max) return Promise.all([readSlice(0, max), readSlice(max)]);
     const { target } = this.#options;
-    const request = Object.assign(protocol.targetOf(space), { ids: reads.map(({ item }) => item) }, target);
+    const request = Object.assign(
+      protocol.buildRequestTarget(space),
+      { ids: reads.map(({ item }) => item) },
+      target,
+    );
     let reply: protocol.RowsReply;
     try {
       reply = await protocol.getRows(this.#replicaSet, { space, request }, call);
@@ -120,7 +149,7 @@ export class ShardReader {
     const found = new Map(reply.rows.map((row) => [keyOfId(space, idOf(space, row)), row]));
     const { buckets, stamp, bytes } = reply;
     for (const read of reads)
-      settle(
+      settleWithinByteLimit(
         read,
         { row: found.get(keyOfId(space, read.item)) ?? null, buckets, stamp },
         bytes / reads.length,
@@ -128,51 +157,64 @@ export class ShardReader {
     return undefined;
   }
 
+  /**
+   * Reads pages with as few calls as possible, and settles their reads. If one page fails a shared call, each page
+   * is retried alone.
+   */
   async #readPages(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
     // A linearizable list needs its own call: it must be complete, and its rejection must not affect other lists.
-    if (call.mode.assurance === 'linearizable' && reads.length > 1) return this.#readEach(reads, call);
-    // Calls that arrive together mostly see the same rows.
+    if (call.mode.assurance === 'linearizable' && reads.length > 1)
+      return this.#readPagesSeparately(reads, call);
+    // The calls of live queries are sent concurrently: calls that arrive together mostly see the same state.
     if (call.mode.logs !== undefined && reads.length > protocol.maxPagesPerCall) {
       const parts = [reads.slice(0, protocol.maxPagesPerCall), reads.slice(protocol.maxPagesPerCall)];
       return Promise.all(parts.map((part) => this.#readPages(part, call)));
     }
-    let open = reads;
+    let unanswered = reads;
     try {
       while (true) {
-        const sent = open.slice(0, protocol.maxPagesPerCall);
+        const sent = unanswered.slice(0, protocol.maxPagesPerCall);
         const pages = await protocol.getPages(
           this.#replicaSet,
           sent.map(({ item }) => item),
           call,
         );
-        for (const [at, read] of sent.entries()) {
-          const page = pages[at];
+        for (const [index, read] of sent.entries()) {
+          const page = pages[index];
           if (page instanceof Error) read.reject(page);
-          else if (page !== undefined) settle(read, page, page.bytes);
+          else if (page !== undefined) settleWithinByteLimit(read, page, page.bytes);
         }
-        open = open.slice(pages.length);
-        if (open.length === 0) return undefined;
+        unanswered = unanswered.slice(pages.length);
+        if (unanswered.length === 0) return undefined;
         if (this.#options.clock.now() >= call.deadlineAt) throw new ScanUnfinishedError();
       }
     } catch (error) {
-      if (open.length === 1 || !errorsOfOnePage.some((kind) => error instanceof kind)) throw error;
-      return this.#readEach(open, call);
+      if (unanswered.length === 1 || !singlePageErrors.some((kind) => error instanceof kind)) throw error;
+      return this.#readPagesSeparately(unanswered, call);
     }
   }
 
-  #readEach(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
-    return Promise.all(reads.map((one) => this.#readPages([one], call).catch(one.reject)));
+  #readPagesSeparately(reads: readonly PendingPage[], call: ReadCall): Promise<unknown> {
+    return Promise.all(reads.map((read) => this.#readPages([read], call).catch(read.reject)));
   }
 }
 
-function settle<Result>(read: PendingRead<unknown, Result>, result: Result, bytes: number): void {
+/** Resolves a read, or rejects it if the result takes its operation over the limit of bytes. */
+function settleWithinByteLimit<Result>(
+  read: PendingRead<unknown, Result>,
+  result: Result,
+  bytes: number,
+): void {
   const error = countBytes(read.operation, bytes);
   if (error === null) read.resolve(result);
   else read.reject(error);
 }
 
-/** A batch holds each of its results until its last reply. Groups that an operation cannot use are dropped at once. */
-function settleCount<Result extends Lists['groups']['reply']>(
+/**
+ * Resolves a count or aggregation. Groups for an operation that has exceeded its budget are dropped at once,
+ * because a batch keeps all of its results in memory until its last reply.
+ */
+function settleCount<Result extends ListCalls['groups']['reply']>(
   read: Pick<PendingRead<unknown, Result>, 'operation' | 'resolve' | 'reject'>,
   reply: Result,
 ): void {

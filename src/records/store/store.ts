@@ -1,136 +1,82 @@
 import type { ClosableGenerator } from '../../base/closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
-import { attachToShards } from '../../shards/shards.js';
-import { privatePermissionsOf, readOf } from '../model/permissions.js';
+import { readOf } from '../model/permissions.js';
 import { rowClassOf, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import type { Entry } from '../protocol/changes.js';
-import { digestOf } from '../protocol/reads.js';
+import { digestReadResult } from '../protocol/reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
 import { onlyPosition, type Position, type Positions } from '../query/position.js';
 import { leaderMode, repeatableMode, type ReadMode } from '../query/read-mode.js';
-import {
-  isEmpty,
-  type Read,
-  type Readable,
-  type ReadKind,
-  type ReadLog,
-  type Results,
-} from '../query/read.js';
+import { isEmpty, type Read, type ReadKind, type ReadLog, type Results } from '../query/read.js';
 import type { Step, Write, Written } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { Access, type Caller } from './access.js';
+import { Access, type StoreCaller } from './access.js';
 import { CallerView } from './changes/caller-view.js';
 import { followDependent } from './changes/dependent-feed.js';
-import { ChangeFeed, waitLimitMs, type LogSource } from './changes/feed.js';
+import { waitLimitMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
 import { changeOf, type RowChange } from './changes/row-change.js';
-import { ShardedFeed } from './changes/sharded-feed.js';
-import type { AttachSources } from './live/followed-space.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
-import { LiveScope } from './live/live-scope.js';
-import { FieldMask, maskLike, storedRowBehind, type MaskedRow, type MaskedWritten } from './masks.js';
+import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } from './masks.js';
 import type { Operation } from './operation.js';
-import { homeNameOf, Reader, type Cluster } from './reader.js';
+import type { Cluster } from './reader.js';
 import { testRow, type TestScope } from './row-tests.js';
-import { ShardedWrites, type IdDrawer } from './sharded/sharded-writes.js';
-import type { TextJudge } from './text-judge.js';
-import { createWriter, type Writer } from './writer.js';
+import type { IdDrawer } from './sharded/sharded-writes.js';
+import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
 
-/** What the stores of one declaration have in common. */
-interface Shared extends Pick<Cluster, 'spaces' | 'clock'> {
-  readonly reader: Pick<Reader, 'read'>;
-  readonly judge: TextJudge;
-  readonly cluster: Cluster;
-  readonly writer: Writer;
-  readonly shardedWrites: ShardedWrites | null;
-  readonly feed: ChangeFeed;
-  readonly shardedFeed: ShardedFeed | null;
-  readonly live: LiveScope;
-  readonly spacesWithFieldRules: readonly Space[];
-  readonly permissions: readonly string[];
-  /** Those of single fields. */
-  readonly privatePermissions: readonly string[];
-}
-
-interface StoreOptions extends Pick<LogSource, 'isReplaced'> {
-  /** All that a caller can have. */
-  readonly permissions: readonly string[];
-}
-
-/** Makes the function that opens a store. */
+/** Creates the services that all stores share, and returns the function that opens a store. */
 export function createStores(
   cluster: Cluster,
-  { permissions, isReplaced }: StoreOptions,
-): (caller: Caller, operation: Operation) => Store {
-  const { spaces, home, router, clock } = cluster;
-  const reader = new Reader(cluster);
-  const openUnrestricted = (operation: Operation): Readable => ({
-    read: (read) => reader.read(read, operation),
-  });
-  const shardedWrites =
-    router && new ShardedWrites(router, { spaces, openUnrestricted, judge: reader.judge });
-  const feed = new ChangeFeed({ replicaSet: home, clock, isReplaced });
-  const shardedFeed = router && new ShardedFeed(router, clock, isReplaced);
-  const attachSources: AttachSources = (space, attach) =>
-    router === null || shardedFeed === null || space.shardingKey === null
-      ? attach({ feed, shardName: () => homeNameOf(router) })
-      : attachToShards(router.shards, (shard) =>
-          attach({ feed: shardedFeed.feedOf(shard), shardName: () => shard.name }),
-        );
-  let opened = 0;
-  const shared: Shared = {
-    spaces,
-    clock,
-    reader,
-    judge: reader.judge,
-    cluster,
-    writer: createWriter(cluster, shardedWrites),
-    shardedWrites,
-    feed,
-    shardedFeed,
-    live: new LiveScope({ reader, spaces, clock, attachSources, countOthers: () => opened }),
-    spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
-    permissions,
-    privatePermissions: spaces.flatMap(({ fields }) => privatePermissionsOf(fields)),
+  options: StoreOptions,
+): (caller: StoreCaller, operation: Operation) => Store {
+  let openedStores = 0;
+  const services = createStoreServices(cluster, { ...options, countOpenedStores: () => openedStores });
+
+  // All requests with the same token have the same `StoreCaller` object, so its filters are built once.
+  const accessByCaller = new WeakMap<StoreCaller, Access>();
+  const getAccess = (caller: StoreCaller): Access => {
+    const access = accessByCaller.get(caller) ?? new Access(cluster, caller);
+    accessByCaller.set(caller, access);
+    return access;
   };
-  const needsAccess = spaces.some(
-    ({ hasRules, ruleMistakes, fields }) =>
-      hasRules || ruleMistakes.length > 0 || fields.some(({ preset }) => preset !== null),
-  );
-  // The requests of one token have the same caller.
-  const known = new WeakMap<Caller, Access>();
+
+  const needsAccess = cluster.spaces.some(declaresRulesOrPresets);
   return (caller, operation) => {
-    opened += 1;
-    const access = needsAccess ? (known.get(caller) ?? new Access(cluster, caller)) : null;
-    if (access !== null) known.set(caller, access);
-    return new Store(shared, caller, access, operation);
+    openedStores += 1;
+    const access = needsAccess ? getAccess(caller) : null;
+    return new Store(services, caller, access, operation);
   };
 }
 
+const declaresRulesOrPresets = ({ hasRules, ruleMistakes, fields }: Space): boolean =>
+  hasRules || ruleMistakes.length > 0 || fields.some(({ preset }) => preset !== null);
+
 /**
- * The rows as one caller has them during one operation, and the only way to them. Callers share a call to a node only for the
- * reads that their stores pass on, and share anything made from rows only if their stores have the same `key`. Each row that leaves
- * it is a `MaskedRow`.
+ * Reads, writes and follows rows for one caller during one operation. It is the only way to rows, so row-level
+ * rules are applied in one place, and each returned row is a `MaskedRow`, which lacks the values that rules hide.
+ *
+ * Reads of different callers are batched only after their rules were added. Anything that is computed from rows
+ * may be shared only between callers whose stores have the same `key`.
  */
 export class Store {
-  readonly #shared: Shared;
-  readonly #caller: Caller;
-  /** Null if the declaration has no rules. */
+  readonly #services: StoreServices;
+  readonly #caller: StoreCaller;
+  /** The rules of the caller. Null if the declaration has neither rules nor presets. */
   readonly #access: Access | null;
   readonly #operation: Operation;
 
-  constructor(shared: Shared, caller: Caller, access: Access | null, operation: Operation) {
-    this.#shared = shared;
+  constructor(services: StoreServices, caller: StoreCaller, access: Access | null, operation: Operation) {
+    this.#services = services;
     this.#caller = caller;
     this.#access = access;
     this.#operation = operation;
   }
 
-  /** Equal for callers that get the same results. */
+  /** A string that is equal for callers that get the same results. */
   get key(): string {
-    const permissions = this.#shared.permissions.filter((each) => this.#caller.permissions.has(each));
+    const permissions = this.#services.permissions.filter((name) => this.#caller.permissions.has(name));
     return JSON.stringify([permissions, this.#access?.key]);
   }
 
@@ -139,65 +85,75 @@ export class Store {
     return this.#operation.bytes !== undefined;
   }
 
-  /** The store of the same caller for another operation, such as one event of a subscription. */
+  /** Returns a store of the same caller for another operation, such as one event of a subscription. */
   during(operation: Operation): Store {
     const { observer } = this.#operation;
-    return new Store(this.#shared, this.#caller, this.#access, { observer, ...operation });
+    return new Store(this.#services, this.#caller, this.#access, { observer, ...operation });
   }
 
-  /** The store of the same operation, for reads that may take `ms` at most. */
+  /** Returns a store whose deadline is at most `ms` from now. */
   withTimeLimit(ms: number): Store {
     const { deadlineAt } = this.#operation;
     return this.during({
       ...this.#operation,
-      deadlineAt: Math.min(deadlineAt, this.#shared.clock.now() + ms),
+      deadlineAt: Math.min(deadlineAt, this.#services.clock.now() + ms),
     });
   }
 
-  /** The store of the same operation, whose reads are logged: also those by which rules hide fields. */
+  /** Returns a store that records its reads for a serializable write, including the reads that evaluate field rules. */
   withLog(log: ReadLog): Store {
     return this.during(Object.assign({ log }, this.#operation));
   }
 
-  /** The store of the same caller without its rules. Its errors still name no row that these can hide. */
+  /** Returns a store that bypasses the rules of the caller. Its errors still name no row that the rules can hide. */
   withAllRows(): Store {
-    const [{ spaces }, own, { permissions }] = [this.#shared, this.#access, this.#caller];
-    if (own === null) return this;
-    const isPartial = (name: string) =>
-      spaces.some((space) => name === readOf(space.name) && own.rowsOf(space) !== everyRow);
-    const caller = {
-      ...this.#caller,
-      permissions: { has: (name: string) => permissions.has(name) && !isPartial(name) },
-    };
-    return new Store(this.#shared, caller, new Access(this.#shared.cluster, caller, 'all'), this.#operation);
+    const access = this.#access;
+    if (access === null) return this;
+
+    // Errors name a row only to callers that may read its space, so that permission is dropped where rules hide rows.
+    const { spaces, cluster } = this.#services;
+    const { permissions } = this.#caller;
+    const isLimitedByRule = (permission: string) =>
+      spaces.some((space) => permission === readOf(space.name) && access.rowsOf(space) !== everyRow);
+    const hasPermission = (permission: string) => permissions.has(permission) && !isLimitedByRule(permission);
+
+    const caller = { ...this.#caller, permissions: { has: hasPermission } };
+    return new Store(this.#services, caller, new Access(cluster, caller, 'all'), this.#operation);
   }
 
-  /** The filter of the rows that exist for the caller. Throws like `Access`. */
+  /** Returns the filter of the rows that the caller can see. Throws if the rules of the space are invalid. */
   ruleOf(space: Space): RowFilter {
     return this.#access?.rowsOf(space) ?? everyRow;
   }
 
-  /** Throws like `Access`, and rejects like `Reader.read`. */
+  /**
+   * Reads the rows that the caller can see. Fields with a rule have no value until `reveal` is called. Throws like
+   * `Access.restrictRead`, and rejects like `Reader.read`.
+   */
   read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results<MaskedRow>[Kind]>;
-  read(given: Read): Promise<Results[ReadKind]> {
-    if (this.#access === null) return this.#read(given, this.#operation);
-    const read: Read = this.#access.restrictRead(given);
+  read(requested: Read): Promise<Results[ReadKind]> {
+    if (this.#access === null) return this.#readUnmasked(requested, this.#operation);
+
+    const read: Read = this.#access.restrictRead(requested);
     const mask = this.#access.maskFor(read.space);
     if (mask.rules.size === 0 || read.kind === 'count' || read.kind === 'groups')
-      return this.#read(read, this.#operation);
+      return this.#readUnmasked(read, this.#operation);
+
     if (read.kind === 'row')
-      return this.#read(read, this.#operation).then((row) => row && mask.withhold(row));
-    return this.#read(read, this.#operation).then((page) => ({
+      return this.#readUnmasked(read, this.#operation).then((row) => row && mask.withhold(row));
+    return this.#readUnmasked(read, this.#operation).then((page) => ({
       ...page,
       rows: page.rows.map((row) => mask.withhold(row)),
     }));
   }
 
-  #read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
-    const [{ reader }, { log }] = [this.#shared, operation];
+  #readUnmasked<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
+    const { reader } = this.#services;
+    const { log } = operation;
     return log === undefined ? reader.read(read, operation) : this.#readLogged(read, operation, log);
   }
 
+  /** Reads from the leader, and records a digest of the result, which the node verifies when it applies the write. */
   #readLogged<Kind extends ReadKind>(
     read: Read<Kind>,
     operation: Operation,
@@ -208,34 +164,41 @@ export class Store {
       const message = `A serializable mutation cannot read ${read.space.name} in groups or with an offset: declare isolation: 'none'`;
       throw new NotAvailableError({ message });
     }
+
     await log.before(read);
-    const result = await this.#shared.reader.read({ ...read, mode: repeatableMode }, operation);
-    if (!isEmpty(read)) log.reads.push({ read, result: digestOf(result) });
+    const result = await this.#services.reader.read({ ...read, mode: repeatableMode }, operation);
+    if (!isEmpty(read)) log.reads.push({ read, result: digestReadResult(result) });
     return result;
   }
 
   /** True if a rule can hide a field of the space from the caller. */
   hasFieldRules(space: Space): boolean {
-    return space.hasRules && this.#maskFor(space).rules.size > 0;
+    return space.hasRules && this.#getFieldMask(space).rules.size > 0;
   }
 
-  /** Masks a row that custom code has made. If it is a copy of a revealed row, it hides the same fields as that `original`. */
+  /**
+   * Masks a row that custom code has made. If it is a copy of a revealed row, it hides the same fields as that
+   * `original`.
+   */
   mask(space: Space, row: Row, original?: MaskedRow): MaskedRow {
-    return original === undefined ? this.#maskFor(space).withhold(row) : maskLike(space, row, original);
+    return original === undefined ? this.#getFieldMask(space).withhold(row) : maskLike(space, row, original);
   }
 
-  /** The row with those of its fields that their rules show; `Row.hides` tells the others. A promise only if a node must be asked. */
+  /**
+   * Evaluates the rules of `fields`, and returns the row with the values that the caller may see. `Row.hides`
+   * tells which fields stay hidden. Returns a promise only if a node must be asked.
+   */
   reveal(
     space: Space,
     row: MaskedRow,
     { fields = space.fields, mode = leaderMode }: { fields?: readonly SpaceField[]; mode?: ReadMode } = {},
   ): MaskedRow | Promise<MaskedRow> {
-    return this.#maskFor(space).reveal(row, fields, (rule, stored) =>
+    return this.#getFieldMask(space).reveal(row, fields, (rule, stored) =>
       this.matches(space, rule, stored, mode),
     );
   }
 
-  /** Like `reveal`, for all rows at once, so that the rows that their rules relate to are read in batches. */
+  /** Reveals fields in many rows concurrently, so that the related rows which their rules need are read in batches. */
   async revealAll(
     space: Space,
     rows: readonly MaskedRow[],
@@ -245,113 +208,142 @@ export class Store {
     return Promise.all(rows.map(async (row) => this.reveal(space, row, { fields })));
   }
 
-  #maskFor(space: Space): FieldMask {
+  #getFieldMask(space: Space): FieldMask {
     return this.#access?.maskFor(space) ?? new FieldMask(space, null);
   }
 
-  /** The value that a new row of the caller gets if none is given. Throws like `Access.presetOf`. */
+  /**
+   * Returns the value that a new row takes from the caller's token if the field is omitted, or null.
+   * @throws BadInputError
+   */
   presetOf(field: SpaceField): StoredValue {
-    return this.#access?.presetOf(field, field.graphqlName) ?? null;
-  }
-
-  /** Like `Access.ruleOfStep`. */
-  ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
-    return this.#access?.ruleOfStep(step, kind) ?? everyRow;
-  }
-
-  /** Tests a rule on a row, which need not be stored. */
-  matches(space: Space, rule: RowFilter, row: Row, mode = leaderMode): boolean | Promise<boolean> {
-    const scope = this.#scope(() => this.#operation, mode);
-    return testRow(space, rule, storedRowBehind(row), scope);
+    return this.#access?.getPreset(field, field.graphqlName) ?? null;
   }
 
   /**
-   * A retry with the same key changes nothing, and gets the first outcome. `operation` names the write in the history. Throws like
-   * `Access`, and rejects like `Writer`.
+   * Builds the filter that the row of a step must match before and after the change. `kind` is what an upsert
+   * turns out to be.
    */
-  write(given: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
-  write(given: Write, idempotencyKey: string, operation: string): Promise<Written> {
+  ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
+    return this.#access?.buildStepFilter(step, kind) ?? everyRow;
+  }
+
+  /** True if a row, which need not be stored, matches a rule. Returns a promise only if a node must be asked. */
+  matches(space: Space, rule: RowFilter, row: Row, mode = leaderMode): boolean | Promise<boolean> {
+    const scope = this.#createRuleScope(() => this.#operation, mode);
+    return testRow(space, rule, unmaskRow(row), scope);
+  }
+
+  /**
+   * Applies a write as one transaction. A retry with the same key changes nothing, and gets the first outcome.
+   * `operation` names the write in the history. Throws like `Access`, and rejects like `Writer`.
+   */
+  write(requested: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
+  write(requested: Write, idempotencyKey: string, operation: string): Promise<Written> {
     const { subject, permissions } = this.#caller;
-    const { writer, privatePermissions } = this.#shared;
-    const write = this.#access?.restrictWrite(given) ?? given;
-    // A replay returns the first rows, and reveals whether its values equal the first ones.
-    const isPersonal = this.#access?.isPersonal(write) === true;
-    const repeatableBy =
-      !isPersonal && privatePermissions.every((each) => permissions.has(each)) ? null : subject;
-    const writing = writer(
-      write,
-      { idempotencyKey, repeatableBy, permissions, author: { subject, operation } },
-      this.#operation,
-    );
+    const { writer, privatePermissions } = this.#services;
+    const write = this.#access?.restrictWrite(requested) ?? requested;
+
+    // A retry gets the rows of the first attempt, and learns whether its values equal those of that attempt.
+    // So a caller from whom anything can be hidden may retry only its own writes.
+    const isCallerSpecific = this.#access?.isCallerSpecific(write) === true;
+    const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
+    const repeatableBy = seesEverything ? null : subject;
+
+    const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation } };
+    const writing = writer(write, attempt, this.#operation);
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }
 
   #maskWritten(written: Written): Written {
     const withhold = (row: Row): Row => {
-      const space = this.#shared.spacesWithFieldRules.find((each) => row instanceof rowClassOf(each));
-      return space === undefined ? row : this.#maskFor(space).withhold(row);
+      const space = this.#services.spacesWithFieldRules.find(
+        (candidate) => row instanceof rowClassOf(candidate),
+      );
+      return space === undefined ? row : this.#getFieldMask(space).withhold(row);
     };
     return { ...written, rows: written.rows?.map(withhold) ?? null };
   }
 
-  /** For the random ids of one write, whose `steps` can still grow. */
+  /**
+   * Creates a function that picks random ids which keep a write on one shard. Steps can still be added to `steps`
+   * afterwards.
+   */
   createIdDrawer(write: Pick<Write, 'spaces' | 'steps'>): IdDrawer {
     const reads = this.#operation.log?.reads;
-    return this.#shared.shardedWrites?.createIdDrawer({ ...write, reads }) ?? ((_space, draw) => draw());
+    const { shardedWrites } = this.#services;
+    if (shardedWrites === null) return (_space, draw) => draw();
+    return shardedWrites.createIdDrawer({ ...write, reads });
   }
 
-  /** The changes of matching rows after a position, or from now on, beyond the end of the operation. Throws like `ChangeFeed.subscribe`. */
+  /**
+   * Subscribes to the changes of matching rows after a position, or from now on if `after` is null. The
+   * subscription outlives the operation. Throws like `ChangeFeed.subscribe`.
+   */
   follow(space: Space, filter: RowFilter, after: Position | Positions | null): ClosableGenerator<RowChange> {
-    const { feed, shardedFeed, clock } = this.#shared;
-    const scope = this.#scope(() => ({ deadlineAt: clock.now() + waitLimitMs }), leaderMode);
+    const { feed, shardedFeed, clock } = this.#services;
+    const scope = this.#createRuleScope(() => ({ deadlineAt: clock.now() + waitLimitMs }), leaderMode);
     const view = new CallerView(space, filter, {
       permissions: this.#caller.permissions,
       access: this.#access,
     });
+    // Evaluates the filter and the rules on a changed row before it becomes an event.
     const prepare = view.createPreparer(scope);
-    const eventOf = (entry: Entry, all?: Positions) => changeOf(entry, view, all);
-    const dependencies = this.#access?.dependenciesOf(space) ?? [];
+    const toEvent = (entry: Entry, positions?: Positions) => changeOf(entry, view, positions);
+
+    // If rules read other spaces, a change in those spaces can also show or hide rows.
+    const dependencies = this.#access?.listRuleDependencies(space) ?? [];
     if (dependencies.length > 0 && prepare !== undefined) {
       const applyRules = (row: Row, rules: readonly RowFilter[]) => view.applyRules(row, rules, scope);
       const { rules } = view;
       return followDependent(
         feed,
-        { space, filter, rules, dependencies, after, prepare, applyRules, eventOf },
+        { space, filter, rules, dependencies, after, prepare, applyRules, eventOf: toEvent },
         scope,
       );
     }
-    return shardedFeed !== null && space.shardingKey !== null
-      ? shardedFeed.subscribe(space, after, eventOf, prepare)
-      : feed.subscribe(space, after && onlyPosition(after), eventOf, prepare);
+
+    if (shardedFeed !== null && space.shardingKey !== null)
+      return shardedFeed.subscribe(space, after, toEvent, prepare);
+    return feed.subscribe(space, after && onlyPosition(after), toEvent, prepare);
   }
 
-  /** Past changes. The rules are tested on each version of a row. Rejects like `readHistory`. */
+  /** Reads past changes. The rules are evaluated on each version of a row. Rejects like `readHistory`. */
   history(space: Space, read: HistoryRead): Promise<HistoryPage> {
     const operation = this.#operation;
     const view = new CallerView(space, everyRow, {
       permissions: this.#caller.permissions,
       access: this.#access,
     });
-    const scope = this.#scope(() => operation, leaderMode);
-    return readHistory(this.#shared.cluster, read, { view, scope, operation });
+    const scope = this.#createRuleScope(() => operation, leaderMode);
+    return readHistory(this.#services.cluster, read, { view, scope, operation });
   }
 
-  /** Makes a query that calls `execute` with a new store whenever what it has read can differ. */
+  /**
+   * Creates a live query, which calls `execute` with a new store whenever the rows that it has read may have
+   * changed.
+   */
   live<T>(
     request: Omit<LiveRequest<T>, 'execute'>,
     execute: (store: Store, deadlineAt: number) => Promise<T>,
   ): LiveQuery<T> {
-    const [shared, caller, access] = [this.#shared, this.#caller, this.#access];
-    return new LiveQuery(shared.live, {
+    // The query outlives this operation, so its callback must not keep `this` alive.
+    const services = this.#services;
+    const caller = this.#caller;
+    const access = this.#access;
+    return new LiveQuery(services.live, {
       ...request,
       observer: this.#operation.observer,
-      execute: (reader, deadlineAt) =>
-        execute(new Store({ ...shared, reader }, caller, access, { deadlineAt }), deadlineAt),
+      execute: (reader, deadlineAt) => {
+        const store = new Store({ ...services, reader }, caller, access, { deadlineAt });
+        return execute(store, deadlineAt);
+      },
     });
   }
 
-  #scope(operationOf: () => Operation, mode: ReadMode): TestScope {
-    const { spaces, judge } = this.#shared;
-    return { spaces, judge, mode, source: { read: (read) => this.#read(read, operationOf()) } };
+  /** Creates the context in which rules are evaluated. Its reads of related rows are not restricted by rules. */
+  #createRuleScope(getOperation: () => Operation, mode: ReadMode): TestScope {
+    const { spaces, judge } = this.#services;
+    return { spaces, judge, mode, source: { read: (read) => this.#readUnmasked(read, getOperation()) } };
   }
 }

@@ -6,21 +6,34 @@ import { waitLimitMs } from './changes/feed.js';
 import { textTesterOf } from './changes/text-tests.js';
 import type { TestText } from './collated-conditions.js';
 
-/** Returns the function that has a node test the texts of a space. */
+/**
+ * Returns the function that asks a node to evaluate string conditions on the fields of a space. The gateway needs
+ * a node for this because collations can differ between the ICU versions of Node.js and Tarantool.
+ */
 export type TextJudge = (space: Space) => TestText;
 
-interface Nodes {
+interface TextJudgeOptions {
+  /** The replica set to ask; with sharding, the home shard. */
   readonly home: Pick<ReplicaSet, 'read'>;
   readonly clock: Clock;
+  /** True in select-only mode: the nodes do not run our Lua role. */
   readonly isPlain?: boolean | undefined;
 }
 
-/** The tests of all callers share their calls. Without the role, the gateway tests lists too, so its own result stands. */
-export function createTextJudge({ home, clock, isPlain = false }: Nodes): TextJudge {
-  if (isPlain) return () => async () => null;
-  const testers = new Map<Space, TestText>();
+const leaveUndecided: TestText = async () => null;
+
+/** Creates a judge with one tester for each space, so that the tests of all callers are batched together. */
+export function createTextJudge({ home, clock, isPlain = false }: TextJudgeOptions): TextJudge {
+  // In select-only mode the gateway evaluates all filters itself, so no node can disagree with it.
+  if (isPlain) return () => leaveUndecided;
+
   const createTester = (space: Space) =>
-    textTesterOf((tests) => testTextsOnce(home, { space, tests }, { deadlineAt: clock.now() + waitLimitMs }));
+    textTesterOf((tests) => {
+      const deadlineAt = clock.now() + waitLimitMs;
+      return testTextsOnce(home, { space, tests }, { deadlineAt });
+    });
+
+  const testers = new Map<Space, TestText>();
   return (space) => {
     const tester = testers.get(space) ?? createTester(space);
     testers.set(space, tester);

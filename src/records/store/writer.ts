@@ -2,32 +2,45 @@ import { OutcomeUnknownError } from '../../replicaset/errors.js';
 import type { WriteOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { MutationOutcomeUnknownError } from '../model/errors.js';
-import { errorOf } from '../protocol/rejection.js';
-import { parseWritten, requestOf, writeArgumentsOf, type Attempt } from '../protocol/writes.js';
+import { toWriteError } from '../protocol/rejection.js';
+import { parseWriteReply, buildWriteRequest, buildWriteArguments, type Attempt } from '../protocol/writes.js';
 import type { Write, Written } from '../query/write.js';
 import type { Cluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
 
-/** Rejects like `ReplicaSet.write`, like `ShardedWrites.send`, and with model/errors.ts. */
+/**
+ * Applies a write as one transaction on the leader. Rejects like `ReplicaSet.write` or `ShardedWrites.send`, with
+ * the error for a rejection by the node, or with MutationOutcomeUnknownError if the write may have been applied.
+ */
 export type Writer = (write: Write, attempt: Attempt, options: WriteOptions) => Promise<Written>;
 
-/** Sends the writes of all callers. */
+/**
+ * Creates the writer that all callers share. Without sharding, `sharded` is null, and `home` is the only replica
+ * set.
+ */
 export function createWriter(
   { home, clock }: Pick<Cluster, 'home' | 'clock'>,
   sharded: ShardedWrites | null,
 ): Writer {
   return async (write, attempt, { deadlineAt, signal = null }) => {
-    const request = requestOf(write, attempt, Math.floor(clock.date().getTime() + deadlineAt - clock.now()));
+    const wallClockDeadline = Math.floor(clock.date().getTime() + deadlineAt - clock.now());
+    const request = buildWriteRequest(write, attempt, wallClockDeadline);
     const options = { deadlineAt, signal };
+
     let reply: Reply;
     try {
-      reply = await (sharded?.send(request, write, { ...options, author: attempt.author }) ??
-        home.write('records.write', writeArgumentsOf(write, request, attempt.author), options));
+      if (sharded === null) {
+        const args = buildWriteArguments(write, request, attempt.author);
+        reply = await home.write('records.write', args, options);
+      } else {
+        reply = await sharded.send(request, write, { ...options, author: attempt.author });
+      }
     } catch (error) {
       if (!(error instanceof OutcomeUnknownError)) throw error;
       throw new MutationOutcomeUnknownError(attempt.idempotencyKey, { cause: error });
     }
-    if (reply.status === 'rejected') throw errorOf(reply, { ...write, ...attempt });
-    return parseWritten(reply, write, attempt.idempotencyKey);
+
+    if (reply.status === 'rejected') throw toWriteError(reply, { ...write, ...attempt });
+    return parseWriteReply(reply, write, attempt.idempotencyKey);
   };
 }

@@ -1,0 +1,91 @@
+import { attachToShards } from '../../shards/shards.js';
+import { privatePermissionsOf } from '../model/permissions.js';
+import type { Space } from '../model/space.js';
+import type { Readable } from '../query/read.js';
+import { ChangeFeed, type LogSource } from './changes/feed.js';
+import { ShardedFeed } from './changes/sharded-feed.js';
+import type { AttachSources } from './live/followed-space.js';
+import { LiveScope } from './live/live-scope.js';
+import type { Operation } from './operation.js';
+import { homeNameOf, Reader, type Cluster } from './reader.js';
+import { ShardedWrites } from './sharded/sharded-writes.js';
+import type { TextJudge } from './text-judge.js';
+import { createWriter, type Writer } from './writer.js';
+
+/**
+ * The long-lived objects behind all stores of one declaration. A `Store` itself serves only one caller for one
+ * operation.
+ */
+export interface StoreServices extends Pick<Cluster, 'spaces' | 'clock'> {
+  readonly reader: Pick<Reader, 'read'>;
+  /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
+  readonly judge: TextJudge;
+  readonly cluster: Cluster;
+  readonly writer: Writer;
+  /** Null without sharding. */
+  readonly shardedWrites: ShardedWrites | null;
+  /** The changes of the home shard, which stores the spaces without a sharding key. */
+  readonly feed: ChangeFeed;
+  /** The changes of sharded spaces. Null without sharding. */
+  readonly shardedFeed: ShardedFeed | null;
+  /** The state that all live queries share. */
+  readonly live: LiveScope;
+  readonly spacesWithFieldRules: readonly Space[];
+  /** All permissions that a caller can have. */
+  readonly permissions: readonly string[];
+  /** The permissions that protect single fields. */
+  readonly privatePermissions: readonly string[];
+}
+
+export interface StoreOptions extends Pick<LogSource, 'isReplaced'> {
+  /** All permissions that a caller can have. */
+  readonly permissions: readonly string[];
+}
+
+interface ServiceOptions extends StoreOptions {
+  /** Returns the number of stores opened so far, by which live queries notice other traffic. */
+  readonly countOpenedStores: () => number;
+}
+
+export function createStoreServices(
+  cluster: Cluster,
+  { permissions, isReplaced, countOpenedStores }: ServiceOptions,
+): StoreServices {
+  const { spaces, home, router, clock } = cluster;
+  const reader = new Reader(cluster);
+
+  // Checks of references across shards must also see the rows that rules hide from the caller.
+  const openUnrestricted = (operation: Operation): Readable => ({
+    read: (read) => reader.read(read, operation),
+  });
+  const shardedWrites =
+    router && new ShardedWrites(router, { spaces, openUnrestricted, judge: reader.judge });
+
+  const feed = new ChangeFeed({ replicaSet: home, clock, isReplaced });
+  const shardedFeed = router && new ShardedFeed(router, clock, isReplaced);
+
+  // Connects live queries to the change feed of each shard that can store rows of a space.
+  const attachSources: AttachSources = (space, attach) => {
+    const isOnHomeShard = router === null || shardedFeed === null || space.shardingKey === null;
+    if (isOnHomeShard) return attach({ feed, shardName: () => homeNameOf(router) });
+    return attachToShards(router.shards, (shard) =>
+      attach({ feed: shardedFeed.feedOf(shard), shardName: () => shard.name }),
+    );
+  };
+
+  return {
+    spaces,
+    clock,
+    reader,
+    judge: reader.judge,
+    cluster,
+    writer: createWriter(cluster, shardedWrites),
+    shardedWrites,
+    feed,
+    shardedFeed,
+    live: new LiveScope({ reader, spaces, clock, attachSources, countOthers: countOpenedStores }),
+    spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
+    permissions,
+    privatePermissions: spaces.flatMap(({ fields }) => privatePermissionsOf(fields)),
+  };
+}
