@@ -6,12 +6,12 @@ export interface Address {
   readonly port: number;
 }
 
-/** `host:port`, with brackets around an IPv6 address. */
+/** Returns `host:port`, with brackets around an IPv6 address. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The URL of a listening HTTP server, with the port that it has got. */
+/** Returns the URL of a listening HTTP server, with the port that the server is bound to. */
 export function urlOf(server: Server, host: string): string {
   const bound = server.address();
   if (bound === null || typeof bound === 'string') throw new Error('The server listens on no TCP port');
@@ -23,30 +23,38 @@ export function isWildcard({ host }: Address): boolean {
   return host === '0.0.0.0' || host === '::' || host === '*';
 }
 
-const grammar =
+/** Matches `login@host:port?parameters`, where only the port is required. An IPv6 host stands in brackets. */
+const uriPattern =
   /^(?:(?<login>[^@/]*)@)?(?:(?:\[(?<ipv6>[0-9A-Fa-f:.]+)\]|(?<host>[^:[\]@/?#\s]+)):)?(?<port>\d+)(?:\?.*)?$/;
 
 /**
  * Reads a URI as Tarantool writes them: `127.0.0.1:3301`, `[::1]:3301`, `name.example.org:3301`, `*:3301`, `3301`.
- * @returns the address, or in words why it cannot be used
+ * @returns the address, or a message that says why the URI cannot be used
  */
 export function parseAddress(uri: string): Address | string {
   if (uri.startsWith('/') || uri.startsWith('./') || uri.startsWith('unix/')) {
     return 'a unix socket cannot be reached from another machine: give host:port';
   }
-  const parts = grammar.exec(uri)?.groups;
+
+  const parts = uriPattern.exec(uri)?.groups;
   if (parts === undefined) return 'it is not host:port';
   // A login may carry a password, so this message shows neither.
   if (parts['login'] !== undefined) return 'a login does not belong into an address: give host:port alone';
+
   const port = Number(parts['port']);
   if (port < 1 || port > 65_535) return 'its port must be from 1 to 65535';
-  return { host: bareHostOf(parts['ipv6'] ?? parts['host'] ?? '*'), port };
+
+  const host = parts['ipv6'] ?? parts['host'] ?? '*';
+  return { host: bareHostOf(host), port };
 }
 
-/** An IPv6 address has many spellings, such as `[0:0:0:0:0:0:0:1]`. Hosts are compared in the shortest, without brackets. */
+/**
+ * Removes the brackets of an IPv6 address and returns its shortest spelling, so that hosts can be compared: `::1` for
+ * `[0:0:0:0:0:0:0:1]`.
+ */
 export function bareHostOf(host: string): string {
   const address = host.replace(/^\[(.*)\]$/, '$1');
-  return isIPv6(address) && !address.includes('%')
-    ? new SocketAddress({ address, family: 'ipv6' }).address
-    : address;
+  const hasZoneId = address.includes('%');
+  if (!isIPv6(address) || hasZoneId) return address;
+  return new SocketAddress({ address, family: 'ipv6' }).address;
 }

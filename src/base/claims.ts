@@ -2,14 +2,18 @@
 export type Claims = Readonly<Record<string, unknown>>;
 
 /**
- * The value of a claim, or undefined. `path` leads to a nested claim by dots, and the name at each level can have dots itself:
- * `realm_access.roles`, `https://example.com/app_metadata.tenant`. Of several names that fit, the longest wins.
+ * Returns the value of a claim, or undefined if the token lacks the claim.
+ *
+ * Dots in `path` lead to a nested claim, but the name at each level can also contain dots:
+ * `realm_access.roles`, `https://example.com/app_metadata.tenant`. If several names match, the longest wins.
  */
 export const claimIn = (claims: Claims, path: string): unknown => findNested(claims, path);
 
 function findNested(parent: unknown, path: string): unknown {
   if (typeof parent !== 'object' || parent === null) return undefined;
   if (Object.hasOwn(parent, path)) return Reflect.get(parent, path);
+
+  // Splits the path at each dot, from the last to the first, into a property name and the remaining path.
   for (let dot = path.lastIndexOf('.'); dot > 0; dot = path.lastIndexOf('.', dot - 1)) {
     const name = path.slice(0, dot);
     if (!Object.hasOwn(parent, name)) continue;

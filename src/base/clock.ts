@@ -12,37 +12,38 @@ export const systemClock: Clock = {
 };
 
 /**
- * A signal that aborts with a TimeoutError after `limitMs`, or earlier with the reason of another signal. Its timer does not
+ * Returns a signal that aborts with a TimeoutError after `limitMs`, or earlier with the reason of another signal. Its timer does not
  * keep the process alive.
  *
  * AbortSignal.any() with AbortSignal.timeout() can lose the timeout to garbage collection on Node 20
  * (https://github.com/nodejs/node/issues/57736).
  */
-export function timeoutSignal(limitMs: number, ...others: readonly AbortSignal[]): AbortSignal {
+export function timeoutSignal(limitMs: number, ...otherSignals: readonly AbortSignal[]): AbortSignal {
   const controller = new AbortController();
-  const end = (reason: unknown): void => {
+  const abort = (reason: unknown): void => {
     clearTimeout(timer);
-    for (const [other, listener] of listeners) other.removeEventListener('abort', listener);
+    for (const { signal, listener } of subscriptions) signal.removeEventListener('abort', listener);
     controller.abort(reason);
   };
-  const timer = setTimeout(() => end(new DOMException('Timed out', 'TimeoutError')), limitMs).unref();
-  const listeners = others.map((other) => [other, () => end(other.reason)] as const);
-  for (const [other, listener] of listeners) {
-    if (other.aborted) listener();
-    else other.addEventListener('abort', listener);
+
+  const timer = setTimeout(() => abort(new DOMException('Timed out', 'TimeoutError')), limitMs).unref();
+  const subscriptions = otherSignals.map((signal) => ({ signal, listener: () => abort(signal.reason) }));
+  for (const { signal, listener } of subscriptions) {
+    if (signal.aborted) listener();
+    else signal.addEventListener('abort', listener);
   }
   return controller.signal;
 }
 
-/** Settles like `run`, or rejects with the result of `errorOf` after `limitMs`. */
+/** Settles like `run`, or rejects with the result of `createError` after `limitMs`. */
 export async function within<T>(
   run: () => T | Promise<T>,
   limitMs: number,
-  errorOf: () => Error,
+  createError: () => Error,
 ): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(errorOf()), Math.max(0, limitMs));
+    timer = setTimeout(() => reject(createError()), Math.max(0, limitMs));
   });
   try {
     return await Promise.race([run(), timeout]);

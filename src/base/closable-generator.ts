@@ -1,10 +1,11 @@
 export type ClosableGenerator<T> = AsyncGenerator<T, undefined, undefined>;
 
+/** The result of `next()` or `return()` for an iterator that has finished. */
 export const end = { done: true, value: undefined } as const;
 
 /**
- * A generator whose `return()` calls `close` immediately, even while `next()` waits. That of an `async function*` would wait for the
- * `await` in its body, possibly forever.
+ * Creates a generator whose `return()` calls `close` immediately, even while `next()` waits. The `return()` of an
+ * `async function*` would first wait for the pending `await` in its body, possibly forever.
  */
 export function createGenerator<T>(
   next: () => Promise<IteratorResult<T, undefined>>,

@@ -1,21 +1,26 @@
-/** Letters to add, remove, replace, or exchange with the next one (the optimal string alignment distance). */
+/**
+ * Returns the smallest number of edits that turn `from` into `to` (the optimal string alignment distance). An edit
+ * inserts, deletes or replaces a letter, or swaps two adjacent letters.
+ */
 export function countEdits(from: string, to: string): number {
-  const rows: number[][] = [Array.from({ length: to.length + 1 }, (_, column) => column)];
-  const at = (row: number, column: number): number => rows[row]?.[column] ?? Infinity;
+  // table[row][column] is the distance between the first `row` letters of `from` and the first `column` letters of `to`.
+  const firstRow = Array.from({ length: to.length + 1 }, (_, column) => column);
+  const table = [firstRow];
+  const getDistance = (row: number, column: number): number => table[row]?.[column] ?? Infinity;
+
   for (let row = 1; row <= from.length; row += 1) {
-    rows.push([row]);
+    const distances = [row];
+    table.push(distances);
     for (let column = 1; column <= to.length; column += 1) {
       const isSame = from[row - 1] === to[column - 1];
-      const isExchanged = from[row - 1] === to[column - 2] && from[row - 2] === to[column - 1];
-      rows[row]?.push(
-        Math.min(
-          at(row - 1, column) + 1,
-          at(row, column - 1) + 1,
-          at(row - 1, column - 1) + (isSame ? 0 : 1),
-          isExchanged ? at(row - 2, column - 2) + 1 : Infinity,
-        ),
-      );
+      const isSwapped = from[row - 1] === to[column - 2] && from[row - 2] === to[column - 1];
+
+      const byDeleting = getDistance(row - 1, column) + 1;
+      const byInserting = getDistance(row, column - 1) + 1;
+      const byReplacing = getDistance(row - 1, column - 1) + (isSame ? 0 : 1);
+      const bySwapping = isSwapped ? getDistance(row - 2, column - 2) + 1 : Infinity;
+      distances.push(Math.min(byDeleting, byInserting, byReplacing, bySwapping));
     }
   }
-  return at(from.length, to.length);
+  return getDistance(from.length, to.length);
 }

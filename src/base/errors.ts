@@ -1,9 +1,12 @@
-/** Anything can be thrown; this is it as an Error. */
+/** Returns a thrown value as an Error, because JavaScript can throw any value. */
 export const asError = (value: unknown): Error => (value instanceof Error ? value : new Error(String(value)));
 
 export const messageOf = (error: unknown): string => asError(error).message;
 
-/** An entry of `extensions.errors`: docs/errors.md#errors-of-a-form. */
+/**
+ * The problem with one input field. Clients get a list of these in `extensions.errors`:
+ * docs/errors.md#errors-of-a-form.
+ */
 export interface InputError {
   readonly field: string;
   readonly code:
@@ -12,7 +15,7 @@ export interface InputError {
   readonly reason: string;
 }
 
-/** One for each row of the largest mutation. */
+/** The most input errors that are reported together: one for each row of the largest mutation. */
 export const maxInputErrors = 100;
 
 export const requiredInput = (field: string): InputError => ({
@@ -21,14 +24,14 @@ export const requiredInput = (field: string): InputError => ({
   reason: 'is required',
 });
 
-/** A request that no state of the data allows. Thrown before anything is sent to a node. */
+/** A request that is invalid regardless of the stored data. Thrown before anything is sent to a node. */
 export class BadInputError extends Error {
   override readonly name = 'BadInputError';
   /** A path that begins with the argument, such as `input.employees[3].salary`. */
   readonly field: string;
   /** Completes a sentence that begins with the field. */
   readonly reason: string;
-  /** This error, and the others of the same input. */
+  /** All problems that were found in the same input, including the problem in `field` and `reason`. */
   readonly errors: readonly InputError[];
 
   constructor(
@@ -43,24 +46,31 @@ export class BadInputError extends Error {
   }
 }
 
-/** Like `map`, but continues after an invalid item. @throws BadInputError of the first one, with the `errors` of all */
+/**
+ * Like `map`, but continues after an invalid item, so that the client learns of all problems at once.
+ * @throws BadInputError with the message of the first invalid item, and the `errors` of all items
+ */
 export function parseEach<Item, T>(items: readonly Item[], parse: (item: Item, index: number) => T): T[] {
   const parsed: T[] = [];
   let failure: BadInputError | null = null;
   let index = 0;
   for (const item of items) {
     try {
-      parsed.push(parse(item, index++));
+      parsed.push(parse(item, index));
     } catch (error) {
       failure = joinErrors(failure, error);
       if (failure.errors.length === maxInputErrors) break;
     }
+    index += 1;
   }
   if (failure !== null) throw failure;
   return parsed;
 }
 
-/** The same for two parts of an input. */
+/**
+ * Parses two parts of an input and returns both results. The second part is checked even if the first is invalid.
+ * @throws BadInputError with the `errors` of both parts
+ */
 export function parseBoth<A, B>(parseFirst: () => A, parseSecond: () => B): [A, B] {
   let first: A;
   try {
@@ -69,20 +79,22 @@ export function parseBoth<A, B>(parseFirst: () => A, parseSecond: () => B): [A, 
     const failure = joinErrors(null, error);
     try {
       parseSecond();
-    } catch (other) {
-      throw joinErrors(failure, other);
+    } catch (secondError) {
+      throw joinErrors(failure, secondError);
     }
     throw failure;
   }
   return [first, parseSecond()];
 }
 
-/** Keeps the first error of each field. */
+/** Merges two BadInputErrors, keeping the first problem of each field. Rethrows `next` if it is any other error. */
 function joinErrors(first: BadInputError | null, next: unknown): BadInputError {
   if (!(next instanceof BadInputError)) throw next;
   if (first === null) return next;
+
   const added = next.errors.filter(({ field }) => !first.errors.some((known) => known.field === field));
-  return new BadInputError(first.field, first.reason, [...first.errors, ...added].slice(0, maxInputErrors));
+  const errors = [...first.errors, ...added].slice(0, maxInputErrors);
+  return new BadInputError(first.field, first.reason, errors);
 }
 
 /**

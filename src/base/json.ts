@@ -2,7 +2,7 @@
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Undefined if the text is not JSON. */
+/** Returns the parsed value, or undefined if the text is not JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -11,5 +11,5 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** The same as an object whose keys can be tried. Any other value has none. */
+/** Returns the value if it is an object, and otherwise an empty object, so that keys can be read safely. */
 export const asObject = (value: unknown): Readonly<Record<string, unknown>> => (isObject(value) ? value : {});

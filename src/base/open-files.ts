@@ -1,4 +1,4 @@
-const limits: Readonly<Record<string, string>> = {
+const adviceByErrorCode: Readonly<Record<string, string>> = {
   EMFILE:
     'This process cannot open more files and connections: raise its limit with "ulimit -n 65536", or with LimitNOFILE= in its systemd unit',
   ENFILE:
@@ -11,6 +11,6 @@ const limits: Readonly<Record<string, string>> = {
  */
 export function explainOpenFileLimit(error: unknown): string | null {
   if (!(error instanceof Error)) return null;
-  const fix = 'code' in error ? limits[String(error.code)] : undefined;
-  return fix === undefined ? explainOpenFileLimit(error.cause) : `${error.message}. ${fix}`;
+  const advice = 'code' in error ? adviceByErrorCode[String(error.code)] : undefined;
+  return advice === undefined ? explainOpenFileLimit(error.cause) : `${error.message}. ${advice}`;
 }

@@ -2,6 +2,8 @@ import { OperationTypeNode, type OperationDefinitionNode } from 'graphql';
 
 export const liveDirective = 'live';
 
-/** `query @live` is served, limited and counted as a subscription. */
-export const kindOf = ({ operation, directives }: OperationDefinitionNode): OperationTypeNode =>
-  directives?.some(({ name }) => name.value === liveDirective) ? OperationTypeNode.SUBSCRIPTION : operation;
+/** Returns how an operation is served, limited and counted: by its own type, except that `query @live` is a subscription. */
+export function kindOf({ operation, directives }: OperationDefinitionNode): OperationTypeNode {
+  const isLive = directives?.some(({ name }) => name.value === liveDirective);
+  return isLive ? OperationTypeNode.SUBSCRIPTION : operation;
+}

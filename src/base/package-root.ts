@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 /** The nearest folder above this file with a package.json, with a slash at the end. Works for source, compiled and bundled files. */
 export const packageRoot = fileURLToPath(findRoot(new URL('.', import.meta.url)));
 
-/** The config.yaml that this package ships. */
+/** Returns the path of the config.yaml that this package ships, below the package folder `root`. */
 export const defaultClusterConfigIn = (root: string): string =>
   join(root, 'cluster/instances.enabled/employees/config.yaml');
 

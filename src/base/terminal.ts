@@ -2,77 +2,94 @@ import { styleText } from 'node:util';
 
 type Style = 'bold' | 'dim' | 'green' | 'yellow' | 'red';
 
-/** Styles a text; returns it unchanged if colours are off. */
+/** Styles a text, or returns the text unchanged if colors are off. */
 export type Paint = (style: Style, text: string) => string;
 
 export const plain: Paint = (_, text) => text;
-const colored: Paint = (style, text) => styleText(style, text, { validateStream: false });
+const paintWithColors: Paint = (style, text) => styleText(style, text, { validateStream: false });
 
+/** A fixed name of the work in progress, or a function that returns the whole current progress line. */
+type ProgressLabel = string | (() => string);
+
+/** The output of a command for its user. */
 export interface Terminal {
   readonly paint: Paint;
   /** Prints a line. */
   say(text: string): void;
-  /** Settles as `work` does, and shows its progress meanwhile: `what` with the elapsed time, or the current result of `what()`. */
-  during<T>(what: string | (() => string), work: Promise<T>): Promise<T>;
+  /** Shows the progress of `work` while waiting for it, and settles as `work` does. */
+  during<T>(label: ProgressLabel, work: Promise<T>): Promise<T>;
 }
 
 /** `process.stdout`, or a replacement in tests. */
 export interface Output {
   readonly isTTY?: boolean;
-  /** The progress line must fit, because only one line can be overwritten. */
+  /** The width of the terminal. The progress line must fit, because only one line can be overwritten. */
   readonly columns?: number;
   write(text: string): unknown;
 }
 
+/** The ANSI sequence that returns the cursor to the start of the line and erases the line. */
 const clearLine = '\r\u001B[K';
+/** The assumed width of a terminal that reports no columns, or 0. */
+const defaultColumns = 80;
+const redrawIntervalMs = 1000;
+const logIntervalMs = 10_000;
 
-/** Colours and the progress line are for terminals only (https://no-color.org). */
+/**
+ * Creates a Terminal that writes to `output`. Only a TTY gets colors (https://no-color.org) and an updating progress
+ * line.
+ */
 export function openTerminal(output: Output, environment: NodeJS.ProcessEnv): Terminal {
   // A dumb terminal cannot overwrite a line.
   const isInteractive = output.isTTY === true && environment['TERM'] !== 'dumb';
   const hasColors = isInteractive && (environment['NO_COLOR'] ?? '') === '';
+
   /** Prints the progress line again; null while there is none. */
-  let refresh: (() => void) | null = null;
+  let redrawProgress: (() => void) | null = null;
   const say = (text: string): void => {
-    output.write(`${refresh === null ? '' : clearLine}${text}\n`);
-    refresh?.();
+    const eraseProgress = redrawProgress === null ? '' : clearLine;
+    output.write(`${eraseProgress}${text}\n`);
+    redrawProgress?.();
   };
 
-  async function showProgressLine<T>(what: string | (() => string), work: Promise<T>): Promise<T> {
+  async function showProgressLine<T>(label: ProgressLabel, work: Promise<T>): Promise<T> {
     const startedAt = performance.now();
-    const text = () =>
-      typeof what === 'string'
-        ? `${what} ... ${((performance.now() - startedAt) / 1000).toFixed(0)} s`
-        : what();
-    // Some terminals report 0 columns.
-    const show = () => void output.write(`${clearLine}${text().slice(0, (output.columns || 80) - 1)}`);
-    refresh = show;
-    show();
-    const timer = setInterval(show, 1000);
+    const draw = (): void => {
+      const elapsedSeconds = (performance.now() - startedAt) / 1000;
+      const line = typeof label === 'string' ? `${label} ... ${elapsedSeconds.toFixed(0)} s` : label();
+      const maxLength = (output.columns || defaultColumns) - 1;
+      output.write(clearLine + line.slice(0, maxLength));
+    };
+
+    redrawProgress = draw;
+    draw();
+    const timer = setInterval(draw, redrawIntervalMs);
     try {
       return await work;
     } finally {
       clearInterval(timer);
-      refresh = null;
+      redrawProgress = null;
       output.write(clearLine);
     }
   }
 
   return {
-    paint: hasColors ? colored : plain,
+    paint: hasColors ? paintWithColors : plain,
     say,
-    during: (what, work) => (isInteractive ? showProgressLine(what, work) : printProgress(say, what, work)),
+    during: (label, work) =>
+      isInteractive ? showProgressLine(label, work) : printProgress(say, label, work),
   };
 }
 
-/** In a log file, one line every 10 s is enough. */
+/** Reports progress as separate lines, for output that cannot be overwritten, such as a log file. */
 async function printProgress<T>(
   say: (text: string) => void,
-  what: string | (() => string),
+  label: ProgressLabel,
   work: Promise<T>,
 ): Promise<T> {
-  say(typeof what === 'string' ? `${what} ...` : what());
-  const timer = setInterval(() => say(typeof what === 'string' ? `${what}, still ...` : what()), 10_000);
+  say(typeof label === 'string' ? `${label} ...` : label());
+  const printReminder = () => say(typeof label === 'string' ? `${label}, still ...` : label());
+  const timer = setInterval(printReminder, logIntervalMs);
   try {
     return await work;
   } finally {

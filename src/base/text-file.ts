@@ -3,7 +3,10 @@ import { createReadStream } from 'node:fs';
 import { asError } from './errors.js';
 import { explainOpenFileLimit } from './open-files.js';
 
-/** A text file that cannot be used. The message completes a sentence that begins with the file, and quotes nothing of it. */
+/**
+ * A text file that cannot be used. The message is meant to follow the name of the file, and never quotes the file's
+ * content.
+ */
 export class TextFileError extends Error {
   override readonly name = 'TextFileError';
   /** The code of a system error, such as ENOENT; null if the content is wrong. */
@@ -19,7 +22,7 @@ export class TextFileError extends Error {
 export async function readTextFile(path: string, maxBytes: number): Promise<string> {
   const chunks: Buffer[] = [];
   try {
-    // Ends after one byte too many: the path can be that of a device, or of a file of many gigabytes.
+    // Reads at most one byte beyond the limit, because the path can name a device or a file of many gigabytes.
     for await (const chunk of createReadStream(path, { end: maxBytes })) chunks.push(chunk);
   } catch (error) {
     throw explainSystemError(asError(error));
@@ -29,14 +32,14 @@ export async function readTextFile(path: string, maxBytes: number): Promise<stri
   return decodeText(bytes);
 }
 
-/** `error`: of a system call for a file. */
+/** Converts the error of a file system call into a TextFileError that an operator can act on. */
 export function explainSystemError(error: Error): TextFileError {
   const code = 'code' in error ? String(error.code) : 'unknown';
-  const message = explainOpenFileLimit(error) ?? systemErrors[code] ?? error.message;
+  const message = explainOpenFileLimit(error) ?? messagesByErrorCode[code] ?? error.message;
   return new TextFileError(message, code, { cause: error });
 }
 
-const systemErrors: Readonly<Record<string, string>> = {
+const messagesByErrorCode: Readonly<Record<string, string>> = {
   ENOENT: 'the file does not exist',
   ENOTDIR: 'the file does not exist: a part of its path is no directory',
   EISDIR: 'it is a directory',
@@ -46,33 +49,42 @@ const systemErrors: Readonly<Record<string, string>> = {
 };
 
 /**
- * Decodes UTF-8 and UTF-16, with or without a byte order mark, which is removed. No other encoding can be told from its bytes.
+ * Decodes UTF-8 and UTF-16, with or without a byte order mark, which is removed. No other encoding can be detected from its bytes.
  * @throws TextFileError
  */
 export function decodeText(bytes: Buffer): string {
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   if (encoding === 'utf-8' && !isUtf8(bytes))
-    throw new TextFileError(`${placeOfInvalidByte(bytes)} is not UTF-8: ${fix}`);
+    throw new TextFileError(`${locateInvalidByte(bytes)} is not UTF-8: ${encodingAdvice}`);
   try {
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
     if (!text.includes('\0')) return text;
   } catch {
     // Reported below.
   }
-  throw new TextFileError(`it is not a text: ${fix}`);
+  throw new TextFileError(`it is not a text: ${encodingAdvice}`);
 }
 
-const fix = 'save the file as UTF-8';
+const encodingAdvice = 'save the file as UTF-8';
 
-/** A text without a mark begins with an ASCII character, which has one zero byte in UTF-16 and none in UTF-8 (YAML 1.2, 5.2). */
-function encodingOf([first, second]: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if (first === undefined || second === undefined) return 'utf-8';
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : 'utf-8';
+function detectEncoding([firstByte, secondByte]: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if (firstByte === undefined || secondByte === undefined) return 'utf-8';
+
+  // The byte order marks of UTF-16.
+  if (firstByte === 0xff && secondByte === 0xfe) return 'utf-16le';
+  if (firstByte === 0xfe && secondByte === 0xff) return 'utf-16be';
+
+  // A text without a mark begins with an ASCII character, which has a zero byte only in UTF-16 (YAML 1.2, section 5.2).
+  if (firstByte !== 0 && secondByte === 0) return 'utf-16le';
+  if (firstByte === 0 && secondByte !== 0) return 'utf-16be';
+  return 'utf-8';
 }
 
-function placeOfInvalidByte(bytes: Buffer): string {
-  const valid = bytes.toString('utf8').split('\uFFFD', 1)[0] ?? '';
-  const lines = valid.split('\n');
-  return `column ${(lines.at(-1) ?? '').length + 1} of line ${lines.length}`;
+/** Returns the column and line of the first byte that is not valid UTF-8, for a message. */
+function locateInvalidByte(bytes: Buffer): string {
+  const replacementCharacter = '\uFFFD';
+  const validPrefix = bytes.toString('utf8').split(replacementCharacter, 1)[0] ?? '';
+  const lines = validPrefix.split('\n');
+  const lastLine = lines.at(-1) ?? '';
+  return `column ${lastLine.length + 1} of line ${lines.length}`;
 }

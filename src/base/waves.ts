@@ -1,29 +1,37 @@
 /*
- * Requests that arrive together pass each step together: their hooks, their reads, the write to the socket of a node. Code that
- * runs many times in a row, without system calls in between, takes less CPU time, and the calls share packets.
+ * A wave is a batch of callbacks that run back to back. Requests that arrive together pass each step in one wave:
+ * their hooks, their reads, the write to the socket of a database node. Code that runs many times in a row, without
+ * system calls in between, takes less CPU time, and the calls share packets.
  */
 
-/** A full wave starts at once, so that the nodes work on it while the gateway reads the next. */
+/**
+ * The number of steps per shard that fill a wave. A full wave starts at once, so that the nodes have work while the
+ * gateway reads more requests.
+ */
 const sizePerShard = 16;
 
-let maxSize = sizePerShard;
-let steps: (() => void)[] = [];
+let fullWaveSize = sizePerShard;
+let pendingSteps: (() => void)[] = [];
 
-/** A wave is divided among the shards. With a fixed size, more shards would not mean fewer calls for each. */
+/**
+ * Scales the size of a full wave with the number of shards. The requests of a wave are divided among the shards, so
+ * with a fixed size, adding shards would not reduce the number of calls that each shard gets.
+ */
 export function sizeWavesFor(shardCount: number): void {
-  maxSize = sizePerShard * shardCount;
+  fullWaveSize = sizePerShard * shardCount;
 }
 
-/** Runs `step` with the next wave, in this event-loop iteration if possible. It must not throw, and loses its async context. */
+/** Runs `step` with the next wave, in this event-loop iteration if possible. `step` must not throw, and loses its async context. */
 export function joinWave(step: () => void): void {
-  if (steps.push(step) === maxSize) process.nextTick(runWave);
+  pendingSteps.push(step);
+  if (pendingSteps.length === fullWaveSize) process.nextTick(runWave);
   else setImmediate(runWave);
 }
 
 function runWave(): void {
-  if (steps.length === 0) return;
-  const wave = steps;
-  steps = [];
+  if (pendingSteps.length === 0) return;
+  const wave = pendingSteps;
+  pendingSteps = [];
   for (const step of wave) step();
   // The next steps of the same requests follow without waiting for I/O, once all pending promise callbacks have run.
   queueMicrotask(() => process.nextTick(runWave));
