@@ -1,47 +1,79 @@
-/* Checks the maps, lists and names of a declaration. See declaration.ts. */
+import { isObject } from '../../base/json.js';
 
-/** Records a problem. Ignores null and false. */
-export type Report = (path: string, problem: string | null | false) => void;
-export type Entry = Readonly<Record<string, unknown>>;
+/* Basic checks for the maps, lists and names in a declaration, which is the `spaces` section of config.yaml. */
 
-/** The types of the values of keys, by their names in messages. */
-interface Kinds {
+/** Records a problem at a path such as `spaces.employees.key`. Null means no problem, and is ignored. */
+export type ReportProblem = (path: string, problem: string | null) => void;
+
+/** A YAML map whose keys and values are not validated yet. */
+export type DeclaredMap = Readonly<Record<string, unknown>>;
+
+/** The types that a key can require of its value, by the names that messages use. */
+interface ValueTypes {
   readonly any: unknown;
   readonly boolean: boolean;
   readonly list: readonly unknown[];
   readonly number: number;
   readonly string: string;
 }
-type Keys = Readonly<Record<string, keyof Kinds>>;
-export type Values<K extends Keys> = { readonly [Key in keyof K]?: Kinds[K[Key]] };
 
+/** The keys that a map may have, each with the type of its value. */
+type MapSchema = Readonly<Record<string, keyof ValueTypes>>;
+
+/** A map whose values have the types that the schema requires. Every key is optional. */
+export type CheckedMap<Schema extends MapSchema> = {
+  readonly [Key in keyof Schema]?: ValueTypes[Schema[Key]];
+};
+
+/** The message for a name that fails `isIdentifier`. */
 export const identifierRule = 'must have letters, digits and single underscores, and begin with a letter';
+const identifierPattern = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i;
+const maxIdentifierLength = 60;
 
-export const isEntry = (value: unknown): value is Entry =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && Object.keys(value).length > 0;
+export const isNonEmptyMap = (value: unknown): value is DeclaredMap =>
+  isObject(value) && Object.keys(value).length > 0;
 
 export const isIdentifier = (name: unknown): name is string =>
-  typeof name === 'string' && name.length <= 60 && /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/i.test(name);
+  typeof name === 'string' && name.length <= maxIdentifierLength && identifierPattern.test(name);
 
+/** True if the name has the form of a permission, such as `salaries:read`. */
 export const isPermission = (name: unknown): name is string =>
   typeof name === 'string' && /^[\w-]+:[\w-]+$/.test(name);
 
-/** Reports unknown keys and values of a wrong type, and returns the rest. */
-export function checkKeys<K extends Keys>(given: Entry, known: K, path: string, report: Report): Values<K>;
-export function checkKeys(given: Entry, known: Keys, path: string, report: Report): Entry {
-  const valid = Object.keys(given)
-    .toSorted()
-    .filter((key) => {
-      const [value, wanted] = [given[key], known[key]];
-      if (wanted === undefined) {
-        report(`${path}.${key}`, `is unknown; use ${Object.keys(known).join(', ')}`);
-        return false;
-      }
-      const isValid =
-        wanted === 'any' || (wanted === 'list' ? Array.isArray(value) : typeof value === wanted);
-      const rule = wanted === 'boolean' ? 'must be true or false, in lower case' : `must be a ${wanted}`;
-      report(`${path}.${key}`, !isValid && rule);
-      return isValid;
-    });
-  return Object.fromEntries(valid.map((key) => [key, given[key]]));
+/** Returns the value if it is a list, and otherwise an empty list. */
+export const asDeclaredList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+/** Reports unknown keys and values of a wrong type, and returns the map without those keys. */
+export function checkDeclaredKeys<Schema extends MapSchema>(
+  map: DeclaredMap,
+  schema: Schema,
+  path: string,
+  report: ReportProblem,
+): CheckedMap<Schema>;
+export function checkDeclaredKeys(
+  map: DeclaredMap,
+  schema: MapSchema,
+  path: string,
+  report: ReportProblem,
+): DeclaredMap {
+  const checked: Record<string, unknown> = {};
+  for (const key of Object.keys(map).toSorted()) {
+    const problem = findKeyProblem(key, map[key], schema);
+    if (problem === null) checked[key] = map[key];
+    else report(`${path}.${key}`, problem);
+  }
+  return checked;
+}
+
+function findKeyProblem(key: string, value: unknown, schema: MapSchema): string | null {
+  const expectedType = schema[key];
+  if (expectedType === undefined) return `is unknown; use ${Object.keys(schema).join(', ')}`;
+  if (hasType(value, expectedType)) return null;
+  return expectedType === 'boolean' ? 'must be true or false, in lower case' : `must be a ${expectedType}`;
+}
+
+function hasType(value: unknown, type: keyof ValueTypes): boolean {
+  if (type === 'any') return true;
+  if (type === 'list') return Array.isArray(value);
+  return typeof value === type;
 }

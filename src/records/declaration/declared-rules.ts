@@ -2,139 +2,221 @@ import { asObject } from '../../base/json.js';
 import { camelCase, snakeCase } from '../model/names.js';
 import type { Rule } from '../model/rule.js';
 import { ruleKinds, type Space, type SpaceField } from '../model/space.js';
-import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
+import { filterKeysOf, type FilterKey, type RelationKey } from '../query/filter-keys.js';
 import { operatorsOf } from '../query/filter.js';
 import { filterLimits } from '../query/parse-filter.js';
 import { operandOf } from '../query/rule-filter.js';
 import { fieldTypeOf } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
-import { isEntry, isPermission, type Entry } from './declared-entries.js';
+import { asDeclaredList, isNonEmptyMap, isPermission, type DeclaredMap } from './declared-entries.js';
 
 /*
- * The rules of a declaration. Only the gateway reads them: the nodes get the filters that they are for each caller. Where a filter
- * of GraphQL ignores what is empty or null, a rule has a mistake, because it would show more rows than intended.
+ * Parses the row-level security rules of a space (a Tarantool table) in config.yaml. A rule is true, false, or a filter
+ * that can refer to the permissions and token claims of the caller. Only the gateway reads rules: the database nodes get
+ * the resulting filter for each caller.
+ *
+ * A GraphQL filter ignores empty and null parts. In a rule they are mistakes, because ignoring them would expose more
+ * rows than intended.
  */
 
-interface Place {
+/** The position of the parser inside a rule. */
+interface RuleContext {
+  /** The space whose fields the current part of the rule tests. */
   readonly space: Space;
   readonly spaces: readonly Space[];
+  /** The path in config.yaml, for messages. */
   readonly path: string;
+  /** The number of enclosing filters. */
   readonly depth: number;
-  readonly relations: number;
+  /** The number of enclosing relations. */
+  readonly relationDepth: number;
+  /** Collects the messages about invalid rules. */
   readonly mistakes: string[];
 }
 
-/** Adds the rules and their mistakes to a space. `given` is its entry, and `spaces` have their referrers. */
-export function withRules(space: Space, given: Entry, spaces: readonly Space[]): Space {
-  const [rules, mistakes] = [new Map<string, Rule>(), new Array<string>()];
-  const place = { space, spaces, path: '', depth: 0, relations: 0, mistakes };
-  const add = (path: string | null, rule: unknown) =>
-    path && rules.set(path, parseRule(rule, { ...place, path }));
-  for (const kind of ruleKinds) if (kind in given) add(`spaces.${space.name}.${kind}`, given[kind]);
-  const entries = [given['fields']].flat().map(asObject);
-  for (const field of space.fields) {
-    const { read, write, default: preset } = entries[field.index] ?? {};
-    add(field.readRule, read);
-    add(field.writeRule, write);
-    const path = `spaces.${space.name}.fields[${field.index}].default`;
-    if (isEntry(preset) && (Object.keys(preset).length > 1 || !field.preset))
-      mistake({ ...place, path }, 'must be a value, or name a claim: { claim: sub }');
+type FieldOperator = ReturnType<typeof operatorsOf>[number];
+
+/** Returns the space with the rules of its YAML `entry`, and their mistakes. The references between `spaces` must be linked already. */
+export function addParsedRules(space: Space, entry: DeclaredMap, spaces: readonly Space[]): Space {
+  const rules = new Map<string, Rule>();
+  const mistakes: string[] = [];
+  const createContext = (path: string): RuleContext => ({
+    space,
+    spaces,
+    path,
+    depth: 0,
+    relationDepth: 0,
+    mistakes,
+  });
+  const addRule = (path: string, value: unknown): void => {
+    rules.set(path, parseRule(value, createContext(path)));
+  };
+
+  for (const kind of ruleKinds) {
+    if (kind in entry) addRule(`spaces.${space.name}.${kind}`, entry[kind]);
   }
-  const hasRules = [given, ...entries].some((entry) => ruleKinds.some((kind) => kind in entry));
+
+  const fieldEntries = asDeclaredList(entry['fields']).map(asObject);
+  for (const field of space.fields) {
+    const fieldEntry = fieldEntries[field.index] ?? {};
+    // `readRule` and `writeRule` hold the paths of the rules.
+    if (field.readRule !== null) addRule(field.readRule, fieldEntry['read']);
+    if (field.writeRule !== null) addRule(field.writeRule, fieldEntry['write']);
+
+    const defaultPath = `spaces.${space.name}.fields[${field.index}].default`;
+    checkClaimDefault(fieldEntry['default'], field, createContext(defaultPath));
+  }
+
+  const hasRules = declaresRule(entry) || fieldEntries.some(declaresRule);
   return { ...space, rules, hasRules, ruleMistakes: mistakes };
 }
 
-function mistake({ path, mistakes }: Place, problem: string): Rule {
+const declaresRule = (entry: DeclaredMap): boolean => ruleKinds.some((kind) => kind in entry);
+
+/** Checks that a default which is a map has exactly the form `{ claim: name }`. `field.preset` is the parsed name. */
+function checkClaimDefault(value: unknown, field: SpaceField, context: RuleContext): void {
+  if (!isNonEmptyMap(value)) return;
+  if (Object.keys(value).length > 1 || !field.preset)
+    recordMistake(context, 'must be a value, or name a claim: { claim: sub }');
+}
+
+/** Records a mistake, and returns the rule `false` to stand in for the invalid part. */
+function recordMistake({ path, mistakes }: RuleContext, problem: string): Rule {
   mistakes.push(`${path}: ${problem}`);
   return false;
 }
 
-const at = (place: Place, step: string): Place => ({ ...place, path: place.path + step });
+const extendPath = (context: RuleContext, suffix: string): RuleContext => ({
+  ...context,
+  path: context.path + suffix,
+});
 
-const all = (rules: readonly Rule[]): Rule =>
-  rules.length > 1 ? { kind: 'and', rules } : (rules[0] ?? false);
-
-function parseRule(given: unknown, outer: Place): Rule {
-  if (typeof given === 'boolean') return given;
-  if (!isEntry(given))
-    return mistake(outer, 'must be true, false, or a filter such as { author: { claim: sub } }');
-  if (outer.depth > filterLimits.depth)
-    return mistake(outer, `must be nested ${filterLimits.depth} levels deep at most`);
-  const place = { ...outer, depth: outer.depth + 1 };
-  return all(Object.entries(given).map(([name, value]) => parseKey(name, value, at(place, `.${name}`))));
+function combineWithAnd(rules: readonly Rule[]): Rule {
+  if (rules.length > 1) return { kind: 'and', rules };
+  return rules[0] ?? false;
 }
 
-function parseKey(name: string, value: unknown, place: Place): Rule {
-  const { fields } = place.space;
-  const keys = filterKeysOf(place.space);
-  const field = fields.find((each) => each.name === name);
-  if (name === 'permission' && (field === undefined || typeof value === 'string'))
-    return isPermission(value)
-      ? { kind: 'permission', permission: value }
-      : mistake(place, 'must have the form salaries:read');
-  if (field !== undefined) return parseConditions(value, field, place);
-  const key = keys.find(
-    (each) => each.name === name || (each.kind === 'relation' && each.name === camelCase(name)),
+function parseRule(rule: unknown, context: RuleContext): Rule {
+  if (typeof rule === 'boolean') return rule;
+  if (!isNonEmptyMap(rule))
+    return recordMistake(context, 'must be true, false, or a filter such as { author: { claim: sub } }');
+  if (context.depth > filterLimits.depth)
+    return recordMistake(context, `must be nested ${filterLimits.depth} levels deep at most`);
+
+  const nested = { ...context, depth: context.depth + 1 };
+  const parts = Object.entries(rule).map(([name, value]) =>
+    parseKey(name, value, extendPath(nested, `.${name}`)),
   );
-  if (key?.kind === 'relation') return parseRelation(value, key, place);
-  if (key?.kind === 'not') return { kind: 'not', rule: parseRule(value, place) };
-  if (key?.kind === 'and' || key?.kind === 'or') {
-    if (!Array.isArray(value) || value.length === 0)
-      return mistake(place, 'must be a list of at least one rule');
-    return { kind: key.kind, rules: value.map((each, index) => parseRule(each, at(place, `[${index}]`))) };
-  }
-  const names = keys.flatMap((each) =>
-    each.kind === 'id' || each.kind === 'search'
-      ? []
-      : each.kind === 'field'
-        ? each.field.name
-        : snakeCase(each.name),
-  );
-  return mistake(place, `is unknown; use ${names.join(', ')}, permission`);
+  return combineWithAnd(parts);
 }
 
-function parseRelation(given: unknown, { space, field, isList }: RelationKey, place: Place): Rule {
-  if (place.relations === filterLimits.relations)
-    return mistake(place, `must be ${filterLimits.relations} relations deep at most`);
-  const other = place.spaces.find(({ name }) => name === space);
-  // The other space has a problem of its own.
-  if (other === undefined) return false;
-  const isAny = JSON.stringify(given) === '{}';
-  const rule = isAny || parseRule(given, { ...place, space: other, relations: place.relations + 1 });
-  return { kind: 'relation', space, by: field.name, isList, rule };
+/** Parses one key of a filter: `permission`, a field, a relation, `not`, `and` or `or`. */
+function parseKey(name: string, value: unknown, context: RuleContext): Rule {
+  const filterKeys = filterKeysOf(context.space);
+  const field = context.space.fields.find((candidate) => candidate.name === name);
+
+  // A field can also be named `permission`, but the conditions on a field are never a string.
+  const meansPermission = name === 'permission' && (field === undefined || typeof value === 'string');
+  if (meansPermission) return parsePermission(value, context);
+  if (field !== undefined) return parseConditions(value, field, context);
+
+  const key = filterKeys.find((candidate) => matchesName(candidate, name));
+  if (key?.kind === 'relation') return parseRelation(value, key, context);
+  if (key?.kind === 'not') return { kind: 'not', rule: parseRule(value, context) };
+  if (key?.kind === 'and' || key?.kind === 'or') return parseRuleList(key.kind, value, context);
+  return recordMistake(context, `is unknown; use ${listAllowedKeys(filterKeys).join(', ')}, permission`);
 }
 
-function parseConditions(given: unknown, field: SpaceField, outer: Place): Rule {
-  if (!isEntry(given)) return mistake(outer, 'must be a test, such as { eq: … } or { claim: sub }');
+/** True if `name` denotes the key. A relation can also be written in snake case. */
+const matchesName = (key: FilterKey, name: string): boolean =>
+  key.name === name || (key.kind === 'relation' && key.name === camelCase(name));
+
+/** Returns the filter keys that a rule can use, as config.yaml spells them. */
+function listAllowedKeys(keys: readonly FilterKey[]): readonly string[] {
+  return keys
+    .filter(({ kind }) => kind !== 'id' && kind !== 'search')
+    .map((key) => (key.kind === 'field' ? key.field.name : snakeCase(key.name)));
+}
+
+function parsePermission(value: unknown, context: RuleContext): Rule {
+  if (!isPermission(value)) return recordMistake(context, 'must have the form salaries:read');
+  return { kind: 'permission', permission: value };
+}
+
+function parseRuleList(kind: 'and' | 'or', value: unknown, context: RuleContext): Rule {
+  if (!Array.isArray(value) || value.length === 0)
+    return recordMistake(context, 'must be a list of at least one rule');
+  const rules = value.map((item, index) => parseRule(item, extendPath(context, `[${index}]`)));
+  return { kind, rules };
+}
+
+/** Parses a rule that a related row must match. */
+function parseRelation(value: unknown, relation: RelationKey, context: RuleContext): Rule {
+  if (context.relationDepth === filterLimits.relations)
+    return recordMistake(context, `must be ${filterLimits.relations} relations deep at most`);
+
+  const relatedSpace = context.spaces.find(({ name }) => name === relation.space);
+  // The related space is missing or invalid, which has been reported already.
+  if (relatedSpace === undefined) return false;
+
+  const relatedContext = { ...context, space: relatedSpace, relationDepth: context.relationDepth + 1 };
+  const acceptsAnyRow = JSON.stringify(value) === '{}';
+  const rule = acceptsAnyRow ? true : parseRule(value, relatedContext);
+  return { kind: 'relation', space: relation.space, by: relation.field.name, isList: relation.isList, rule };
+}
+
+/** Parses the conditions on one field, such as `{ eq: 1 }` or `{ claim: sub }`. All conditions must match. */
+function parseConditions(conditions: unknown, field: SpaceField, context: RuleContext): Rule {
+  if (!isNonEmptyMap(conditions))
+    return recordMistake(context, 'must be a test, such as { eq: … } or { claim: sub }');
+
   const operators = operatorsOf(field);
-  const canEqual = fieldTypeOf(field).operators.includes('equality');
-  const parse = ([name, value]: readonly [string, unknown]): Rule => {
-    const place = at(outer, `.${name}`);
-    if (name === 'claim' && canEqual)
-      return typeof value === 'string' && value !== ''
-        ? { kind: 'claim', field: field.name, claim: value }
-        : mistake(place, 'must be the name of a claim');
-    const operator = operators.find((each) => each.name === snakeCase(name));
-    const names = [...operators.map((each) => each.name), ...(canEqual ? ['claim'] : [])];
+  const allowsClaim = fieldTypeOf(field).operators.includes('equality');
+  const allowedNames: string[] = operators.map(({ name }) => name);
+  if (allowsClaim) allowedNames.push('claim');
+
+  const rules = Object.entries(conditions).map(([name, value]) => {
+    const nested = extendPath(context, `.${name}`);
+    if (name === 'claim' && allowsClaim) return parseClaim(value, field, nested);
+
+    const operator = operators.find((candidate) => candidate.name === snakeCase(name));
     if (operator === undefined)
-      return mistake(place, `is unknown; use ${names.join(', ') || 'another field'}`);
-    if ('claim' in asObject(value))
-      return mistake(place, `must be a value; for a claim, write ${field.name}: { claim: … }`);
-    const condition = { kind: 'condition', field: field.name, operator: operator.name } as const;
-    if (operator.operand === 'flag')
-      return typeof value === 'boolean'
-        ? { ...condition, operand: value }
-        : mistake(place, 'must be true or false');
-    const type = field.values === null ? `of type ${field.type}` : `of ${field.values.join(', ')}`;
-    const list = operator.operand === 'list' && Array.isArray(value) ? value : [value];
-    const operands = list.map((each) => operandOf(each, field));
-    if (operator.operand === 'value')
-      return operands[0] == null
-        ? mistake(place, `must be a value ${type}`)
-        : { ...condition, operand: operands[0] };
-    return operands.includes(null) || list.length > maxListLength
-      ? mistake(place, `must be a list of up to ${maxListLength} values ${type}`)
-      : { ...condition, operand: operands };
-  };
-  return all(Object.entries(given).map(parse));
+      return recordMistake(nested, `is unknown; use ${allowedNames.join(', ') || 'another field'}`);
+    return parseComparison(value, { field, operator }, nested);
+  });
+  return combineWithAnd(rules);
+}
+
+function parseClaim(claim: unknown, field: SpaceField, context: RuleContext): Rule {
+  if (typeof claim !== 'string' || claim === '') return recordMistake(context, 'must be the name of a claim');
+  return { kind: 'claim', field: field.name, claim };
+}
+
+/** Parses the comparison of a field with a constant: a boolean flag, one value or a list, depending on the operator. */
+function parseComparison(
+  value: unknown,
+  { field, operator }: { readonly field: SpaceField; readonly operator: FieldOperator },
+  context: RuleContext,
+): Rule {
+  if ('claim' in asObject(value))
+    return recordMistake(context, `must be a value; for a claim, write ${field.name}: { claim: … }`);
+
+  const condition = { kind: 'condition', field: field.name, operator: operator.name } as const;
+  if (operator.operand === 'flag') {
+    if (typeof value !== 'boolean') return recordMistake(context, 'must be true or false');
+    return { ...condition, operand: value };
+  }
+
+  const expected = field.values === null ? `of type ${field.type}` : `of ${field.values.join(', ')}`;
+  if (operator.operand === 'value') {
+    const operand = operandOf(value, field);
+    if (operand == null) return recordMistake(context, `must be a value ${expected}`);
+    return { ...condition, operand };
+  }
+
+  const items = Array.isArray(value) ? value : [value];
+  const operands = items.map((item) => operandOf(item, field));
+  if (operands.includes(null) || items.length > maxListLength)
+    return recordMistake(context, `must be a list of up to ${maxListLength} values ${expected}`);
+  return { ...condition, operand: operands };
 }

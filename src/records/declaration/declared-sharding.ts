@@ -1,60 +1,82 @@
 import type { Fields, Space, SpaceField } from '../model/space.js';
 import { fieldTypes, typeNames } from '../values/field-types.js';
-import type { Report } from './declared-entries.js';
+import type { ReportProblem } from './declared-entries.js';
 
-/* The `sharding_key` of a space. See declaration.ts. */
+/*
+ * Checks the `sharding_key` of a space (a Tarantool table) in config.yaml. The values of this key decide the bucket of
+ * a row, and each bucket is stored on one shard. An existing space belongs to another program, which shards it with
+ * the module vshard.
+ */
 
-/** vshard's name for the index of buckets, and ours for its field. */
+/** The name of the field that stores the bucket of a row. vshard gives its bucket index the same name. */
 export const bucketFieldName = 'bucket_id';
 
-/** A bucket is the hash of a text, so equal values must have one text. */
-const hashedTypes = typeNames.filter((name) => fieldTypes[name].isShardable);
-/** vshard ignores an index of any other type. */
+/** The types that a sharding key can have. Keys are hashed as strings, so equal values must have the same string. */
+const shardableTypes = typeNames.filter((name) => fieldTypes[name].isShardable);
+/** The types that the bucket field can have. vshard ignores an index of any other type. */
 export const bucketTypes = ['unsigned', 'integer', 'number'];
 
-type Keys = Pick<Space, 'name' | 'isExisting' | 'fields' | 'unique'>;
+type PartialSpace = Pick<Space, 'name' | 'isExisting' | 'fields' | 'unique'>;
 
+/**
+ * Reports the problems of a sharding key, and finds the bucket field of an existing space. A null key means not
+ * sharded.
+ */
 export function parseSharding(
-  space: Keys,
+  space: PartialSpace,
   shardingKey: Fields | null,
-  report: Report,
+  report: ReportProblem,
 ): Pick<Space, 'shardingKey' | 'bucketField'> {
   if (shardingKey === null) return { shardingKey, bucketField: null };
   const path = `spaces.${space.name}`;
   for (const field of shardingKey) {
-    const problem = problemWithPart(field);
-    report(`${path}.sharding_key`, problem !== null && `${field.name} ${problem}`);
+    const problem = findKeyPartProblem(field);
+    if (problem !== null) report(`${path}.sharding_key`, `${field.name} ${problem}`);
   }
-  const named = space.fields.find(({ name }) => name === bucketFieldName);
+
+  const bucketField = space.fields.find(({ name }) => name === bucketFieldName);
   if (space.isExisting) {
-    const bucketField = named !== undefined && bucketTypes.includes(named.type) ? named : null;
-    report(`${path}.fields`, bucketField === null && 'must have the number of the bucket, named bucket_id');
-    return { shardingKey, bucketField };
+    if (bucketField !== undefined && bucketTypes.includes(bucketField.type))
+      return { shardingKey, bucketField };
+    report(`${path}.fields`, 'must have the number of the bucket, named bucket_id');
+    return { shardingKey, bucketField: null };
   }
-  if (named !== undefined) report(`${path}.fields[${named.index}].name`, 'is reserved in a sharded space');
+
+  if (bucketField !== undefined)
+    report(`${path}.fields[${bucketField.index}].name`, 'is reserved in a sharded space');
   checkUniqueKeys(space, shardingKey, report);
   return { shardingKey, bucketField: null };
 }
 
-function problemWithPart(field: SpaceField): string | null {
+/** Returns why a field cannot be a part of the sharding key, or null if it can. */
+function findKeyPartProblem(field: SpaceField): string | null {
   if (field.name === bucketFieldName) return 'is computed from this key, and cannot be a part of it';
   if (!field.isKey && !field.isExisting)
     return 'must be a part of the primary key: add it to key, or shard by the id';
-  if (!hashedTypes.includes(field.type)) return `must have one of the types ${hashedTypes.join(', ')}`;
-  const isExact = !field.isNullable && field.collation === null && field.default === null;
-  return isExact ? null : 'cannot be nullable, or have a collation or a default';
+  if (!shardableTypes.includes(field.type)) return `must have one of the types ${shardableTypes.join(', ')}`;
+  if (field.isNullable || field.collation !== null || field.default !== null)
+    return 'cannot be nullable, or have a collation or a default';
+  return null;
 }
 
-function checkUniqueKeys({ name, fields, unique }: Keys, shardingKey: Fields, report: Report): void {
-  const check = (parts: Fields, path: string): void =>
+/** Reports each unique key that does not contain the whole sharding key. */
+function checkUniqueKeys(
+  { name, fields, unique }: PartialSpace,
+  shardingKey: Fields,
+  report: ReportProblem,
+): void {
+  const checkKey = (uniqueKey: Fields, path: string): void => {
+    if (shardingKey.every((field) => uniqueKey.includes(field))) return;
     report(
       `spaces.${name}.${path}`,
-      !shardingKey.every((field) => parts.includes(field)) &&
-        'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
+      'must contain the sharding key: a shard cannot check the rows of the others; remove it, or leave the space unsharded',
     );
+  };
+
+  const primaryKey = fields.filter(({ isKey }) => isKey);
   for (const field of fields) {
-    const isWholeKey = fields.every((other) => other.isKey === (other === field));
-    if (field.isUnique && !isWholeKey) check([field], `fields[${field.index}].unique`);
+    const isWholePrimaryKey = field.isKey && primaryKey.length === 1;
+    if (field.isUnique && !isWholePrimaryKey) checkKey([field], `fields[${field.index}].unique`);
   }
-  for (const [index, parts] of unique.entries()) check(parts, `unique[${index}]`);
+  for (const [index, uniqueKey] of unique.entries()) checkKey(uniqueKey, `unique[${index}]`);
 }

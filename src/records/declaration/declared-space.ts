@@ -3,19 +3,25 @@ import { avoiding, namesOf, snakeCase, type SpaceNames } from '../model/names.js
 import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
 import type { Fields, Space, SpaceField } from '../model/space.js';
 import {
-  checkKeys,
+  asDeclaredList,
+  checkDeclaredKeys,
   identifierRule,
-  isEntry,
+  isNonEmptyMap,
   isIdentifier,
-  type Entry,
-  type Report,
+  type DeclaredMap,
+  type ReportProblem,
 } from './declared-entries.js';
-import { parseField, problemWith, problemWithIndexOn, type Outline } from './declared-field.js';
+import { parseField, findDeclaredValueProblem, findIndexProblem } from './declared-field.js';
 import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
+import { findFieldPositions, readSpaceOutline } from './space-outline.js';
 
-/* One space of a declaration. See declaration.ts. */
+/*
+ * Parses one space (a Tarantool table) in config.yaml. A space with `existing: true` belongs to another program. Each
+ * `find…Problem` function returns a message or null, and `report` ignores null.
+ */
 
+/** The YAML keys of a space, with the types of their values. */
 const spaceKeys = {
   add: 'any',
   description: 'string',
@@ -43,229 +49,276 @@ const spaceKeys = {
 const maxFields = 100;
 /** Tarantool's limit per space. */
 const maxIndexes = 128;
-/** Used by permissions (`cluster:read`), JavaScript objects, and an internal space. */
+/** Space names that are used by permissions (`cluster:read`), by JavaScript objects, or by an internal space. */
 const reservedSpaces = ['cluster', 'constructor', 'election_terms'];
-/** Also fields of payloads and inputs. */
+/** Names that a space cannot have in GraphQL. The additional names are fields of payloads and inputs. */
 const reservedNames = [...reservedSpaces, 'bookmark', 'changes', 'idempotency_key'];
+/** Matches letters, digits, spaces, `-:_` and all non-ASCII characters, without a leading underscore. */
+const existingNamePattern = /^(?!_)[\w :\P{ASCII}-]+$/u;
+const maxExistingNameBytes = 60;
 
 export interface ParsedSpace {
   readonly space: Space;
-  /** Empty if a field is invalid. */
+  /** The seed rows. Empty if any field is invalid. */
   readonly rows: FirstRows;
+  /** The names of removed fields, not validated yet. */
   readonly removed: readonly unknown[];
 }
 
-const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+/** A space whose fields have been parsed. */
+interface SpaceContext {
+  /** The YAML of the space. */
+  readonly keys: DeclaredMap;
+  readonly path: string;
+  /** The valid fields. Invalid fields have been reported and left out. */
+  readonly fields: Fields;
+  readonly report: ReportProblem;
+}
+
 const hasFields = (fields: readonly SpaceField[]): fields is Fields => fields.length > 0;
 
-/** The positions of the named fields. Null unless `names` is a list of different fields of the space. */
-function positionsOf(names: unknown, { fields }: Entry): readonly number[] | null {
-  const positions = listOf(names).map((name) =>
-    listOf(fields).findIndex((field) => asObject(field)['name'] === name),
-  );
-  const isValid =
-    positions.length > 0 && !positions.includes(-1) && new Set(positions).size === positions.length;
-  return isValid ? positions : null;
-}
-
-const fieldsAt = (positions: readonly number[], fields: readonly SpaceField[]): readonly SpaceField[] =>
+/** Returns the fields at these declared positions, skipping the positions of invalid fields. */
+const pickFields = (positions: readonly number[], fields: readonly SpaceField[]): readonly SpaceField[] =>
   positions.flatMap((position) => fields.find(({ index }) => index === position) ?? []);
 
-function outlineOf(given: Entry): Outline {
-  const fields = listOf(given['fields']).map(asObject);
-  const marked = fields.findIndex(({ generated }) => generated === true);
-  const key = positionsOf(given['key'], given) ?? [Math.max(0, marked)];
-  const { type: keyType, generated } = fields[key[0] ?? 0] ?? {};
-  const isExisting = given['existing'] === true;
-  const isGenerated = generated === true || (generated !== false && key[0] === 0);
-  const isSerial = !isExisting && key.length === 1 && keyType === 'unsigned' && isGenerated;
-  return { isExisting, key, keyType, isSerial, isReadOnly: given['read_only'] === true };
-}
-
-/** `all` has the entries of all spaces. Null if the space has no valid names or no valid field. */
-export function parseSpace(name: string, all: Entry, report: Report): ParsedSpace | null {
-  const [path, given] = [`spaces.${name}`, all[name]];
-  const nameProblem = problemWithSpaceName(name, asObject(given));
+/**
+ * Parses a space and reports its problems. `declaration` has the YAML of all spaces, by name.
+ * Returns null if the space has no valid names or no valid field.
+ */
+export function parseSpace(
+  name: string,
+  declaration: DeclaredMap,
+  report: ReportProblem,
+): ParsedSpace | null {
+  const path = `spaces.${name}`;
+  const entry = declaration[name];
+  const nameProblem = findSpaceNameProblem(name, asObject(entry));
   report(path, nameProblem);
-  if (!isEntry(given)) {
+  if (!isNonEmptyMap(entry)) {
     report(path, 'must be a map with fields');
     return null;
   }
-  const keys = checkKeys(given, spaceKeys, path, report);
-  const { rows = [], description = null, existing: isExisting = false } = keys;
-  const { read_only: isReadOnly = false, is_sync: isSync = true } = keys;
-  const names = nameProblem === null ? parseNames(name, keys, report) : null;
-  report(`${path}.is_sync`, !isSync && !isExisting && 'can be false only with existing: true');
-  report(`${path}.rows`, rows.length > 0 && isExisting && 'is not for an existing space');
-  const fields = parseFields(keys, { path, all }, report);
+
+  const keys = checkDeclaredKeys(entry, spaceKeys, path, report);
+  const isExisting = keys.existing ?? false;
+  const isReadOnly = keys.read_only ?? false;
+  const isSync = keys.is_sync ?? true;
+  const names = nameProblem === null ? parseGraphqlNames(name, keys, report) : null;
+  if (!isSync && !isExisting) report(`${path}.is_sync`, 'can be false only with existing: true');
+  if (isExisting && asDeclaredList(keys.rows).length > 0)
+    report(`${path}.rows`, 'is not for an existing space');
+
+  const fields = parseFields(keys, { path, declaration }, report);
   if (!hasFields(fields)) return null;
-  const indexes = parseIndexes(keys, { path, fields }, report);
-  const texts = parseSearch(keys, { path, fields }, report);
-  const label = parseFieldList('label', keys, { path, fields }, report);
-  const isComplete = fields.length === listOf(keys.fields).length;
-  const shardingKey = isComplete ? parseFieldList('sharding_key', keys, { path, fields }, report) : null;
-  const sharding = parseSharding({ name, isExisting, fields, ...indexes }, shardingKey, report);
-  const firstRows = isComplete ? parseRows(fields, rows, `${path}.rows`, report) : [];
+  const { rows, ...structure } = parseStructure({ name, isExisting }, { keys, path, fields, report });
   if (names === null) return null;
-  const space = {
+
+  const fieldNames = fields.map(({ graphqlName }) => graphqlName);
+  const space: Space = {
     name,
     names,
-    description,
+    description: keys.description ?? null,
     isExisting,
     isReadOnly,
     isSync,
     fields,
-    label,
-    ...texts,
-    ...indexes,
+    ...structure,
+
+    // declaration.ts fills in these five properties, which depend on the other spaces.
+    renamedTo: null,
+    referrers: [],
+    rules: new Map(),
+    hasRules: false,
+    ruleMistakes: [],
+
+    renamedFrom: keys.renamed_from ?? null,
+    hasMutations: !isReadOnly && keys.mutations !== false,
+    incrementName: avoiding('increment', fieldNames),
   };
-  // declaration.ts completes these, which need the other spaces.
-  const later = { renamedTo: null, referrers: [], rules: new Map(), hasRules: false, ruleMistakes: [] };
-  const hasMutations = !isReadOnly && keys.mutations !== false;
-  const incrementName = avoiding(
-    'increment',
-    fields.map(({ graphqlName }) => graphqlName),
-  );
-  const { renamed_from: renamedFrom = null, removed = [] } = keys;
-  const complete = { ...space, ...sharding, ...later, renamedFrom, hasMutations, incrementName };
-  return { space: complete, rows: firstRows, removed };
+  return { space, rows, removed: keys.removed ?? [] };
 }
 
-function parseNames(
+/** Parses everything that refers to the fields: indexes, search, label, sharding and seed rows. */
+function parseStructure({ name, isExisting }: Pick<Space, 'name' | 'isExisting'>, context: SpaceContext) {
+  const { keys, fields, report } = context;
+  const indexes = parseIndexes(context);
+  const search = parseSearch(context);
+  const label = parseFieldList('label', context);
+
+  const areAllFieldsValid = fields.length === asDeclaredList(keys['fields']).length;
+  const shardingKey = areAllFieldsValid ? parseFieldList('sharding_key', context) : null;
+  const sharding = parseSharding({ name, isExisting, fields, unique: indexes.unique }, shardingKey, report);
+  const rows = areAllFieldsValid ? parseRows(context) : [];
+  return { label, ...search, ...indexes, ...sharding, rows };
+}
+
+/** Builds the GraphQL names from the declared or derived singular and plural. Returns null if either is invalid. */
+function parseGraphqlNames(
   name: string,
   keys: { readonly singular?: string; readonly plural?: string; readonly existing?: boolean },
-  report: Report,
+  report: ReportProblem,
 ): SpaceNames | null {
   const word = snakeCase(name);
-  const { singular = keys.existing && !hasCertainSingular(word) ? word : singularOf(word) } = keys;
-  const { plural = snakeCase(singular) === word ? pluralOf(word) : word } = keys;
-  const singularProblem = problemWithName(singular);
+  // Another program may have named its space in the singular.
+  const mayBeSingular = keys.existing && !hasCertainSingular(word);
+  const singular = keys.singular ?? (mayBeSingular ? word : singularOf(word));
+  const isNamedInSingular = snakeCase(singular) === word;
+  const plural = keys.plural ?? (isNamedInSingular ? pluralOf(word) : word);
+
+  const singularProblem = findNameProblem(singular);
   const pluralProblem =
-    snakeCase(plural) === snakeCase(singular) ? 'must differ from the singular' : problemWithName(plural);
+    snakeCase(plural) === snakeCase(singular) ? 'must differ from the singular' : findNameProblem(plural);
   report(`spaces.${name}.singular`, singularProblem);
   report(`spaces.${name}.plural`, pluralProblem);
-  return (singularProblem ?? pluralProblem) === null ? namesOf({ singular, plural }) : null;
+  if (singularProblem !== null || pluralProblem !== null) return null;
+  return namesOf({ singular, plural });
 }
 
-/** The valid fields. */
+/** Returns the valid fields, and reports the others. */
 function parseFields(
-  given: Entry,
-  { path, all }: { readonly path: string; readonly all: Entry },
-  report: Report,
+  keys: DeclaredMap,
+  { path, declaration }: { readonly path: string; readonly declaration: DeclaredMap },
+  report: ReportProblem,
 ): readonly SpaceField[] {
-  const list = listOf(given['fields']);
-  if (list.length === 0 || list.length > maxFields) {
+  const entries = asDeclaredList(keys['fields']);
+  if (entries.length === 0 || entries.length > maxFields) {
     report(`${path}.fields`, `must be a list of 1 to ${maxFields} fields`);
     return [];
   }
-  const outlines = { space: outlineOf(given), outlineOf: (name: string) => outlineOf(asObject(all[name])) };
-  return list.flatMap(
-    (field, index) =>
-      parseField(field, { ...outlines, index, path: `${path}.fields[${index}]` }, report) ?? [],
-  );
+
+  const space = readSpaceOutline(keys);
+  const getOutline = (spaceName: string) => readSpaceOutline(asObject(declaration[spaceName]));
+  return entries
+    .map((entry, index) =>
+      parseField(entry, { space, getOutline, index, path: `${path}.fields[${index}]` }, report),
+    )
+    .filter((field) => field !== null);
 }
 
-function parseIndexes(
-  given: Entry,
-  { path, fields }: { readonly path: string; readonly fields: Fields },
-  report: Report,
-): Pick<Space, 'key' | 'indexes' | 'unique'> {
-  const isKeyValid = given['key'] === undefined || positionsOf(given['key'], given) !== null;
-  report(`${path}.key`, !isKeyValid && 'must be a list of different fields of the space');
-  const parseAll = (kind: string): readonly Fields[] =>
-    listOf(given[kind]).flatMap((names, index) => {
-      const [place, positions] = [`${path}.${kind}[${index}]`, positionsOf(names, given) ?? []];
-      report(place, positions.length < 2 && 'must be a list of 2 or more different fields of the space');
-      const parts = fieldsAt(positions, fields);
-      for (const part of parts) report(place, problemWithIndexOn(part));
-      return hasFields(parts) ? [parts] : [];
-    });
-  const [indexes, unique] = [parseAll('indexes'), parseAll('unique')];
-  const [first = fields[0], ...others] = fieldsAt(outlineOf(given).key, fields);
-  const count = fields
-    .filter((field) => field !== first)
-    .reduce(
-      (sum, { isIndexed, isUnique }) => sum + Number(isIndexed) + Number(isUnique),
-      1 + indexes.length + 2 * unique.length,
-    );
-  report(
-    `${path}.fields`,
-    count > maxIndexes &&
+type SpaceIndexes = Pick<Space, 'key' | 'indexes' | 'unique'>;
+
+/** Parses the primary key, and the indexes and unique keys that span several fields. */
+function parseIndexes(context: SpaceContext): SpaceIndexes {
+  const { keys, path, fields, report } = context;
+  const isKeyValid = keys['key'] === undefined || findFieldPositions(keys['key'], keys) !== null;
+  if (!isKeyValid) report(`${path}.key`, 'must be a list of different fields of the space');
+
+  const keyFields = pickFields(readSpaceOutline(keys).keyPositions, fields);
+  const parsed: SpaceIndexes = {
+    // If no key field is valid, another field stands in, so that the remaining checks can run.
+    key: hasFields(keyFields) ? keyFields : [fields[0]],
+    indexes: parseCompositeIndexes('indexes', context),
+    unique: parseCompositeIndexes('unique', context),
+  };
+
+  const count = countIndexes(parsed, fields);
+  if (count > maxIndexes)
+    report(
+      `${path}.fields`,
       `need ${count} indexes, but a space can have ${maxIndexes}: index: true needs one, unique: true two`,
-  );
-  return { key: [first, ...others], indexes, unique };
+    );
+  return parsed;
 }
 
-/** A search needs the permissions of all its fields, so a private one would close it to most callers. */
-const isOpenText = ({ type, permission, readRule }: SpaceField): boolean =>
+function parseCompositeIndexes(
+  key: 'indexes' | 'unique',
+  { keys, path, fields, report }: SpaceContext,
+): readonly Fields[] {
+  const indexes: Fields[] = [];
+  for (const [index, fieldNames] of asDeclaredList(keys[key]).entries()) {
+    const indexPath = `${path}.${key}[${index}]`;
+    const positions = findFieldPositions(fieldNames, keys) ?? [];
+    if (positions.length < 2) report(indexPath, 'must be a list of 2 or more different fields of the space');
+
+    const parts = pickFields(positions, fields);
+    for (const part of parts) report(indexPath, findIndexProblem(part));
+    if (hasFields(parts)) indexes.push(parts);
+  }
+  return indexes;
+}
+
+/** Returns the number of Tarantool indexes that a space needs. A unique key needs both a regular and a unique index. */
+function countIndexes({ key, indexes, unique }: SpaceIndexes, fields: Fields): number {
+  const primaryCount = 1;
+  // The primary index already covers the first field of the primary key.
+  const otherFields = fields.filter((field) => field !== key[0]);
+  const regularCount =
+    otherFields.filter(({ isIndexed }) => isIndexed).length + indexes.length + unique.length;
+  const uniqueCount = otherFields.filter(({ isUnique }) => isUnique).length + unique.length;
+  return primaryCount + regularCount + uniqueCount;
+}
+
+const isPublicString = ({ type, permission, readRule }: SpaceField): boolean =>
   type === 'string' && permission === null && readRule === null;
 
-function parseSearch(
-  given: Entry,
-  { path, fields }: { readonly path: string; readonly fields: Fields },
-  report: Report,
-): Pick<Space, 'search' | 'isSearchDeclared'> {
-  if (given['search'] === undefined) return { search: fields.filter(isOpenText), isSearchDeclared: false };
-  const positions = positionsOf(given['search'], given);
-  const searched = fieldsAt(positions ?? [], fields);
-  const isValid = positions !== null && searched.every(({ type }) => type === 'string');
-  const texts = fields.flatMap(({ name, type }) => (type === 'string' ? name : [])).join(', ');
-  report(
-    `${path}.search`,
-    !isValid && `must be a list of different fields of type string; the space has ${texts || 'none'}`,
-  );
-  return { search: searched, isSearchDeclared: true };
+/**
+ * Parses the fields for full-text search. The default leaves out restricted fields: a search needs the permissions of
+ * all its fields, so one restricted field would deny the search to most callers.
+ */
+function parseSearch({
+  keys,
+  path,
+  fields,
+  report,
+}: SpaceContext): Pick<Space, 'search' | 'isSearchDeclared'> {
+  if (keys['search'] === undefined) return { search: fields.filter(isPublicString), isSearchDeclared: false };
+
+  const positions = findFieldPositions(keys['search'], keys);
+  const searchFields = pickFields(positions ?? [], fields);
+  const isValid = positions !== null && searchFields.every(({ type }) => type === 'string');
+  if (!isValid) {
+    const stringFields = fields.filter(({ type }) => type === 'string');
+    const choices = stringFields.map(({ name }) => name).join(', ') || 'none';
+    report(`${path}.search`, `must be a list of different fields of type string; the space has ${choices}`);
+  }
+  return { search: searchFields, isSearchDeclared: true };
 }
 
+/** Returns the fields that a YAML key lists, or null if the key is absent or invalid. */
 function parseFieldList(
   key: 'label' | 'sharding_key',
-  given: Entry,
-  { path, fields }: { readonly path: string; readonly fields: Fields },
-  report: Report,
+  { keys, path, fields, report }: SpaceContext,
 ): Fields | null {
-  if (given[key] === undefined) return null;
-  const positions = positionsOf(given[key], given);
-  report(`${path}.${key}`, positions === null && 'must be a list of different fields of the space');
-  const parts = fieldsAt(positions ?? [], fields);
-  return hasFields(parts) ? parts : null;
+  if (keys[key] === undefined) return null;
+  const positions = findFieldPositions(keys[key], keys);
+  if (positions === null) report(`${path}.${key}`, 'must be a list of different fields of the space');
+  const listedFields = pickFields(positions ?? [], fields);
+  return hasFields(listedFields) ? listedFields : null;
 }
 
-function problemWithName(name: string): string | null {
+function findNameProblem(name: string): string | null {
   if (!isIdentifier(name)) return identifierRule;
   return reservedNames.includes(name) ? 'is a reserved name' : null;
 }
 
-/** Only with `singular` and `plural` does GraphQL not need the name. It is still a part of paths, permissions and printed statements. */
-function problemWithSpaceName(name: string, { existing, singular, plural }: Entry): string | null {
-  // The outcomes of writes are in `requests`, unless another program was there first.
-  if (reservedSpaces.includes(name) || (name === 'requests' && existing !== true))
-    return 'is a reserved name';
-  if (existing !== true || singular == null || plural == null) return problemWithName(name);
-  return /^(?!_)[\w :\P{ASCII}-]+$/u.test(name) && Buffer.byteLength(name) <= 60
-    ? null
-    : 'must have up to 60 bytes of letters, digits, spaces and -:_, and not begin with _';
+function findSpaceNameProblem(name: string, { existing, singular, plural }: DeclaredMap): string | null {
+  // The database stores the outcomes of writes in a space `requests`, unless another program already has that name.
+  const isOutcomeSpace = name === 'requests' && existing !== true;
+  if (reservedSpaces.includes(name) || isOutcomeSpace) return 'is a reserved name';
+
+  const declaresGraphqlNames = singular != null && plural != null;
+  if (existing !== true || !declaresGraphqlNames) return findNameProblem(name);
+
+  // GraphQL does not use this name, but it still appears in paths, permissions and printed statements.
+  if (existingNamePattern.test(name) && Buffer.byteLength(name) <= maxExistingNameBytes) return null;
+  return `must have up to ${maxExistingNameBytes} bytes of letters, digits, spaces and -:_, and not begin with _`;
 }
 
-function parseRows(
-  fields: readonly SpaceField[],
-  rows: readonly unknown[],
-  path: string,
-  report: Report,
-): FirstRows {
-  const names = fields.map(({ name }) => name);
-  return rows.map((given, index) => {
-    const isByName = isEntry(given) && Object.keys(given).every((key) => names.includes(key));
-    const row = isByName ? names.map((name) => given[name]) : given;
+/** Parses the seed rows. Each is a list of values or a map by field name. An invalid row becomes null. */
+function parseRows({ keys, path, fields, report }: SpaceContext): FirstRows {
+  const fieldNames = fields.map(({ name }) => name);
+  return asDeclaredList(keys['rows']).map((entry, rowIndex) => {
+    const rowPath = `${path}.rows[${rowIndex}]`;
+    const isByName = isNonEmptyMap(entry) && Object.keys(entry).every((key) => fieldNames.includes(key));
+    const row = isByName ? fieldNames.map((name) => entry[name]) : entry;
     if (!Array.isArray(row) || row.length > fields.length) {
-      report(
-        `${path}[${index}]`,
-        `must be a list of up to ${fields.length} values, or a map with names of fields`,
-      );
+      report(rowPath, `must be a list of up to ${fields.length} values, or a map with names of fields`);
       return null;
     }
+
     const values = fields.map((field) => row[field.index] ?? field.default);
-    const problems = fields.map((field) => problemWith(values[field.index], field));
-    for (const [place, problem] of problems.entries()) report(`${path}[${index}][${place}]`, problem);
+    const problems = fields.map((field) => findDeclaredValueProblem(values[field.index], field));
+    for (const [fieldIndex, problem] of problems.entries()) report(`${rowPath}[${fieldIndex}]`, problem);
     return problems.every((problem) => problem === null) ? values : null;
   });
 }

@@ -2,46 +2,75 @@ import { fixedNamesOf, Names, namesOfScalar, pascalCase } from '../model/names.j
 import { isId, type Fields, type Space, type SpaceField } from '../model/space.js';
 import { nameOfValue } from '../values/enum-type.js';
 
-/* The `values` of a field in a declaration. The nodes check them in declaration/declared_values.lua. */
+/*
+ * A string field that lists its `values` in config.yaml becomes a GraphQL enum. This file checks the values and names
+ * the enums. The database nodes make the same checks in declaration/declared_values.lua.
+ */
 
-/** Enough for all countries or currencies. */
+/** The most values of one enum: enough for all countries or currencies. */
 const maxValues = 500;
-const textKeys = ['collation', 'max', 'min', 'multiline', 'trim'];
+/** The keys of a field that apply only to free text. */
+const freeTextKeys = ['collation', 'max', 'min', 'multiline', 'trim'];
+/** Matches 1 to 60 characters that begin and end with a letter or digit. */
+const valuePattern = /^[a-z\d]([\w ./:-]{0,58}[a-z\d])?$/i;
 
-/** `place` continues the path of `values`. */
-type Problem = readonly [place: string, problem: string];
+interface EnumProblem {
+  /** The position of the invalid value, such as `[2]`. Empty if the problem concerns the whole list. */
+  readonly pathSuffix: string;
+  readonly message: string;
+}
 
-/** `keys` are the names of the keys that the field declares. */
-export function problemsWithValues(
+/** Returns the problems with the `values` of a field. `declaredKeys` are all keys that the field has in config.yaml. */
+export function findEnumProblems(
   values: readonly unknown[],
   field: SpaceField,
-  keys: readonly string[],
-): readonly Problem[] {
-  if (field.type !== 'string' || field.references !== null || isId(field))
-    return [['', 'is for strings only, not for references or a key named id']];
-  if (values.length === 0 || values.length > maxValues)
-    return [['', `must be a list of 1 to ${maxValues} texts`]];
-  const other = textKeys.find((key) => keys.includes(key));
-  if (other !== undefined) return [['', `cannot be combined with ${other}`]];
-  const names = values.map((value) => (problemWithValue(value) === null ? nameOfValue(String(value)) : null));
-  return names.flatMap((name, index): Problem[] => {
-    const first = names.indexOf(name);
-    const problem =
-      problemWithValue(values[index]) ??
-      (first < index && `is ${name} in GraphQL, and so is values[${first}]`);
-    return problem ? [[`[${index}]`, problem]] : [];
-  });
+  declaredKeys: readonly string[],
+): readonly EnumProblem[] {
+  const listProblem = findListProblem(values, field, declaredKeys);
+  if (listProblem !== null) return [{ pathSuffix: '', message: listProblem }];
+
+  const problems: EnumProblem[] = [];
+  const indexByGraphqlName = new Map<string, number>();
+  for (const [index, value] of values.entries()) {
+    const pathSuffix = `[${index}]`;
+    const message = findValueProblem(value);
+    if (message !== null) {
+      problems.push({ pathSuffix, message });
+      continue;
+    }
+
+    const name = nameOfValue(String(value));
+    const earlierIndex = indexByGraphqlName.get(name);
+    if (earlierIndex === undefined) indexByGraphqlName.set(name, index);
+    else problems.push({ pathSuffix, message: `is ${name} in GraphQL, and so is values[${earlierIndex}]` });
+  }
+  return problems;
 }
 
-function problemWithValue(value: unknown): string | null {
+function findListProblem(
+  values: readonly unknown[],
+  field: SpaceField,
+  declaredKeys: readonly string[],
+): string | null {
+  if (field.type !== 'string' || field.references !== null || isId(field))
+    return 'is for strings only, not for references or a key named id';
+  if (values.length === 0 || values.length > maxValues) return `must be a list of 1 to ${maxValues} texts`;
+
+  const conflictingKey = freeTextKeys.find((key) => declaredKeys.includes(key));
+  return conflictingKey === undefined ? null : `cannot be combined with ${conflictingKey}`;
+}
+
+function findValueProblem(value: unknown): string | null {
   if (typeof value !== 'string')
     return 'must be a text: put quotes around yes, no, true, false, null and numbers';
-  return /^[a-z\d]([\w ./:-]{0,58}[a-z\d])?$/i.test(value)
-    ? null
-    : 'must have 1 to 60 ASCII letters and digits, with spaces or _-./: only between them: it becomes a name in GraphQL';
+  if (valuePattern.test(value)) return null;
+  return 'must have 1 to 60 ASCII letters and digits, with spaces or _-./: only between them: it becomes a name in GraphQL';
 }
 
-/** Gives each enum its name, such as `TaskStatus`. It gives way to other types, and so do its filters. A type cannot have two names, so a renamed field keeps the former. */
+/**
+ * Returns the spaces with a type name, such as `TaskStatus`, for each enum field. If another type already has the name
+ * of the enum or of its filter inputs, the name gets a trailing underscore.
+ */
 export function nameEnums(spaces: readonly Space[]): readonly Space[] {
   const names = new Names([
     ...fixedNamesOf(spaces),
@@ -51,28 +80,32 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
     'ShardBuckets',
     'TopologySnapshot',
   ]);
-  const take = (wanted: string) => names.allocate(wanted, { needs: (name) => namesOfScalar({ name }) });
-  return spaces.map((space) =>
-    mapFields(space, (field) =>
-      field.values === null
-        ? field
-        : { ...field, enumName: take(space.names.type + pascalCase(field.renamedFrom ?? field.name)) },
-    ),
-  );
+
+  const addEnumName = (space: Space, field: SpaceField): SpaceField => {
+    if (field.values === null) return field;
+    // A GraphQL type cannot have two names, so the enum of a renamed field keeps its former name.
+    const wantedName = space.names.type + pascalCase(field.renamedFrom ?? field.name);
+    const enumName = names.allocate(wantedName, { needs: (name) => namesOfScalar({ name }) });
+    return { ...field, enumName };
+  };
+  return spaces.map((space) => mapFields(space, (field) => addEnumName(space, field)));
 }
 
-/** Keys and indexes keep sharing their objects with `fields`. */
-function mapFields(space: Space, change: (field: SpaceField) => SpaceField): Space {
-  const changed = new Map(space.fields.map((field) => [field, change(field)]));
-  const one = (field: SpaceField): SpaceField => changed.get(field) ?? field;
-  const all = ([first, ...others]: Fields): Fields => [one(first), ...others.map(one)];
-  const { fields, key, indexes, unique, shardingKey } = space;
+/** Returns a copy of the space with transformed fields. Keys and indexes get the same new objects, because fields are compared by identity. */
+function mapFields(space: Space, transform: (field: SpaceField) => SpaceField): Space {
+  const replacements = new Map(space.fields.map((field) => [field, transform(field)]));
+  const replaceField = (field: SpaceField): SpaceField => replacements.get(field) ?? field;
+  const replaceFields = ([first, ...others]: Fields): Fields => [
+    replaceField(first),
+    ...others.map(replaceField),
+  ];
+
   return {
     ...space,
-    fields: all(fields),
-    key: all(key),
-    indexes: indexes.map(all),
-    unique: unique.map(all),
-    shardingKey: shardingKey && all(shardingKey),
+    fields: replaceFields(space.fields),
+    key: replaceFields(space.key),
+    indexes: space.indexes.map(replaceFields),
+    unique: space.unique.map(replaceFields),
+    shardingKey: space.shardingKey === null ? null : replaceFields(space.shardingKey),
   };
 }

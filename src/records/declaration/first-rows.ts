@@ -1,35 +1,58 @@
-import { uniqueKeysOf, type Space } from '../model/space.js';
+import { uniqueKeysOf, type Fields, type Space } from '../model/space.js';
 import { keyMakerOf } from '../model/values.js';
 import type { StoredValue } from '../values/stored-value.js';
-import type { Report } from './declared-entries.js';
+import type { ReportProblem } from './declared-entries.js';
 
-/* Checks the first rows of a space for duplicates. The nodes do the same in declaration/first_rows.lua. */
+/*
+ * The first rows of a space (a Tarantool table) are its seed data: `rows` in config.yaml. This file checks them for
+ * duplicates. The database nodes make the same check in declaration/first_rows.lua.
+ */
 
-/** Has null in place of each invalid row. */
-export type FirstRows = readonly (readonly StoredValue[] | null)[];
+type RowValues = readonly StoredValue[];
 
-/** Reports equal ids and unique values, which would keep the nodes from storing any of the rows. */
-export function checkFirstRows(space: Space, rows: FirstRows, report: Report): void {
-  const keys = uniqueKeysOf(space).map((fields) => ({
+/** The seed rows of a space, with null in place of each invalid row. */
+export type FirstRows = readonly (RowValues | null)[];
+
+/** Reports duplicate ids and unique values, which would keep the nodes from storing any of the rows. */
+export function checkFirstRows(space: Space, rows: FirstRows, report: ReportProblem): void {
+  const uniqueKeys = uniqueKeysOf(space).map((fields) => ({
     fields,
-    keyOf: keyMakerOf(fields),
-    seen: new Map<string, number>(),
+    encodeKey: keyMakerOf(fields),
+    rowIndexByKey: new Map<string, number>(),
   }));
-  let generated = 0;
-  for (const [index, given] of rows.entries()) {
-    if (given === null) continue;
-    const row = given[space.key[0].index] === null ? given.with(space.key[0].index, (generated += 1)) : given;
-    for (const { fields, keyOf, seen } of keys) {
-      const key = keyOf(row);
+
+  for (const [rowIndex, row] of fillGeneratedIds(space, rows).entries()) {
+    if (row === null) continue;
+    for (const { fields, encodeKey, rowIndexByKey } of uniqueKeys) {
+      const key = encodeKey(row);
+      // A key that contains null never conflicts.
       if (key === null) continue;
-      const first = seen.get(key);
-      const value =
-        fields[0].isKey && space.key.length === 1 ? `the id ${row[fields[0].index]}` : 'this value';
-      report(
-        `spaces.${space.name}.rows[${index}][${fields[0].index}]`,
-        first !== undefined && `rows[${first}] has ${fields.length > 1 ? 'these values' : value} already`,
-      );
-      if (first === undefined) seen.set(key, index);
+
+      const earlierIndex = rowIndexByKey.get(key);
+      if (earlierIndex === undefined) {
+        rowIndexByKey.set(key, rowIndex);
+      } else {
+        const path = `spaces.${space.name}.rows[${rowIndex}][${fields[0].index}]`;
+        report(path, `rows[${earlierIndex}] has ${describeDuplicate(space, fields, row)} already`);
+      }
     }
   }
+}
+
+/** Numbers the rows that have no id from 1, because a generated id can collide with an explicit id. */
+function fillGeneratedIds(space: Space, rows: FirstRows): FirstRows {
+  const idIndex = space.key[0].index;
+  let lastId = 0;
+  return rows.map((row) => {
+    if (row === null || row[idIndex] !== null) return row;
+    lastId += 1;
+    return row.with(idIndex, lastId);
+  });
+}
+
+function describeDuplicate(space: Space, keyFields: Fields, row: RowValues): string {
+  if (keyFields.length > 1) return 'these values';
+  const [field] = keyFields;
+  const isPrimaryKey = field.isKey && space.key.length === 1;
+  return isPrimaryKey ? `the id ${row[field.index]}` : 'this value';
 }

@@ -1,57 +1,89 @@
 import { asObject } from '../../base/json.js';
 import { fixedNamesOf, graphqlNamesOf } from '../model/names.js';
 import type { Space } from '../model/space.js';
-import { identifierRule, isIdentifier, type Entry, type Report } from './declared-entries.js';
+import { identifierRule, isIdentifier, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { parseSpace, type ParsedSpace } from './declared-space.js';
 
-/* `renamed_from` and `removed`. The nodes check them in declaration/former_names.lua. */
+/*
+ * Handles the names that spaces (Tarantool tables) and their fields had earlier: `renamed_from` and `removed` in
+ * config.yaml. The database nodes make the same checks in declaration/former_names.lua.
+ */
 
-/** Returns a function that reports a former name unless it is new to `names`. */
-function checkerOf(names: readonly string[], owner: string, report: Report) {
-  const taken = new Set<unknown>(names);
+/** Returns a function that reserves a former name, and reports a name that is invalid or already taken. */
+function createNameReserver(currentNames: readonly string[], ownerNoun: string, report: ReportProblem) {
+  const taken = new Set<unknown>(currentNames);
   return (path: string, name: unknown): void => {
-    report(
-      path,
-      isIdentifier(name) ? taken.has(name) && `must be a name that no ${owner} has or had` : identifierRule,
-    );
+    if (!isIdentifier(name)) report(path, identifierRule);
+    else if (taken.has(name)) report(path, `must be a name that no ${ownerNoun} has or had`);
     taken.add(name);
   };
 }
 
-/** `given` has the entries of all spaces. */
-export function checkFormerNames(parsed: readonly ParsedSpace[], given: Entry, report: Report): void {
-  const checkSpace = checkerOf(Object.keys(given), 'declared space', report);
-  for (const { space, removed } of parsed) {
-    const [path, { renamedFrom, isExisting, fields }] = [`spaces.${space.name}`, space];
+/**
+ * Reports former names that are invalid or ambiguous. `declaration` has the YAML of all spaces, by name.
+ * An existing space belongs to another program, so it cannot be renamed or lose fields.
+ */
+export function checkFormerNames(
+  parsedSpaces: readonly ParsedSpace[],
+  declaration: DeclaredMap,
+  report: ReportProblem,
+): void {
+  const reserveName = createNameReserver(Object.keys(declaration), 'declared space', report);
+  for (const parsed of parsedSpaces) {
+    const { name, renamedFrom, isExisting } = parsed.space;
     if (renamedFrom !== null) {
-      checkSpace(`${path}.renamed_from`, renamedFrom);
-      report(`${path}.renamed_from`, isExisting && 'is not for an existing space; set singular and plural');
+      const path = `spaces.${name}.renamed_from`;
+      reserveName(path, renamedFrom);
+      if (isExisting) report(path, 'is not for an existing space; set singular and plural');
     }
-    const check = checkerOf(
-      fields.map(({ name }) => name),
-      'field of the space',
-      report,
-    );
-    for (const field of fields)
-      if (field.renamedFrom !== null) check(`${path}.fields[${field.index}].renamed_from`, field.renamedFrom);
-    for (const [at, name] of removed.entries()) check(`${path}.removed[${at}]`, name);
-    report(`${path}.removed`, isExisting && removed.length > 0 && 'is not for an existing space');
+    checkFormerFieldNames(parsed, report);
   }
 }
 
-/** Adds for each renamed space one that has its former API. That gives way, as to the names that `singular` and `plural` have kept. */
-export function withFormerSpaces(spaces: readonly Space[], given: Entry): readonly Space[] {
-  const taken = new Set(fixedNamesOf(spaces));
-  const formerOf = ({ name, names, renamedFrom }: Space): Space | null => {
-    if (renamedFrom === null || renamedFrom in given) return null;
-    const { singular: _, plural: __, ...entry } = asObject(given[name]);
-    const former = parseSpace(renamedFrom, { ...given, [renamedFrom]: entry }, () => {})?.space;
-    if (former === undefined || graphqlNamesOf(former.names).some((each) => taken.has(each))) return null;
-    return { ...former, renamedFrom: null, renamedTo: name, otherCode: names.code };
-  };
-  const formers = spaces.map(formerOf);
-  return [
-    ...spaces.map((space, at) => (formers[at] ? { ...space, otherCode: formers[at].names.code } : space)),
-    ...formers.filter((former) => former !== null),
-  ];
+function checkFormerFieldNames({ space, removed }: ParsedSpace, report: ReportProblem): void {
+  const path = `spaces.${space.name}`;
+  const currentNames = space.fields.map(({ name }) => name);
+  const reserveName = createNameReserver(currentNames, 'field of the space', report);
+
+  for (const { index, renamedFrom } of space.fields) {
+    if (renamedFrom !== null) reserveName(`${path}.fields[${index}].renamed_from`, renamedFrom);
+  }
+  for (const [index, name] of removed.entries()) reserveName(`${path}.removed[${index}]`, name);
+  if (space.isExisting && removed.length > 0) report(`${path}.removed`, 'is not for an existing space');
+}
+
+/**
+ * Returns the spaces, followed by a copy of each renamed space under its former name. The copy keeps the former
+ * GraphQL API working. It is left out if one of its GraphQL names is taken, for example because the renamed space has
+ * kept its API by setting `singular` and `plural`.
+ */
+export function addFormerSpaces(spaces: readonly Space[], declaration: DeclaredMap): readonly Space[] {
+  const takenNames = new Set(fixedNamesOf(spaces));
+  const hasNameConflict = ({ names }: Space) => graphqlNamesOf(names).some((name) => takenNames.has(name));
+
+  const currentSpaces: Space[] = [];
+  const formerSpaces: Space[] = [];
+  for (const space of spaces) {
+    const former = parseUnderFormerName(space, declaration);
+    if (former === null || hasNameConflict(former)) {
+      currentSpaces.push(space);
+      continue;
+    }
+    // Each space of the pair knows the prefix of the other's error codes, such as EMPLOYEE in EMPLOYEE_NOT_FOUND.
+    currentSpaces.push({ ...space, otherCode: former.names.code });
+    formerSpaces.push({ ...former, renamedFrom: null, renamedTo: space.name, otherCode: space.names.code });
+  }
+  return [...currentSpaces, ...formerSpaces];
+}
+
+const ignoreProblem: ReportProblem = () => {};
+
+/** Parses a space again as if it still had its former name. Returns null if it has no usable former name. */
+function parseUnderFormerName({ name, renamedFrom }: Space, declaration: DeclaredMap): Space | null {
+  if (renamedFrom === null || renamedFrom in declaration) return null;
+
+  // Without these two keys, the GraphQL names are derived from the former name.
+  const { singular: _singular, plural: _plural, ...formerEntry } = asObject(declaration[name]);
+  const parsed = parseSpace(renamedFrom, { ...declaration, [renamedFrom]: formerEntry }, ignoreProblem);
+  return parsed?.space ?? null;
 }

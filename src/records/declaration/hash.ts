@@ -1,36 +1,49 @@
 import { hash } from 'node:crypto';
 import { asObject } from '../../base/json.js';
 
-/* The hash of a declaration, as declaration/hash.lua computes it. */
+/*
+ * Hashes a declaration, which is the `spaces` section of config.yaml. The gateway and the database nodes identify a
+ * declaration by this hash, so declaration/hash.lua must compute exactly the same value.
+ */
 
-/** Hexadecimal digits. */
-const length = 12;
+/** The number of hexadecimal digits in the hash. */
+const hashLength = 12;
 
-/** A list is like a map from its positions. */
-const entriesOf = (value: unknown): readonly (readonly [string, unknown])[] =>
-  Array.isArray(value)
-    ? value.map((item: unknown, at) => [String(at + 1), item])
-    : Object.entries(asObject(value));
+/** Returns the keys and values of a map or list. As in Lua, the keys of a list are its positions from 1. */
+function listEntries(value: unknown): readonly (readonly [key: string, value: unknown])[] {
+  if (Array.isArray(value)) return value.map((item: unknown, index) => [String(index + 1), item]);
+  return Object.entries(asObject(value));
+}
 
-/** Null is skipped, and so is '', which Tarantool 2.6 reads for an empty key. */
+/** Returns a canonical string for a YAML value. The prefixes `s` and `n` mark strings and numbers. */
 function encode(value: unknown): string {
   if (typeof value === 'string' || value instanceof Uint8Array) return `s${hash('sha1', value)}`;
   if (typeof value === 'boolean') return String(value);
-  // NaN and zero have several encodings.
+  if (typeof value === 'object') return encodeCollection(value);
+
+  // NaN and zero each have several bit patterns, which must get the same hash. Adding 0 turns -0 into 0.
   if (Number.isNaN(value)) return 'nan';
-  if (typeof value !== 'object')
-    return `n${Buffer.from(Float64Array.of(Number(value) + 0).buffer).toString('hex')}`;
-  const parts = entriesOf(value).flatMap(([key, item]) =>
-    item == null || item === '' ? [] : hash('sha1', encode(key) + encode(item)),
-  );
-  return `{${parts.toSorted().join('')}}`;
+  const double = Float64Array.of(Number(value) + 0);
+  return `n${Buffer.from(double.buffer).toString('hex')}`;
 }
 
-/** `given` is `spaces` of config.yaml. First rows matter only to a new space, and labels only to web pages: neither counts. */
-export function hashOfDeclaration(given: unknown): string {
-  const spaces = entriesOf(given).map(([name, space]) => [
-    name,
-    { ...Object.fromEntries(entriesOf(space)), rows: null, label: null },
-  ]);
-  return hash('sha1', encode(Object.fromEntries(spaces))).slice(0, length);
+/** Encodes a map or list, independently of the order in which its keys were written. */
+function encodeCollection(collection: unknown): string {
+  // A key without a value is skipped. Tarantool 2.6 reads such a value as '' instead of null.
+  const entries = listEntries(collection).filter(([, item]) => item != null && item !== '');
+  const entryHashes = entries.map(([key, item]) => hash('sha1', encode(key) + encode(item)));
+  return `{${entryHashes.toSorted().join('')}}`;
+}
+
+/** Clears the keys that must not affect the hash: seed `rows` matter only to a new space, and `label` only to web pages. */
+function clearUnhashedKeys(space: unknown): object {
+  const entry = Object.fromEntries(listEntries(space));
+  return { ...entry, rows: null, label: null };
+}
+
+/** Returns the hash for the value of `spaces` in config.yaml. */
+export function hashOfDeclaration(declaration: unknown): string {
+  const spaces = listEntries(declaration).map(([name, space]) => [name, clearUnhashedKeys(space)]);
+  const encoded = encode(Object.fromEntries(spaces));
+  return hash('sha1', encoded).slice(0, hashLength);
 }

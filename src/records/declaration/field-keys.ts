@@ -1,0 +1,151 @@
+import type { SpaceField } from '../model/space.js';
+import {
+  checkDeclaredKeys,
+  identifierRule,
+  type CheckedMap,
+  type DeclaredMap,
+  type ReportProblem,
+} from './declared-entries.js';
+import type { SpaceOutline } from './space-outline.js';
+
+/* Defines which YAML keys a field of a space (a Tarantool table) may have in config.yaml, and when each key applies. */
+
+/** The keys of a field outside the primary key, with the types of their values. */
+const fieldKeys = {
+  collation: 'string',
+  default: 'any',
+  deprecated: 'any',
+  description: 'string',
+  index: 'boolean',
+  inverse: 'string',
+  is_nullable: 'boolean',
+  max: 'number',
+  min: 'number',
+  multiline: 'boolean',
+  name: 'any',
+  on_remove: 'string',
+  on_update: 'any',
+  permission: 'string',
+  read: 'any',
+  references: 'string',
+  renamed_from: 'string',
+  trim: 'boolean',
+  type: 'any',
+  unique: 'boolean',
+  values: 'list',
+  write: 'any',
+} as const;
+
+/** The keys of an id that the database generates. */
+const generatedIdKeys = {
+  description: 'string',
+  generated: 'boolean',
+  name: 'any',
+  renamed_from: 'string',
+  type: 'any',
+} as const;
+
+/**
+ * The keys of any other primary key field. `permission`, `read` and `write` are not allowed, because ids and cursors
+ * reveal the values of the primary key.
+ */
+const primaryKeyKeys = {
+  default: 'any',
+  deprecated: 'any',
+  description: 'string',
+  generated: 'boolean',
+  index: 'boolean',
+  inverse: 'string',
+  max: 'number',
+  min: 'number',
+  name: 'any',
+  on_remove: 'string',
+  references: 'string',
+  renamed_from: 'string',
+  type: 'any',
+  unique: 'boolean',
+  values: 'list',
+} as const;
+
+/** The keys that a field declares. Their values have the right types, but can still be invalid. */
+export type DeclaredFieldKeys = CheckedMap<typeof fieldKeys & typeof primaryKeyKeys>;
+
+/** Where a field stands in config.yaml. */
+export interface DeclaredFieldLocation {
+  /** The position among the fields of the space, from 0. */
+  readonly index: number;
+  readonly path: string;
+  readonly space: SpaceOutline;
+}
+
+/** Reports unknown keys and values of a wrong type, and returns the remaining keys of a field. */
+export function checkFieldKeys(
+  entry: DeclaredMap,
+  { index, path, space }: DeclaredFieldLocation,
+  report: ReportProblem,
+): DeclaredFieldKeys {
+  if (!space.keyPositions.includes(index)) return checkDeclaredKeys(entry, fieldKeys, path, report);
+  if (!space.hasGeneratedIds) return checkDeclaredKeys(entry, primaryKeyKeys, path, report);
+
+  for (const key of Object.keys(entry).filter(needsClientIds).toSorted())
+    report(`${path}.${key}`, 'is not for a generated id; if clients give the ids, add generated: false');
+  const remaining = Object.entries(entry).filter(([key]) => !needsClientIds(key));
+  return checkDeclaredKeys(Object.fromEntries(remaining), generatedIdKeys, path, report);
+}
+
+/** True for a YAML key that a primary key field may have only if clients supply the ids. */
+const needsClientIds = (key: string): boolean =>
+  Object.hasOwn(primaryKeyKeys, key) && !Object.hasOwn(generatedIdKeys, key);
+
+/** Returns why a declared key is invalid, or null. `field` was built from `keys`, with defaults in place of invalid values. */
+type KeyCheck = (field: SpaceField, keys: DeclaredFieldKeys, space: SpaceOutline) => string | null;
+
+/** The checks by YAML key, in the order in which the database nodes report them (declared_field.lua). */
+const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
+  multiline: ({ isMultiline, type }) => (isMultiline && type !== 'string' ? 'is for strings only' : null),
+  trim: ({ type }) => (type === 'string' ? null : 'is for strings only'),
+  collation({ type, references, collation }) {
+    if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+    return collation === null ? 'must be unicode_ci' : null;
+  },
+  inverse({ references, inverse }) {
+    if (references === null) return 'is for a field with references only';
+    return inverse === null ? identifierRule : null;
+  },
+  on_remove({ references, isNullable }, { on_remove: action }, space) {
+    if (references === null) return 'is for a field with references only';
+    if (action === 'restrict') return null;
+    if (action !== 'cascade' && action !== 'set_null') return 'must be restrict, cascade or set_null';
+    if (space.isReadOnly) return 'is not for a space with read_only: true';
+    if (action === 'set_null' && !isNullable) return 'set_null needs is_nullable: true';
+    return null;
+  },
+  on_update({ type, isNullable }, keys) {
+    if (keys.on_update !== 'now' || type !== 'datetime')
+      return 'must be now, and is for the type datetime only';
+    if (keys.default == null && !isNullable) return 'needs default: now, or is_nullable: true';
+    return null;
+  },
+  deprecated(_field, { deprecated }) {
+    const isValid = deprecated === null || typeof deprecated === 'boolean' || typeof deprecated === 'string';
+    return isValid ? null : 'must be true, or a text';
+  },
+  generated(_field, { generated }, space) {
+    if (generated === true && !space.hasGeneratedIds)
+      return 'is for a key of one unsigned field, and not in an existing space';
+    return null;
+  },
+};
+
+/** Reports each declared key whose value is invalid, or that does not suit the field. */
+export function checkKeysSuitField(
+  keys: DeclaredFieldKeys,
+  field: SpaceField,
+  { path, space }: DeclaredFieldLocation,
+  report: ReportProblem,
+): void {
+  for (const [key, findProblem] of Object.entries(keyChecks)) {
+    const isDeclared = Reflect.get(keys, key) !== undefined;
+    if (isDeclared) report(`${path}.${key}`, findProblem(field, keys, space));
+  }
+}

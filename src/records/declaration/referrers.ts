@@ -1,0 +1,145 @@
+import {
+  avoiding,
+  builtInNamesWith,
+  camelCase,
+  capitalize,
+  graphqlNamesOf,
+  Names,
+  snakeCase,
+} from '../model/names.js';
+import { relationNameOf, type Referrer, type Space, type SpaceField } from '../model/space.js';
+import type { ReportProblem } from './declared-entries.js';
+
+/*
+ * Links the declared spaces (Tarantool tables) by their references, and checks that all GraphQL names are unique.
+ * A referrer of a space is a field that refers to the space. The referrer `employees.department_id` creates two GraphQL
+ * fields: the relation `Employee.department`, and the inverse list `Department.employees`.
+ */
+
+/** Field names that are used by the primary key, by the inputs of mutations, or by every JavaScript object. */
+const reservedFields = [
+  'id',
+  'constructor',
+  'expected',
+  'hasOwnProperty',
+  'idempotencyKey',
+  'isPrototypeOf',
+  'propertyIsEnumerable',
+  'toLocaleString',
+  'toString',
+  'valueOf',
+];
+
+interface LinkContext {
+  readonly spaces: readonly Space[];
+  /** The referrers found so far, by the name of the space that they refer to. */
+  readonly referrersByTarget: ReadonlyMap<string, Referrer[]>;
+  /** The GraphQL names in use. The field of a row type is recorded as `space.field`. */
+  readonly takenNames: Names;
+  readonly report: ReportProblem;
+}
+
+/**
+ * Returns the spaces with their referrers, and reports invalid references and conflicts of GraphQL names.
+ * `spaceNames` also includes the spaces that could not be parsed.
+ */
+export function addReferrers(
+  spaces: readonly Space[],
+  spaceNames: readonly string[],
+  report: ReportProblem,
+): readonly Space[] {
+  const reservedNames = spaceNames.flatMap((name) => reservedFields.map((field) => `${name}.${field}`));
+  const builtInNames = builtInNamesWith(spaces.flatMap(({ fields }) => fields));
+  const context: LinkContext = {
+    spaces,
+    referrersByTarget: new Map(spaceNames.map((name) => [name, []])),
+    takenNames: new Names([...builtInNames, ...reservedNames]),
+    report: ignoreFormerSpaces(spaces, report),
+  };
+
+  for (const space of spaces) claimSpaceNames(space, context);
+  for (const space of spaces) claimFieldNames(space, context);
+  for (const space of spaces) registerReferences(space, context);
+
+  return spaces.map((space) => {
+    const referrers = context.referrersByTarget.get(space.renamedTo ?? space.name) ?? [];
+    return { ...space, referrers };
+  });
+}
+
+/** True for the generated copy that keeps the former API of a renamed space. Such copies come last, so they lose name conflicts. */
+const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;
+
+/** Wraps `report` so that it drops the problems of former spaces, which the user has not declared. */
+function ignoreFormerSpaces(spaces: readonly Space[], report: ReportProblem): ReportProblem {
+  const ignoredPrefixes = spaces.filter(isFormerSpace).map(({ name }) => `spaces.${name}.`);
+  return (path, problem) => {
+    const isIgnored = ignoredPrefixes.some((prefix) => `${path}.`.startsWith(prefix));
+    if (!isIgnored) report(path, problem);
+  };
+}
+
+const formatFieldPath = (space: Space, field: SpaceField): string =>
+  `spaces.${space.name}.fields[${field.index}]`;
+
+/** Takes a GraphQL name for the entry at `path`, or reports the conflict. Returns true if the name was free. */
+function claimName(name: string, path: string, { takenNames, report }: LinkContext): boolean {
+  const owner = takenNames.claim(name, { place: path });
+  if (owner === null) return true;
+  report(path, `the name ${name} in GraphQL is taken by ${owner}; use another name`);
+  return false;
+}
+
+/** Takes the names of the types and queries of a space, up to the first conflict. */
+function claimSpaceNames(space: Space, context: LinkContext): void {
+  for (const name of graphqlNamesOf(space.names)) {
+    const wasFree = claimName(name, `spaces.${space.name}`, context);
+    if (!wasFree) return;
+  }
+}
+
+function claimFieldNames(space: Space, context: LinkContext): void {
+  for (const field of space.fields) {
+    const name = avoiding(camelCase(field.name), ['id']);
+    claimName(`${space.name}.${name}`, formatFieldPath(space, field), context);
+  }
+}
+
+/** Records each valid reference of a space as a referrer of its target, and takes the names of both directions. */
+function registerReferences(space: Space, context: LinkContext): void {
+  for (const field of space.fields) {
+    const target = field.references;
+    if (target === null) continue;
+    const path = formatFieldPath(space, field);
+    const referrers = context.referrersByTarget.get(target);
+    const hasCompositeKey = context.spaces.some(({ name, key }) => name === target && key.length > 1);
+
+    if (referrers === undefined) {
+      context.report(`${path}.references`, `there is no space ${target}`);
+    } else if (hasCompositeKey) {
+      context.report(`${path}.references`, `the key of ${target} must be a single field`);
+    } else if (!snakeCase(field.name).endsWith('_id')) {
+      context.report(`${path}.name`, 'must end in _id: it refers to a space');
+    } else {
+      claimName(`${space.name}.${relationNameOf(field)}`, path, context);
+
+      const listName = nameInverseList(space, field);
+      const listPath = field.inverse === null ? path : `${path}.inverse`;
+      const wasFree = claimName(`${target}.${listName}`, listPath, context);
+      if (wasFree || !isFormerSpace(space))
+        referrers.push({ space: space.name, field, graphqlName: listName });
+    }
+  }
+}
+
+/**
+ * Returns the declared `inverse`, or the plural of the referring space, such as `tasks`. Further references to the same
+ * target get longer names, such as `tasksByReviewer`, whether or not the first reference declares an `inverse`.
+ */
+function nameInverseList(space: Space, field: SpaceField): string {
+  if (field.inverse !== null) return camelCase(field.inverse);
+
+  const firstReference = space.fields.find(({ references }) => references === field.references);
+  if (field === firstReference) return space.names.many;
+  return `${space.names.many}By${capitalize(relationNameOf(field))}`;
+}
