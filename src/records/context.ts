@@ -5,20 +5,33 @@ import type { Position, Positions } from './query/position.js';
 import type { ReadMode } from './query/read-mode.js';
 import type { Store } from './store/store.js';
 
-/** The part of an operation's context that the resolvers of declared spaces use. */
+/**
+ * The part of a GraphQL operation's context that the resolvers of spaces (the Tarantool tables in config.yaml) use.
+ */
 export interface RecordContext {
   readonly identity: { readonly permissions: Pick<ReadonlySet<string>, 'has'> };
+  /** When the operation times out, in milliseconds on the monotonic clock. */
   readonly deadlineAt: number;
   /** Aborted when the client has disconnected. */
   readonly signal: CancelSignal;
   /** All declared spaces. */
   readonly spaces: readonly Space[];
+  /** Reads and writes rows under the access rules of this caller. */
   readonly store: Store;
   readonly idempotencyKeys: IdempotencyKeys;
-  /** Set before the execution of a `mutation @transaction`. */
+  /**
+   * The shared write of a `mutation @transaction`, set before execution; null for other operations. `payloadOf` resolves
+   * to the result of one mutation field.
+   */
   transaction: { payloadOf(responseKey: string, context: RecordContext): Promise<object> } | null;
-  /** By the response key of each root field that does not read from the leader in the default mode. */
+  /**
+   * The read mode of each root field, by response key. A field without an entry reads from the leader, which is the
+   * default.
+   */
   readonly readModes: Map<string | number, ReadMode>;
-  /** Replaces `after` for a subscription that has begun with an earlier declaration. A string is a cursor. */
+  /**
+   * Where a subscription continues when it is restarted because the declaration of the spaces has changed. Overrides the
+   * argument `after`. A string is an encoded cursor.
+   */
   readonly resumeAfter?: Position | Positions | string | null;
 }

@@ -5,15 +5,18 @@ import type { RecordContext } from './context.js';
 import { withPresentKeys } from './model/former-names.js';
 import { parseId } from './model/ids.js';
 import type { Row } from './model/row.js';
-import { findSpace } from './model/space.js';
+import { findSpace, type Space } from './model/space.js';
 import { toStoredIn } from './model/values.js';
 import { valuesIn, type Input } from './query/inputs.js';
 import { leaderMode } from './query/read-mode.js';
 import { maxSteps, type Origin, type Step } from './query/write.js';
 
+/** The id of a row, its new values, and optionally the values that the row must still have. */
+type RowUpdate = Input & { readonly id: number | string; readonly expected?: Input };
+
 /**
- * A custom mutation that changes rows of declared spaces, once per idempotency key. Fields have their GraphQL names. Create it
- * first in the resolver, so that a retried operation gets the same keys.
+ * Lets a custom resolver change rows of declared spaces (Tarantool tables), once per idempotency key. Fields have
+ * their GraphQL names. Create the instance first in the resolver, so that a retried operation gets the same keys.
  */
 export class CustomMutation {
   readonly #context: RecordContext;
@@ -22,13 +25,16 @@ export class CustomMutation {
 
   /** `args` are all arguments of the mutation. Reusing a key with different arguments fails with IDEMPOTENCY_KEY_REUSED. */
   constructor(args: Input, context: RecordContext, info: GraphQLResolveInfo) {
-    const { idempotencyKey, ...others } = args;
+    const { idempotencyKey, ...otherArgs } = args;
     this.#context = context;
     this.#call = beginMutation({ idempotencyKey }, context, info);
-    this.#origin = { kind: 'resolver', name: info.fieldName, args: others };
+    this.#origin = { kind: 'resolver', name: info.fieldName, args: otherArgs };
   }
 
-  /** Reads matching rows from the leader: up to 101, so that `updateAll` rejects an incomplete list. `T` has the declared fields. */
+  /**
+   * Reads up to 101 matching rows from the leader. That is one more than `updateAll` accepts, so a truncated list is
+   * rejected instead of being partly updated. `T` describes the declared fields.
+   */
   find<T>(space: string, filter: Input): Promise<readonly (T & Row)[]>;
   async find(space: string, filter: Input): Promise<readonly Row[]> {
     const { spaces, store } = this.#context;
@@ -41,26 +47,30 @@ export class CustomMutation {
    * Updates up to 100 rows, or none if one does not match `expected`. Resolves to the updated rows. A retry changes nothing and
    * resolves to the first result, even if its updates differ.
    */
-  async updateAll(
-    space: string,
-    updates: readonly (Input & { readonly id: number | string; readonly expected?: Input })[],
-  ): Promise<readonly Row[]> {
-    const declared = findSpace(space, this.#context.spaces);
-    const origin = this.#origin;
-    // Only the nodes check the values and their number: a retry must get the first result, even if its own are invalid.
-    const toValues = (given: Input) =>
-      valuesIn(declared, withPresentKeys(declared, given, origin.name), (value, field) =>
-        toStoredIn(field, value),
-      );
-    const steps = updates.slice(0, maxSteps + 1).map(({ id, expected = {}, ...changes }): Step => ({
+  async updateAll(space: string, updates: readonly RowUpdate[]): Promise<readonly Row[]> {
+    const { spaces, store } = this.#context;
+    const declaredSpace = findSpace(space, spaces);
+
+    // Only the database checks the values and the number of updates, because a retry must get the first result even if
+    // the retry is invalid. One update above the limit is enough for the database to reject the write.
+    const steps = updates.slice(0, maxSteps + 1).map((update) => this.#toStep(declaredSpace, update));
+    const { rows } = await this.#call.apply({ origin: this.#origin, spaces: [declaredSpace], steps });
+    return store.revealAll(declaredSpace, rows ?? []);
+  }
+
+  #toStep(space: Space, { id, expected = {}, ...changes }: RowUpdate): Step {
+    const path = this.#origin.name;
+    const toStoredValues = (input: Input) => {
+      const withCurrentNames = withPresentKeys(space, input, path);
+      return valuesIn(space, withCurrentNames, (value, field) => toStoredIn(field, value));
+    };
+    return {
       kind: 'update',
-      space: declared,
-      path: origin.name,
-      id: typeof id === 'number' ? id : parseId(declared, id, 'id'),
-      changes: toValues(changes),
-      expected: toValues(expected),
-    }));
-    const { rows } = await this.#call.apply({ origin, spaces: [declared], steps });
-    return this.#context.store.revealAll(declared, rows ?? []);
+      space,
+      path,
+      id: typeof id === 'number' ? id : parseId(space, id, 'id'),
+      changes: toStoredValues(changes),
+      expected: toStoredValues(expected),
+    };
   }
 }

@@ -1,2 +1,2 @@
-/* For resolvers of a project, which import it from here. */
+/* The public import path of `Row`, for a project's custom resolvers. */
 export { Row } from './model/row.js';

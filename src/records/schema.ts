@@ -1,47 +1,73 @@
-import { add } from './api/mutations/add.js';
-import { changes } from './api/changes.js';
-import { children } from './api/mutations/children.js';
+import { addRowFeature } from './api/mutations/add.js';
+import { changesFeature } from './api/changes.js';
+import { childrenFeature } from './api/mutations/children.js';
 import { forEachSpace, type SchemaFeature } from './api/feature.js';
-import { filters } from './api/filters.js';
-import { groups } from './api/groups.js';
-import { history } from './api/history.js';
-import { lists } from './api/lists.js';
-import { live } from './api/live.js';
-import { nodes } from './api/nodes.js';
-import { orders } from './api/orders.js';
-import { relations } from './api/relations.js';
-import { remove, removeMany } from './api/mutations/remove.js';
-import { rows } from './api/rows.js';
-import { transactions } from './api/mutations/transaction.js';
-import { update, updateMany } from './api/mutations/update.js';
-import { upsert } from './api/mutations/upsert.js';
+import { filtersFeature } from './api/filters.js';
+import { groupsFeature } from './api/groups.js';
+import { historyFeature } from './api/history.js';
+import { listsFeature } from './api/lists.js';
+import { liveFeature } from './api/live.js';
+import { relayNodeFeature } from './api/nodes.js';
+import { ordersFeature } from './api/orders.js';
+import { relationsFeature } from './api/relations.js';
+import { removeRowFeature, removeManyFeature } from './api/mutations/remove.js';
+import { rowsFeature } from './api/rows.js';
+import { transactionsFeature } from './api/mutations/transaction.js';
+import { updateRowFeature, updateManyFeature } from './api/mutations/update.js';
+import { upsertFeature } from './api/mutations/upsert.js';
 import { rowClassOf, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 
-/** Their names are fixed: `graphqlNamesOf` lists them. */
+/*
+ * Lists the features of the GraphQL API that is generated for the spaces (Tarantool tables) in config.yaml. A feature
+ * is a function that returns type definitions together with their resolvers, permissions and costs.
+ */
+
+/**
+ * The features that are added before a project's custom operations. Their GraphQL names never change:
+ * `listSpaceGraphqlNames` lists them.
+ */
 export const firstFeatures: readonly SchemaFeature[] = [
-  forEachSpace(rows, relations, lists, filters, orders, add, update, remove),
+  forEachSpace(
+    rowsFeature,
+    relationsFeature,
+    listsFeature,
+    filtersFeature,
+    ordersFeature,
+    addRowFeature,
+    updateRowFeature,
+    removeRowFeature,
+  ),
 ];
 
-/** They are added after the operations of a project, and allocate their names, so that a valid project stays valid. */
+/**
+ * The features that are added after a project's custom operations. If the project already uses a name, the generated
+ * name gets a trailing underscore, so that a new feature cannot make a valid project invalid.
+ */
 export const laterFeatures: readonly SchemaFeature[] = [
-  forEachSpace(updateMany, removeMany, changes),
-  nodes,
-  forEachSpace(upsert, children),
-  transactions,
-  forEachSpace(groups),
-  live,
-  forEachSpace(history),
+  forEachSpace(updateManyFeature, removeManyFeature, changesFeature),
+  relayNodeFeature,
+  forEachSpace(upsertFeature, childrenFeature),
+  transactionsFeature,
+  forEachSpace(groupsFeature),
+  liveFeature,
+  forEachSpace(historyFeature),
 ];
 
 /** The spaces of the schema that is being built, or was built last. */
 let currentSpaces: readonly Space[] = [];
 
-/** The row types for type-graphql; the features add their fields. Call it before each schema is built. */
+/**
+ * Returns the row classes for type-graphql, and remembers the spaces for `recordType`. Call it before each schema is
+ * built. The features add the fields later.
+ */
 export function rowTypesOf(spaces: readonly Space[]): (typeof Row)[] {
   currentSpaces = spaces;
   return spaces.map(rowClassOf);
 }
 
-/** The row type of a declared space, for custom resolvers. Call it inside a type function: `@Query(() => recordType('employees'))`. */
+/**
+ * Returns the row type of a declared space, for custom resolvers. Call it inside a type function:
+ * `@Query(() => recordType('employees'))`.
+ */
 export const recordType = (space: string): typeof Row => rowClassOf(findSpace(space, currentSpaces));

@@ -5,54 +5,59 @@ import { filterCostOf } from '../query/filter-cost.js';
 import { parseFilter } from '../query/parse-filter.js';
 import { decodeChangesCursor } from '../query/position.js';
 import type { RowChange } from '../store/changes/row-change.js';
-import type { Api, Feature, Member } from './feature.js';
+import type { FeatureContext, SpaceFeature, Member } from './feature.js';
 
 interface ChangesArgs {
   readonly after?: string | null;
   readonly filter?: object | null;
 }
 
-/** `employeeChanged`. */
-export const changes: Feature = (space, { spaces, names }) => {
+/**
+ * Adds a subscription such as `employeeChanged`, which streams the committed changes of a space (a Tarantool table).
+ */
+export const changesFeature: SpaceFeature = (space, { spaces, names }) => {
   const { type, changed, changedRow } = space.names;
   const coordinate = `Subscription.${changed}`;
-  const limits: Member = {
+  const permissionsAndCost: Member = {
     requires: [readOf(space.name)],
-    cost: { filter: (given) => filterCostOf(given, space, spaces) },
+    cost: { filter: (filter) => filterCostOf(filter, space, spaces) },
   };
-  // A resolver class of the project has this name, and serves it.
-  if (names.has(coordinate)) return { typeDefs: '', members: { [coordinate]: limits } };
-  const name = names.allocate(`${type}Change`);
-  const { kind, shared } = changeKindOf(names);
+  // If a custom resolver already serves a subscription with this name, only the permissions and the cost are added.
+  if (names.has(coordinate)) return { typeDefs: '', members: { [coordinate]: permissionsAndCost } };
+
+  const changeType = names.allocate(`${type}Change`);
+  const { kindType, shared } = defineChangeKind(names);
   return {
     shared,
-    typeDefs: defineChange(space, { name, kind }),
+    typeDefs: printTypeDefs(space, { changeType, kindType }),
     members: {
       [coordinate]: {
-        ...limits,
+        ...permissionsAndCost,
         subscribe(_source, { after, filter }: ChangesArgs, { store, resumeAfter }: RecordContext) {
-          const rows = parseFilter(space, filter, null);
+          // Passing null for the other spaces forbids relations in the filter.
+          const rowFilter = parseFilter(space, filter, null);
+          // `resumeAfter` is set when the gateway restarts the subscription after the spaces have changed.
           const start = resumeAfter ?? after ?? null;
-          return store.follow(
-            space,
-            rows,
-            typeof start === 'string' ? decodeChangesCursor(space, start) : start,
-          );
+          const position = typeof start === 'string' ? decodeChangesCursor(space, start) : start;
+          return store.follow(space, rowFilter, position);
         },
         resolve: (change: RowChange) => change,
       },
-      [`${name}.${changedRow}`]: { resolve: ({ row }: RowChange) => row },
+      [`${changeType}.${changedRow}`]: { resolve: ({ row }: RowChange) => row },
     },
   };
 };
 
-/** The name and the definition of the enum. */
-export function changeKindOf(names: Api['names']) {
-  const kind = names.allocate('ChangeKind', { meaning: 'the kind of a change' });
-  return { kind, shared: { [kind]: defineKind(kind) } };
+/**
+ * Returns the name and the definition of the enum `ChangeKind`. All spaces share the enum: calls with the same
+ * `meaning` get the same name.
+ */
+export function defineChangeKind(names: FeatureContext['names']) {
+  const kindType = names.allocate('ChangeKind', { meaning: 'the kind of a change' });
+  return { kindType, shared: { [kindType]: printKindEnum(kindType) } };
 }
 
-const defineKind = (name: string): string => `
+const printKindEnum = (name: string): string => `
 enum ${name} {
   "The row is new, or has entered the filter."
   ADDED
@@ -62,22 +67,27 @@ enum ${name} {
   REMOVED
 }`;
 
-const defineChange = (
+function printTypeDefs(
   { names, isSync, shardingKey, hasRules }: Space,
-  { name, kind }: { name: string; kind: string },
-): string => `
+  { changeType, kindType }: { changeType: string; kindType: string },
+): string {
+  const rulesNote = hasRules ? ', and for a row that has gone, if a rule can hide rows from the client' : '';
+  const shardingNote = shardingKey === null ? '' : ' for each row';
+  const asyncNote = isSync ? '' : ' The space is asynchronous: Tarantool 3 does not record its changes.';
+
+  return `
 "A committed change of one ${names.one}. Relations of its rows are read when it is sent."
-type ${name} {
+type ${changeType} {
   "Pass it as \`after\` to continue behind this change, on any gateway."
   cursor: String!
-  kind: ${kind}!
+  kind: ${kindType}!
   "When it was written, by the clock of the leader."
   at: DateTime!
   id: ID!
   "The ${names.one} after the change. Null for REMOVED."
   ${names.changedRow}: ${names.type}
   """
-  The ${names.one} before the change. Null for ADDED${hasRules ? ', and for a row that has gone, if a rule can hide rows from the client' : ''}. Do not select its \`id\` with a normalized cache, such as that of
+  The ${names.one} before the change. Null for ADDED${rulesNote}. Do not select its \`id\` with a normalized cache, such as that of
   Apollo Client: the cache would overwrite the current values with these. The change has the same \`id\`.
   """
   previous: ${names.type}
@@ -85,13 +95,14 @@ type ${name} {
 
 extend type Subscription {
   """
-  Sends every change of ${names.many} once, in commit order${shardingKey === null ? '' : ' for each row'}, also through a change of the leader. Ends with
-  CURSOR_EXPIRED if it cannot: load the list again.${isSync ? '' : ' The space is asynchronous: Tarantool 3 does not record its changes.'}
+  Sends every change of ${names.many} once, in commit order${shardingNote}, also through a change of the leader. Ends with
+  CURSOR_EXPIRED if it cannot: load the list again.${asyncNote}
   """
   ${names.changed}(
     "The \`changesCursor\` of a list, or the \`cursor\` of a change. The default is about now."
     after: String
     "As for a list, but without relations."
     filter: ${names.type}Filter
-  ): ${name}!
+  ): ${changeType}!
 }`;
+}

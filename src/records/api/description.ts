@@ -1,4 +1,3 @@
-import { getNamedType, isInputObjectType, isRequiredInputField, type GraphQLSchema } from 'graphql';
 import { labelOf } from '../model/label.js';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
@@ -18,25 +17,37 @@ import { upsertKeysOf } from '../query/upserts.js';
 import { nameOfValue } from '../values/enum-type.js';
 import type { FieldType } from '../values/field-type.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { findMember } from './feature.js';
+import {
+  createClientView,
+  inspectMutation,
+  type ClientView,
+  type DescribedApi,
+  type MutationAccess,
+} from './client-view.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
 
-/* The response of /spaces.json: the spaces that a client may read, with their GraphQL names. The web UIs build their forms from it. */
+/*
+ * Builds the response of /spaces.json: the spaces (Tarantool tables) that one client may read, their GraphQL names,
+ * and what the client may do with them. The web UIs build their tables and forms from this response.
+ */
 
-export interface SpaceDescription extends Omit<SpaceNames, 'code'>, Label {
-  /** `removeEmployees`, `RemoveEmployeesInput`; empty if there is no such mutation. */
+export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDescription {
+  /**
+   * The names of the bulk mutation and its input, such as `removeEmployees` and `RemoveEmployeesInput`. Empty if there
+   * is no such mutation.
+   */
   readonly removeMany: { readonly name: string; readonly input: string };
   readonly updateMany: { readonly name: string; readonly input: string };
   /** The fields of each key by which an upsert can find a row, if the client may read them. The primary key is first. */
   readonly upsertKeys: readonly (readonly string[])[];
-  /** The `many` of a renamed space before the rename, which old links have. */
+  /** The name of the list query before the space was renamed, which old links still use. */
   readonly formerMany?: string | undefined;
   readonly groups: GroupsDescription;
-  /** `employeeHistory`, if the client may use it. */
+  /** The name of the history query, such as `employeeHistory`. Absent if the client may not use the query. */
   readonly history?: string | undefined;
-  /** These keys of a filter give way to fields of the same name. */
+  /** The names of the filter keys `and` and `or`, which get a trailing underscore if a field has the same name. */
   readonly filterKeys: { readonly and: string; readonly or: string };
-  /** The key of a filter that searches by words, and its fields. Absent if there is none, or the client may not use it. */
+  /** The filter key for full-text search, and the searched fields. Absent if the client cannot search. */
   readonly search?: {
     readonly key: string;
     readonly fields: readonly string[];
@@ -44,25 +55,25 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, Label {
   };
   /** The mutations that exist, and that the client may use. A rule can still refuse a single row. */
   readonly can: Readonly<Record<'add' | 'update' | 'remove' | 'removeMany', boolean>>;
-  /** True if the client can use none of them. */
+  /** True if the client can use no mutation of the space. */
   readonly isReadOnly: boolean;
-  /** As declared. Every row has an `id`, which is among them only if it is a field. */
+  /** The declared fields. Every row also has an `id`, which is listed only if it is a declared field. */
   readonly fields: readonly FieldDescription[];
   readonly referrers: readonly ReferrerDescription[];
-  /** The lists whose rows a removal can take along, at any level, or whose reference it can clear. */
+  /** The list queries of the spaces in which a removal can cascade, at any depth, or set references to null. */
   readonly dependents: Readonly<Record<'removed' | 'cleared', readonly string[]>>;
 }
 
-interface Label {
+interface RowLabelDescription {
   /** The fields that the UIs show as the name of a row. Empty if the client can read none. */
   readonly labelFields: readonly string[];
-  /** The first of them that is a text, and that the client can filter by. */
+  /** The first label field that is a string and that the client can filter by, or null. */
   readonly label: string | null;
 }
 
-type AsDeclared = 'isKey' | 'isNullable' | 'isMultiline' | 'collation' | 'min' | 'max' | 'description';
+type CopiedProperty = 'isKey' | 'isNullable' | 'isMultiline' | 'collation' | 'min' | 'max' | 'description';
 
-export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
+export interface FieldDescription extends Pick<SpaceField, CopiedProperty> {
   readonly name: string;
   /** The name of the scalar or enum. */
   readonly type: string;
@@ -70,21 +81,21 @@ export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
   readonly example: string | null;
   /** Only in a sharded space: a part of the sharding `key` cannot be updated, and no input has the `bucket`. */
   readonly sharding?: 'key' | 'bucket';
-  /** Those of its filter, such as `startsWith`. Empty if it has none, or the client may not use it. */
+  /** The filter operators, such as `startsWith`. Empty if the client cannot filter by the field. */
   readonly operators: readonly string[];
   /** True if the input of a new row must have a value. */
   readonly isRequired: boolean;
-  /** The inputs in which the client may give it: of a new row, of an update, and `expected`. */
+  /** Whether the client may give the field in a new row, in an update, and in `expected`. */
   readonly can: Readonly<Record<'add' | 'update' | 'expect', boolean>>;
   /** The values of an enum, by their names in GraphQL. */
   readonly values: readonly string[] | null;
-  /** The same values as they are declared and stored: `in-progress` for `in_progress`. */
+  /** The values of an enum as they are declared and stored: `in-progress` for `in_progress`. */
   readonly valueTexts: readonly string[] | null;
   /** False if the client lacks the permission of the field. */
   readonly isReadable: boolean;
   /** True if a rule can hide the value of a row, which then is null. */
   readonly hasReadRule: boolean;
-  /** As declared, such as `now`. Null if there is none, or the client may not read the field. */
+  /** The declared default, such as `now`. Null if there is no default, or the client may not read the field. */
   readonly default: SpaceField['default'];
   /** The value of `orderBy.field`; null if the client cannot order every list by it. */
   readonly order: string | null;
@@ -92,114 +103,68 @@ export interface FieldDescription extends Pick<SpaceField, AsDeclared> {
   readonly relation: RelationDescription | null;
 }
 
-/** `department`, `departments`, `title` */
-export interface RelationDescription extends Label {
+/**
+ * The relation of a reference field, such as `department`. `many` is the list query of the target, such as
+ * `departments`.
+ */
+export interface RelationDescription extends RowLabelDescription {
   readonly name: string;
   readonly many: string;
   /** True if the client may filter by the related row. */
   readonly canFilter: boolean;
 }
 
-/** The field `departmentId` of `employees` refers to this space. */
+/** A list of the rows that refer to this space, such as `Department.employees`. */
 export interface ReferrerDescription {
   readonly name: string;
+  /** The list query of the referring space. */
   readonly many: string;
+  /** The reference field, such as `departmentId`. */
   readonly field: string;
-  /** The mutations of this space that take new rows of the list, if the client may add them. */
+  /** Whether the client may nest new rows of the list in the add and update mutations of this space. */
   readonly canAddIn: Readonly<Record<'add' | 'update', boolean>>;
 }
 
-const filterKeyOf = (space: Space, kind: 'and' | 'or' | 'search'): string =>
+const findFilterKeyName = (space: Space, kind: 'and' | 'or' | 'search'): string =>
   filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
 
-interface Described {
-  readonly spaces: readonly Space[];
-  readonly schema: GraphQLSchema;
-  /** True if the cluster refuses all mutations. */
-  readonly isReadOnly?: boolean;
-}
-
-/** The schema as one client may use it. */
-interface View extends Described {
-  /** False also if the schema lacks this coordinate. */
-  readonly allows: (coordinate: string) => boolean;
-}
-
 /** Describes the spaces that a client with these permissions may read. */
-export function describeSpaces(described: Described, permissions: Permissions): readonly SpaceDescription[] {
-  const allows = (coordinate: string): boolean => {
-    const member = findMember(described.schema, coordinate);
-    return member !== undefined && (member.extensions.requires ?? []).every((each) => permissions.has(each));
-  };
-  return declaredOf(described.spaces)
-    .filter(({ names }) => allows(`Query.${names.many}`))
-    .map((space) => describeSpace(space, { ...described, allows }));
+export function describeSpaces(api: DescribedApi, permissions: Permissions): readonly SpaceDescription[] {
+  const view = createClientView(api, permissions);
+  return declaredOf(api.spaces)
+    .filter(({ names }) => view.allows(`Query.${names.many}`))
+    .map((space) => describeSpace(space, view));
 }
 
-/** A generated mutation. Its name can give way to one of the project, which can also reuse that of an absent one. */
-function findMutation(wantedName: string, { schema, isReadOnly, allows }: View) {
-  const mutation = Object.values(schema.getMutationType()?.getFields() ?? {}).find(
-    ({ extensions }) => extensions.wantedName === wantedName,
-  );
-  const type = getNamedType(mutation?.args[0]?.type);
-  const [name, input] = [mutation?.name ?? '', type?.name ?? ''];
-  const inputFields = isInputObjectType(type) ? Object.values(type.getFields()) : [];
-  const required = inputFields
-    .filter((field) => isRequiredInputField(field) || field.extensions['isRequired'] === true)
-    .map((field) => field.name);
-  const isAllowed =
-    !isReadOnly && allows(`Mutation.${name}`) && required.every((each) => allows(`${input}.${each}`));
-  return {
-    name,
-    input,
-    required,
-    isAllowed,
-    typeOf: (field: string) => getNamedType(inputFields.find((each) => each.name === field)?.type)?.name,
-    takes: (field: string) => isAllowed && allows(`${input}.${field}`),
-  };
-}
+type RowMutations = Readonly<Record<'add' | 'update', MutationAccess>>;
 
-function describeSpace(space: Space, view: View): SpaceDescription {
-  const { code: _, ...names } = space.names;
-  const add = findMutation(`add${names.type}`, view);
-  const update = findMutation(`update${names.type}`, view);
-  const removeMany = findMutation(`remove${names.types}`, view);
-  const updateMany = findMutation(`update${names.types}`, view);
-  const fields = space.fields.map((field) => {
-    const { graphqlName: name } = field;
-    const can = {
-      add: add.takes(name),
-      update: changeableFieldsOf(space).includes(field) && update.takes(name),
-      expect: view.allows(`Expected${names.type}Input.${name}`),
-    };
-    return { ...describeField(space, field, view), isRequired: add.required.includes(name), can };
-  });
+function describeSpace(space: Space, view: ClientView): SpaceDescription {
+  const { code: _code, ...names } = space.names;
+  const add = inspectMutation(`add${names.type}`, view);
+  const update = inspectMutation(`update${names.type}`, view);
+  const remove = inspectMutation(`remove${names.type}`, view);
+  const removeMany = inspectMutation(`remove${names.types}`, view);
+  const updateMany = inspectMutation(`update${names.types}`, view);
+
+  const fields = describeFields(space, { add, update }, view);
   const can = {
     add: add.isAllowed,
     update: fields.some((field) => field.can.update),
-    remove: findMutation(`remove${names.type}`, view).isAllowed,
+    remove: remove.isAllowed,
     removeMany: removeMany.isAllowed,
   };
-  const search = {
-    key: filterKeyOf(space, 'search'),
-    fields: space.search.map(({ graphqlName }) => graphqlName),
-    isDeclared: space.isSearchDeclared,
-  };
+  const formerSpace = view.spaces.find(({ renamedTo }) => renamedTo === space.name);
+
   return {
     ...names,
     removeMany: { name: removeMany.name, input: removeMany.input },
     updateMany: { name: updateMany.name, input: updateMany.input },
-    upsertKeys: upsertKeysOf(space)
-      .map((key) => key.map(({ graphqlName }) => graphqlName))
-      .filter((key) => key.every((name) => view.allows(`${names.type}.${name}`))),
-    formerMany: view.spaces.find(({ renamedTo }) => renamedTo === space.name)?.names.many,
+    upsertKeys: listReadableUpsertKeys(space, view),
+    formerMany: formerSpace?.names.many,
     groups: describeGroups(space, view.allows),
-    history: Object.values(view.schema.getQueryType()?.getFields() ?? {}).find(
-      ({ name, extensions }) =>
-        extensions.wantedName === `${names.one}History` && view.allows(`Query.${name}`),
-    )?.name,
-    filterKeys: { and: filterKeyOf(space, 'and'), or: filterKeyOf(space, 'or') },
-    ...(space.search.length > 0 && view.allows(`${names.type}Filter.${search.key}`) && { search }),
+    history: findHistoryQuery(space, view),
+    filterKeys: { and: findFilterKeyName(space, 'and'), or: findFilterKeyName(space, 'or') },
+    ...describeSearch(space, view),
     can,
     isReadOnly: !Object.values(can).includes(true),
     fields,
@@ -209,17 +174,58 @@ function describeSpace(space: Space, view: View): SpaceDescription {
   };
 }
 
+function listReadableUpsertKeys(space: Space, view: ClientView): SpaceDescription['upsertKeys'] {
+  return upsertKeysOf(space)
+    .map((key) => key.map(({ graphqlName }) => graphqlName))
+    .filter((key) => key.every((name) => view.allows(`${space.names.type}.${name}`)));
+}
+
+function findHistoryQuery({ names }: Space, { schema, allows }: ClientView): string | undefined {
+  const queries = Object.values(schema.getQueryType()?.getFields() ?? {});
+  const query = queries.find(
+    ({ name, extensions }) => extensions.wantedName === `${names.one}History` && allows(`Query.${name}`),
+  );
+  return query?.name;
+}
+
+function describeSearch(space: Space, view: ClientView): Pick<SpaceDescription, 'search'> {
+  const key = findFilterKeyName(space, 'search');
+  if (space.search.length === 0 || !canFilter(space, key, view)) return {};
+  const fields = space.search.map(({ graphqlName }) => graphqlName);
+  return { search: { key, fields, isDeclared: space.isSearchDeclared } };
+}
+
+function describeFields(
+  space: Space,
+  { add, update }: RowMutations,
+  view: ClientView,
+): readonly FieldDescription[] {
+  return space.fields.map((field) => {
+    const name = field.graphqlName;
+    const can = {
+      add: add.accepts(name),
+      update: changeableFieldsOf(space).includes(field) && update.accepts(name),
+      expect: view.allows(`Expected${space.names.type}Input.${name}`),
+    };
+    return { ...describeField(space, field, view), isRequired: add.requiredFields.includes(name), can };
+  });
+}
+
+/** Describes the properties of a field that do not depend on mutations. */
 function describeField(
   space: Space,
   field: SpaceField,
-  view: View,
+  view: ClientView,
 ): Omit<FieldDescription, 'isRequired' | 'can'> {
   const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
   const { scalar, input, example = null } = fieldTypeOf(field);
   const order = field === space.key[0] ? 'ID' : orderNameOf(field);
   const isReadable = view.allows(`${space.names.type}.${graphqlName}`);
-  const canOrder =
-    conditionOf(ordersBy(space, field)) === null && view.allows(`${space.names.type}OrderField.${order}`);
+  const orderNeedsFilter = conditionOf(ordersBy(space, field)) !== null;
+  const canOrder = !orderNeedsFilter && view.allows(`${space.names.type}OrderField.${order}`);
+  const operators = canFilter(space, graphqlName, view) ? operatorsOf(field) : [];
+  const declaredDefault = field.defaultsToNow ? 'now' : field.default;
+
   return {
     name: graphqlName,
     type: scalar.name,
@@ -228,7 +234,7 @@ function describeField(
     isKey,
     ...(space.shardingKey?.includes(field) && { sharding: 'key' }),
     ...(space.bucketField === field && { sharding: 'bucket' }),
-    operators: canFilter(space, graphqlName, view) ? operatorsOf(field).map((each) => each.graphqlName) : [],
+    operators: operators.map((operator) => operator.graphqlName),
     isNullable,
     isMultiline,
     collation: field.collation,
@@ -236,7 +242,7 @@ function describeField(
     valueTexts: field.values,
     isReadable,
     hasReadRule: field.readRule !== null,
-    default: !isReadable ? null : field.defaultsToNow ? 'now' : field.default,
+    default: isReadable ? declaredDefault : null,
     order: canOrder ? order : null,
     min,
     max,
@@ -245,18 +251,21 @@ function describeField(
   };
 }
 
-const canFilter = ({ names }: Space, key: string, { allows }: View): boolean =>
+const canFilter = ({ names }: Space, key: string, { allows }: ClientView): boolean =>
   allows(`${names.type}Filter.${key}`);
 
-function describeLabel(space: Space, view: View): Label {
+function describeLabel(space: Space, view: ClientView): RowLabelDescription {
   const fields = labelOf(space, ({ graphqlName }) => view.allows(`${space.names.type}.${graphqlName}`));
-  const text = fields.find(
+  const filterableField = fields.find(
     (field) => fieldTypeOf(field).input === 'text' && canFilter(space, field.graphqlName, view),
   );
-  return { labelFields: fields.map(({ graphqlName }) => graphqlName), label: text?.graphqlName ?? null };
+  return {
+    labelFields: fields.map(({ graphqlName }) => graphqlName),
+    label: filterableField?.graphqlName ?? null,
+  };
 }
 
-function describeRelation(space: Space, field: SpaceField, view: View): RelationDescription | null {
+function describeRelation(space: Space, field: SpaceField, view: ClientView): RelationDescription | null {
   const target = view.spaces.find(({ name }) => name === field.references);
   const name = relationNameOf(field);
   if (target === undefined || !view.allows(`${space.names.type}.${name}`)) return null;
@@ -268,32 +277,51 @@ function describeRelation(space: Space, field: SpaceField, view: View): Relation
   };
 }
 
-/** The UIs list referrers with a filter by their reference. */
+/**
+ * Describes the lists of referring rows. The UIs load such a list with a filter on the reference, so the client must
+ * be allowed to use that filter.
+ */
 function describeReferrers(
   { names, referrers }: Space,
-  { add, update }: Readonly<Record<'add' | 'update', ReturnType<typeof findMutation>>>,
-  view: View,
+  { add, update }: RowMutations,
+  view: ClientView,
 ): readonly ReferrerDescription[] {
   return referrers.flatMap(({ space, field, graphqlName: name }) => {
-    const other = findSpace(space, view.spaces);
-    const isListed = view.allows(`${names.type}.${name}`) && canFilter(other, field.graphqlName, view);
-    if (other.renamedTo !== null || !isListed) return [];
+    const referringSpace = findSpace(space, view.spaces);
+    const canList =
+      view.allows(`${names.type}.${name}`) && canFilter(referringSpace, field.graphqlName, view);
+    if (isFormerSpace(referringSpace) || !canList) return [];
+
     const canAddIn = {
-      add: add.takes(name),
-      update: update.takes(name) && view.allows(`${update.typeOf(name)}.add`),
+      add: add.accepts(name),
+      update: update.accepts(name) && view.allows(`${update.getFieldType(name)}.add`),
     };
-    return { name, many: other.names.many, field: field.graphqlName, canAddIn };
+    return { name, many: referringSpace.names.many, field: field.graphqlName, canAddIn };
   });
 }
 
-function describeDependents(first: Space, { spaces }: View): SpaceDescription['dependents'] {
-  const [visited, removed, cleared] = [new Set([first]), new Set<string>(), new Set<string>()];
-  for (const { referrers } of visited) {
-    for (const { space, field } of referrers.filter((each) => each.field.onRemove !== 'restrict')) {
-      const other = findSpace(space, spaces);
-      if (other.renamedTo !== null) continue;
-      (field.onRemove === 'cascade' ? removed : cleared).add(other.names.many);
-      if (field.onRemove === 'cascade') visited.add(other);
+/** True for the generated copy that keeps the former API of a renamed space. */
+const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;
+
+/** Finds the spaces that the removal of a row can affect, by following cascading references. */
+function describeDependents(start: Space, { spaces }: ClientView): SpaceDescription['dependents'] {
+  const removed = new Set<string>();
+  const cleared = new Set<string>();
+
+  // The loop also visits the spaces that are added to the set while it runs.
+  const reached = new Set([start]);
+  for (const { referrers } of reached) {
+    for (const { space, field } of referrers) {
+      if (field.onRemove === 'restrict') continue;
+      const referringSpace = findSpace(space, spaces);
+      if (isFormerSpace(referringSpace)) continue;
+
+      if (field.onRemove === 'cascade') {
+        removed.add(referringSpace.names.many);
+        reached.add(referringSpace);
+      } else {
+        cleared.add(referringSpace.names.many);
+      }
     }
   }
   return { removed: [...removed], cleared: [...cleared] };

@@ -2,34 +2,45 @@ import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import type { RecordContext } from '../context.js';
 import type { Space } from '../model/space.js';
-import type { Addition } from './feature.js';
-import { createRowReader } from './nodes.js';
+import type { SchemaAddition } from './feature.js';
+import { createAnyRowReader } from './nodes.js';
 
-/* A subgraph of Apollo Federation 2: https://www.apollographql.com/docs/graphos/schema-design/federated-schemas/reference/subgraph-spec */
+/*
+ * Makes the gateway a subgraph of Apollo Federation 2, in which the rows of each space (a Tarantool table) are
+ * entities:
+ * https://www.apollographql.com/docs/graphos/schema-design/federated-schemas/reference/subgraph-spec
+ */
 
-// Each costs at least 2, so the default limit of the cost allows no more.
+/** Each representation costs at least 2, so the default cost limit of an operation allows no more than this. */
 const maxRepresentations = 10_000;
-// The text of 100 spaces has half a megabyte, and aliases can repeat it.
+/** The cost of `_service.sdl`. The schema of 100 spaces has half a megabyte, and aliases can repeat the field. */
 const sdlCost = 500;
 
 interface SubgraphOptions {
-  /** For `_service`. */
+  /** The permissions that a client needs to query `_service`. */
   readonly requires: readonly string[];
   readonly printSdl: () => string;
 }
 
-/** `_entities` and `_service`. The store combines the reads of all representations. */
-export function entities(spaces: readonly Space[], { requires, printSdl }: SubgraphOptions): Addition {
-  const readRow = createRowReader(spaces, 'Query._entities');
+/** Defines the queries `_entities` and `_service`. The store batches the reads of all representations. */
+export function entities(spaces: readonly Space[], { requires, printSdl }: SubgraphOptions): SchemaAddition {
+  const readRow = createAnyRowReader(spaces, 'Query._entities');
+
   let sdl: string | undefined;
-  const resolveOne = (representation: unknown, at: number, context: RecordContext) => {
-    const { __typename: typeName, id } = asObject(representation);
-    const path = `representations[${at}]`;
-    const text = typeof id === 'string' || Number.isSafeInteger(id) ? String(id) : undefined;
-    const row = readRow({ typeName, id: text, path: `${path}.id` }, context);
-    if (row === null) throw new BadInputError(path, 'must have the __typename and the id of a row');
-    return row;
+  const resolveService = () => {
+    sdl ??= printSdl();
+    return { sdl };
   };
+
+  const resolveEntity = (representation: unknown, index: number, context: RecordContext) => {
+    const { __typename: typeName, id } = asObject(representation);
+    const path = `representations[${index}]`;
+    const idText = typeof id === 'string' || Number.isSafeInteger(id) ? String(id) : undefined;
+    const pendingRow = readRow({ typeName, id: idText, path: `${path}.id` }, context);
+    if (pendingRow === null) throw new BadInputError(path, 'must have the __typename and the id of a row');
+    return pendingRow;
+  };
+
   return {
     typeDefs: `
 scalar _Any
@@ -46,21 +57,27 @@ extend type Query {
         resolve(_source, { representations }: { representations: unknown[] }, context: RecordContext) {
           if (representations.length > maxRepresentations)
             throw new BadInputError('representations', `must have at most ${maxRepresentations} items`);
-          // An error fails only its item.
-          return representations.map(async (each, at) => resolveOne(each, at, context));
+          // The callback is async so that an error fails only one item, instead of the whole list.
+          return representations.map(async (representation, index) =>
+            resolveEntity(representation, index, context),
+          );
         },
       },
-      'Query._service': { requires, resolve: () => ({ sdl: (sdl ??= printSdl()) }) },
+      'Query._service': { requires, resolve: resolveService },
       '_Service.sdl': { cost: { work: sdlCost } },
     },
   };
 }
 
-/** Makes a printed schema that of a subgraph. Other subgraphs with connections also define `PageInfo`. */
+/**
+ * Adds the federation directives to a printed schema. `PageInfo` is shareable, because other subgraphs with
+ * connections also define it.
+ */
 export function addSubgraphDirectives(schemaText: string, spaces: readonly Space[]): string {
-  // On an extension of the type, the directive would cover none of its fields.
-  const shared = schemaText.replace(/^type PageInfo \{$/m, 'type PageInfo @shareable {');
-  return `${shared}
+  // The definition itself is edited: on a type extension, @shareable would not cover the existing fields.
+  const withShareable = schemaText.replace(/^type PageInfo \{$/m, 'type PageInfo @shareable {');
+  const keyExtensions = spaces.map(({ names }) => `\nextend type ${names.type} @key(fields: "id")\n`);
+  return `${withShareable}
 extend schema @link(url: "https://specs.apollo.dev/federation/v2.3", import: ["@key", "@shareable"])
-${spaces.map(({ names }) => `\nextend type ${names.type} @key(fields: "id")\n`).join('')}`;
+${keyExtensions.join('')}`;
 }

@@ -17,177 +17,213 @@ import type { Input } from '../query/inputs.js';
 import type { Step } from '../query/write.js';
 import type { MaskedWritten } from '../store/masks.js';
 
-/**
- * The estimated size of a list: the value or the length of an argument in `by`, up to `max`, or `otherwise`. A list that lacks its
- * arguments in `by` counts with its real rows if the estimate is above the limit.
+/*
+ * The GraphQL API of the spaces (the Tarantool tables in config.yaml) is assembled from features. A feature is a
+ * function that returns type definitions, and the resolvers and metadata of their members. A member is a field, an
+ * input field or an enum value, and is addressed by its coordinate, such as `Employee.salary`.
  */
+
+/** How to estimate the size of a list, for the cost limit of an operation. */
 export interface Items {
+  /**
+   * The arguments whose value or length is the size, such as `first`. If an operation omits them and its estimate is
+   * above the cost limit, the list counts with its actual rows instead.
+   */
   readonly by?: readonly string[];
   readonly max: number;
+  /** The size if no argument determines the size. */
   readonly otherwise: number;
 }
 
 export interface FieldCost {
-  /** In addition to its values: for calls to the cluster, scanned rows, a transaction. */
+  /** The cost of database calls, scanned rows or a transaction. It is added to the cost of the returned values. */
   readonly work?: number;
-  /** The work for a value of the argument `filter`. */
-  readonly filter?: (given: unknown) => number;
-  /** Size of the field, if it is a list. */
+  /** Returns the additional cost for a value of the argument `filter`. */
+  readonly filter?: (filter: unknown) => number;
+  /** The size of the field, if the field is a list. */
   readonly items?: Items;
-  /** Sizes of lists that are fields of its value. */
+  /** The sizes of lists inside the returned object, by field name, such as `nodes` in a connection. */
   readonly itemsOf?: Readonly<Record<string, Items>>;
 }
 
-/** One call to the cluster, or one transaction. Rows by id share a call. */
+/** The cost of one database call, or of one transaction. Rows that are read by id share a call. */
 export const callCost = 10;
 
+/** Returns a list size that depends on no argument. */
 export const fixed = (count: number): Items => ({ max: count, otherwise: count });
 
-/** A generated mutation with its arguments. */
+/** A generated mutation that is bound to its arguments, but not yet validated or applied. */
 export interface PlannedMutation {
   readonly idempotencyKey: unknown;
-  /** With their children. */
+  /** The input rows, followed by the child rows that are nested in them. */
   readonly rows: readonly GivenRow[];
-  /** The steps of its rows, then those of each list of children. @throws BadInputError */
+  /**
+   * Returns the write steps: one list for the top-level rows, then one for each list of children. @throws BadInputError
+   */
   readonly parse: () => readonly (readonly Step[])[];
-  /** `first` is the place of its first row. */
-  readonly payloadOf: (written: MaskedWritten, first: number) => object;
+  /** Builds the GraphQL result. `firstRowIndex` is the position of this mutation's first row among all written rows. */
+  readonly buildPayload: (written: MaskedWritten, firstRowIndex: number) => object;
 }
 
 declare module 'graphql' {
   interface GraphQLFieldExtensions<_TSource, _TContext, _TArgs> {
-    /** Permissions. Also of input fields and enum values. */
+    /** The permissions that a client needs to use this field, input field or enum value. */
     requires?: readonly string[];
-    /** Permissions for an explicit null in an input field. */
+    /** The permissions that a client needs to pass an explicit null in this input field. */
     nullRequires?: readonly string[];
     cost?: FieldCost;
-    /** The checks of the resolver, without its effects. Any value can be null. @throws BadInputError */
+    /** Validates the arguments as the resolver does, without any effect. Any value can be null. @throws BadInputError */
     checkArguments?: (args: Input) => void;
-    /** True if its value can depend on the subject and the claims of the caller. */
+    /** True if the field's value can depend on the subject and the claims of the caller. */
     isPersonal?: boolean;
     /** True for the field of `Subscription` that has a live query. */
     isLive?: boolean;
-    /** Of a field that no live query can have: what to do instead. */
+    /** Set if live queries cannot select the field. The text tells the client what to do instead. */
     notLive?: string;
-    /** Of a generated mutation. */
+    /** Binds a generated mutation to its arguments. Absent on all other fields. */
     plan?: (args: Input) => PlannedMutation;
-    /** The name before it gave way to another. */
+    /** The name that the field would have without a name conflict. */
     wantedName?: string;
-    /** Its name before a field was renamed: former-names.ts. */
+    /** The name that the member had before a rename. former-names.ts adds a deprecated alias with this name. */
     formerName?: string;
-    /** Of the copy that has such a name. */
+    /** The current name of the member for which this member is a deprecated alias. */
     presentName?: string;
-    /** Why clients should no longer use it. */
+    /** The reason why clients should no longer use the member. */
     deprecation?: string;
   }
 }
 
 type Extensions = GraphQLFieldExtensions<unknown, unknown>;
 
-/** The schema guarantees the types of source, arguments and context. */
+/** Any resolver. `never` lets each resolver declare its own parameter types, which the schema guarantees. */
 type Resolver = (source: never, args: never, context: never, info: GraphQLResolveInfo) => unknown;
 
-/** A field, an input field or an enum value. A field without a resolver is a property or a method of its source. */
+/** The resolvers and metadata of a member. A field without a resolver is a property or a method of its source. */
 export interface Member extends Extensions {
   readonly resolve?: Resolver;
   readonly subscribe?: Resolver;
 }
 
-/** By coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. */
+/** Members by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. */
 export type Members = Readonly<Record<string, Member>>;
 
-/** An addition to a schema. */
-export interface Addition {
-  /** In the schema definition language. */
+/** The definitions and members that a feature adds to a schema. */
+export interface SchemaAddition {
+  /** Definitions in the GraphQL schema definition language. */
   readonly typeDefs: string;
-  /** Definitions that several additions can have, by name. */
+  /** Definitions that several additions need, by name. The schema gets each name once. */
   readonly shared?: Readonly<Record<string, string>>;
   /** Scalars and enums that `typeDefs` refers to. */
   readonly types?: readonly GraphQLNamedType[];
   readonly members: Members;
 }
 
-export interface Api {
+export interface FeatureContext {
   readonly spaces: readonly Space[];
-  /** Has all that the schema has so far. */
+  /** The allocator of GraphQL names, which knows all names that the schema has so far. */
   readonly names: Names;
 }
 
-/** What one feature of the API adds for one space: types, resolvers, permissions and costs. */
-export type Feature = (space: Space, api: Api) => Addition | readonly Addition[];
+/** Returns what a feature adds for one space: types, resolvers, permissions and costs. */
+export type SpaceFeature = (space: Space, api: FeatureContext) => SchemaAddition | readonly SchemaAddition[];
 
-/** A feature that is about all spaces. */
-export type SchemaFeature = (api: Api) => Addition | readonly Addition[];
+/** Returns what a feature adds for all spaces together. */
+export type SchemaFeature = (api: FeatureContext) => SchemaAddition | readonly SchemaAddition[];
 
-export const forEachSpace =
-  (...features: readonly Feature[]): SchemaFeature =>
-  (api) =>
+/** Combines features into one that applies them to every space. */
+export function forEachSpace(...features: readonly SpaceFeature[]): SchemaFeature {
+  return (api) =>
     api.spaces.flatMap((space) => {
       const additions = features.flatMap((feature) => feature(space, api));
-      return space.renamedTo === null
-        ? additions
-        : [...additions, ...additions.map((each) => deprecateRoots(each, space))];
-    });
+      if (space.renamedTo === null) return additions;
 
-function deprecateRoots({ members }: Addition, space: Space): Addition {
-  const roots = Object.keys(members).filter((coordinate) =>
-    /^(Query|Mutation|Subscription)\./.test(coordinate),
-  );
-  return { typeDefs: '', members: membersOf(roots, (coordinate) => [coordinate, historyOfSpace(space)]) };
+      // This space only keeps the former API of a renamed space working.
+      const deprecations = additions.map((addition) => deprecateRootFields(addition, space));
+      return [...additions, ...deprecations];
+    });
 }
 
-/** For a member that leads to the rows of a space. */
-export const historyOfSpace = ({ renamedTo }: Space): Member =>
+const isRootField = (coordinate: string): boolean => /^(Query|Mutation|Subscription)\./.test(coordinate);
+
+/** Returns a second addition that marks the root fields of the first as deprecated. */
+function deprecateRootFields({ members }: SchemaAddition, space: Space): SchemaAddition {
+  const rootFields = Object.keys(members).filter(isRootField);
+  return {
+    typeDefs: '',
+    members: membersOf(rootFields, (coordinate) => [coordinate, buildSpaceDeprecation(space)]),
+  };
+}
+
+/** Returns the metadata that deprecates a member which uses a space by its former name. Empty for a current space. */
+export const buildSpaceDeprecation = ({ renamedTo }: Space): Member =>
   renamedTo === null ? {} : { deprecation: `The space is now named ${renamedTo}.` };
 
-/** For a member that is named after a field, by `nameOf`. */
-export const historyOf = (
+/**
+ * Returns the former name and the deprecation reason, if any, for a member that is named after a field.
+ * `toMemberName` derives the name of the member from the field.
+ */
+export function buildFieldDeprecation(
   field: SpaceField,
-  nameOf = ({ graphqlName }: SpaceField) => graphqlName,
-): Member => ({
-  ...(field.renamedFrom !== null && { formerName: nameOf(formerOf(field)) }),
-  ...(field.deprecation !== null && { deprecation: field.deprecation }),
-});
+  toMemberName = ({ graphqlName }: SpaceField) => graphqlName,
+): Member {
+  const member: Member = {};
+  if (field.renamedFrom !== null) member.formerName = toMemberName(formerOf(field));
+  if (field.deprecation !== null) member.deprecation = field.deprecation;
+  return member;
+}
 
+/** Returns a schema that also has these features. Without any space, nothing is added. */
 export function addFeatures(
   schema: GraphQLSchema,
   spaces: readonly Space[],
   features: readonly SchemaFeature[],
 ): GraphQLSchema {
-  const names = new Names(
-    Object.values(schema.getTypeMap()).flatMap((type) => [
-      type.name,
-      ...Object.keys(isObjectType(type) ? type.getFields() : {}).map((field) => `${type.name}.${field}`),
-    ]),
-  );
+  const names = new Names(listTakenNames(schema));
   const additions = spaces.length === 0 ? [] : features.flatMap((feature) => feature({ spaces, names }));
-  // Generated definitions are valid, and checking those of many spaces takes long.
+  // Generated definitions are always valid, and validation is slow with many spaces.
   return extend(schema, additions, { assumeValidSDL: true });
 }
 
-/** @throws Error if a member is not in the schema */
+/** Returns the names of all types, and the coordinates of all fields of object types. */
+function listTakenNames(schema: GraphQLSchema): readonly string[] {
+  return Object.values(schema.getTypeMap()).flatMap((type) => {
+    const fieldNames = isObjectType(type) ? Object.keys(type.getFields()) : [];
+    return [type.name, ...fieldNames.map((field) => `${type.name}.${field}`)];
+  });
+}
+
+/** Returns a schema with the types, resolvers and metadata of the additions. @throws Error if a member is not in the schema */
 export function extend(
   schema: GraphQLSchema,
-  additions: readonly Addition[],
+  additions: readonly SchemaAddition[],
   options: { readonly assumeValidSDL: boolean },
 ): GraphQLSchema {
-  const shared = new Map(additions.flatMap((addition) => Object.entries(addition.shared ?? {})));
-  const text = [...shared.values(), ...additions.map(({ typeDefs }) => typeDefs)].join('\n');
-  const types = new Set(additions.flatMap((addition) => addition.types ?? []));
+  const addedTypes = new Set(additions.flatMap((addition) => addition.types ?? []));
   const config = schema.toConfig();
-  const typed = new GraphQLSchema({ ...config, types: [...config.types, ...types] });
-  const extended =
-    text.trim() === '' ? typed : extendSchema(typed, parse(text, { noLocation: true }), options);
-  for (const [coordinate, member] of additions.flatMap(({ members }) => Object.entries(members))) {
-    const { resolve, subscribe, ...extensions } = member;
-    const target = findMember(extended, coordinate);
-    if (target === undefined) throw new Error(`${coordinate} is not in the schema`);
-    Object.assign(target, resolve && { resolve }, subscribe && { subscribe });
-    target.extensions = { ...target.extensions, ...extensions };
+  let extended = new GraphQLSchema({ ...config, types: [...config.types, ...addedTypes] });
+
+  const sharedTypeDefs = new Map(additions.flatMap((addition) => Object.entries(addition.shared ?? {})));
+  const sdl = [...sharedTypeDefs.values(), ...additions.map(({ typeDefs }) => typeDefs)].join('\n');
+  if (sdl.trim() !== '') extended = extendSchema(extended, parse(sdl, { noLocation: true }), options);
+
+  for (const { members } of additions) {
+    for (const [coordinate, member] of Object.entries(members)) attachMember(extended, coordinate, member);
   }
   return extended;
 }
 
+/** Sets the resolvers of the member at `coordinate`, and merges the metadata into its extensions. */
+function attachMember(schema: GraphQLSchema, coordinate: string, member: Member): void {
+  const target = findMember(schema, coordinate);
+  if (target === undefined) throw new Error(`${coordinate} is not in the schema`);
+
+  const { resolve, subscribe, ...extensions } = member;
+  if (resolve) Object.assign(target, { resolve });
+  if (subscribe) Object.assign(target, { subscribe });
+  target.extensions = { ...target.extensions, ...extensions };
+}
+
+/** Returns the member at a coordinate, or undefined if the schema has no such member. */
 export function findMember(
   schema: GraphQLSchema,
   coordinate: string,
@@ -198,14 +234,23 @@ export function findMember(
   return isObjectType(type) || isInputObjectType(type) ? type.getFields()[name] : undefined;
 }
 
-/** The extensions of all members, with their coordinates. */
-export function* extensionsIn(schema: GraphQLSchema): Iterable<readonly [string, Extensions]> {
+/** Yields the coordinate and the extensions of every member of a schema. */
+export function* extensionsIn(
+  schema: GraphQLSchema,
+): Iterable<readonly [coordinate: string, extensions: Extensions]> {
   for (const type of Object.values(schema.getTypeMap())) {
-    const fields = isObjectType(type) || isInputObjectType(type) ? Object.values(type.getFields()) : [];
-    for (const { name, extensions } of isEnumType(type) ? type.getValues() : fields)
-      yield [`${type.name}.${name}`, extensions];
+    for (const { name, extensions } of listTypeMembers(type)) yield [`${type.name}.${name}`, extensions];
   }
 }
 
-export const membersOf = <T>(items: readonly T[], define: (item: T) => readonly [string, Member]): Members =>
-  Object.fromEntries(items.map(define));
+function listTypeMembers(type: GraphQLNamedType): readonly { name: string; extensions: Extensions }[] {
+  if (isEnumType(type)) return type.getValues();
+  if (isObjectType(type) || isInputObjectType(type)) return Object.values(type.getFields());
+  return [];
+}
+
+/** Builds one member for each item. */
+export const membersOf = <T>(
+  items: readonly T[],
+  toEntry: (item: T) => readonly [coordinate: string, member: Member],
+): Members => Object.fromEntries(items.map(toEntry));

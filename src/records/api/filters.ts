@@ -3,71 +3,92 @@ import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { graphqlFilterKeysOf, hasIdType, idFieldOf, type FilterKey } from '../query/filter-keys.js';
 import { namedOperators, operatorsOf } from '../query/filter.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { historyOf, membersOf, type Feature, type Member } from './feature.js';
-import { historyOfRelation, relationPermissionsOf } from './relations.js';
-import { lines, text } from './sdl.js';
+import { buildFieldDeprecation, membersOf, type SpaceFeature, type Member } from './feature.js';
+import { buildRelationDeprecation, listRelationPermissions } from './relations.js';
+import { printLines, printDescription } from './sdl.js';
 
-const allMatch = 'All conditions must match. Null is ignored.';
+const allMustMatch = 'All conditions must match. Null is ignored.';
 
-/** `EmployeeFilter`. Fields with the same GraphQL type share one input. */
-export const filters: Feature = (space, { spaces }) => {
-  const { type } = space.names;
+/**
+ * Adds the filter input of a space (a Tarantool table), such as `EmployeeFilter`. Its keys are the id, the fields, the
+ * relations, `search`, `and`, `or` and `not`. Fields of one type share an input with the operators, such as `IntFilter`.
+ */
+export const filtersFeature: SpaceFeature = (space, { spaces }) => {
+  const filterType = `${space.names.type}Filter`;
   const keys = graphqlFilterKeysOf(space);
-  const fields = [idFieldOf(space), ...keys.flatMap((key) => (key.kind === 'field' ? key.field : []))];
+  const keyDefinitions = printLines(keys, (key) => printFilterKey(key, space, spaces));
+
+  const fields = keys.filter((key) => key.kind === 'field').map((key) => key.field);
+  const operatorInputs: Record<string, string> = {};
+  for (const field of [idFieldOf(space), ...fields])
+    operatorInputs[nameOperatorInput(field)] = printOperatorInput(field);
+
   return {
-    shared: Object.fromEntries(fields.map((field) => [filterTypeOf(field), defineFilter(field)])),
-    typeDefs: `${text(allMatch)} input ${type}Filter { ${lines(keys, (key) => defineKey(key, space, spaces))} }`,
-    members: membersOf(keys, (key) => [`${type}Filter.${key.name}`, memberOf(key, space, spaces)]),
+    shared: operatorInputs,
+    typeDefs: `${printDescription(allMustMatch)} input ${filterType} { ${keyDefinitions} }`,
+    members: membersOf(keys, (key) => [`${filterType}.${key.name}`, buildKeyMetadata(key, space, spaces)]),
   };
 };
 
-function memberOf(key: FilterKey, space: Space, spaces: readonly Space[]): Member {
+/** Returns the permissions and the deprecation of a filter key. A filter reveals the values of the fields that it tests. */
+function buildKeyMetadata(key: FilterKey, space: Space, spaces: readonly Space[]): Member {
   if (key.kind === 'search') return { requires: privatePermissionsOf(space.search) };
   if (key.kind === 'relation')
-    return { requires: relationPermissionsOf(key), ...historyOfRelation(key, spaces) };
-  return key.kind === 'field'
-    ? { requires: privatePermissionsOf([key.field]), ...historyOf(key.field) }
-    : { requires: [] };
+    return { requires: listRelationPermissions(key), ...buildRelationDeprecation(key, spaces) };
+  if (key.kind === 'field')
+    return { requires: privatePermissionsOf([key.field]), ...buildFieldDeprecation(key.field) };
+  return { requires: [] };
 }
 
-const filterTypeOf = (field: SpaceField): string =>
-  `${field.isNullable ? 'Nullable' : ''}${fieldTypeOf(field).scalar.name}Filter`;
+function nameOperatorInput(field: SpaceField): string {
+  const prefix = field.isNullable ? 'Nullable' : '';
+  return `${prefix}${fieldTypeOf(field).scalar.name}Filter`;
+}
 
-function defineFilter(field: SpaceField): string {
-  const { scalar, operators: groups } = fieldTypeOf(field);
-  const types = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
-  const [own, isId] = [operatorsOf(field), hasIdType(field)];
-  const operators = namedOperators.filter((one) => own.includes(one) || (isId && one.group === 'range'));
-  const about = text(
-    allMatch,
-    groups.includes('text') ? 'Case-sensitive, unless the field has a collation.' : null,
+/** Prints the input type that has the operators for a field, such as `eq` and `in`. */
+function printOperatorInput(field: SpaceField): string {
+  const { scalar, operators: operatorGroups } = fieldTypeOf(field);
+  const fieldOperators = operatorsOf(field);
+  // All ids share one input, so that input has the range operators even if this id does not support them.
+  const isId = hasIdType(field);
+  const operators = namedOperators.filter(
+    (operator) => fieldOperators.includes(operator) || (isId && operator.group === 'range'),
+  );
+
+  const operandTypes = { value: scalar.name, list: `[${scalar.name}!]`, flag: 'Boolean' };
+  const definitions = printLines(
+    operators,
+    ({ description, graphqlName, operand }) =>
+      `${printDescription(description)} ${graphqlName}: ${operandTypes[operand]}`,
+  );
+  const inputDescription = printDescription(
+    allMustMatch,
+    operatorGroups.includes('text') ? 'Case-sensitive, unless the field has a collation.' : null,
     isId ? 'Ranges need an id that is one number, text or time.' : null,
   );
-  return `
-${about}
-input ${filterTypeOf(field)} {
-  ${lines(operators, ({ description, graphqlName, operand }) => `${text(description)} ${graphqlName}: ${types[operand]}`)}
-}`;
+  return `${inputDescription} input ${nameOperatorInput(field)} { ${definitions} }`;
 }
 
-function defineKey(key: FilterKey, { names, search }: Space, spaces: readonly Space[]): string {
+function printFilterKey(key: FilterKey, { names, search }: Space, spaces: readonly Space[]): string {
   if (key.kind === 'field') {
-    const about = key.field.collation === null ? null : 'Ignores case and accents.';
-    return `${text(about)} ${key.name}: ${filterTypeOf(key.field)}`;
+    const description = key.field.collation === null ? null : 'Ignores case and accents.';
+    return `${printDescription(description)} ${key.name}: ${nameOperatorInput(key.field)}`;
   }
   if (key.kind === 'relation') {
-    const about = key.isList ? 'At least one of these rows matches.' : 'This row exists, and matches.';
-    return `${text(about)} ${key.name}: ${findSpace(key.space, spaces).names.type}Filter`;
+    const description = key.isList ? 'At least one of these rows matches.' : 'This row exists, and matches.';
+    return `${printDescription(description)} ${key.name}: ${findSpace(key.space, spaces).names.type}Filter`;
   }
   if (key.kind === 'search') {
     const fields = search.map(({ graphqlName }) => `\`${graphqlName}\``).join(' or ');
-    const about = `All of these words occur in ${fields}, the last as a beginning. Ignores case and accents.`;
-    return `${text(about)} ${key.name}: String`;
+    const description = `All of these words occur in ${fields}, the last as a beginning. Ignores case and accents.`;
+    return `${printDescription(description)} ${key.name}: String`;
   }
-  return {
+
+  const definitionsByKind = {
     id: 'id: IDFilter',
     and: `"All of these filters match." ${key.name}: [${names.type}Filter!]`,
     or: `"At least one of these filters matches." ${key.name}: [${names.type}Filter!]`,
     not: `"This filter does not match." ${key.name}: ${names.type}Filter`,
-  }[key.kind];
+  };
+  return definitionsByKind[key.kind];
 }

@@ -7,145 +7,193 @@ import {
   isRequiredInputField,
   type GraphQLEnumType,
   type GraphQLField,
+  type GraphQLEnumValue,
+  type GraphQLInputFieldMap,
   type GraphQLInputType,
   type GraphQLSchema,
 } from 'graphql';
 import { asObject } from '../../base/json.js';
 import { bothNamesError } from '../model/former-names.js';
 import type { Input } from '../query/inputs.js';
-import { extend, type Addition } from './feature.js';
+import { extend, type SchemaAddition } from './feature.js';
 
 /*
- * Applies `formerName` and `deprecation` of the members of a complete schema. A member gets a deprecated copy with its former name,
- * which has its resolver, permissions and cost, and gives way to any other member. Resolvers see only the present names.
+ * Keeps old clients working after a field is renamed in config.yaml. A member of the schema (a field, an input field or
+ * an enum value) with the extension `formerName` gets a deprecated alias of that name, unless another member has the
+ * name. The alias has the same resolver, permissions and cost, and its extension `presentName` points to the original.
+ * Resolvers see only the present names.
  */
 
-const reasonFor = (name: string): string => `Use \`${name}\`.`;
-
-export function addFormerNames(given: GraphQLSchema): GraphQLSchema {
-  const additions = Object.values(given.getTypeMap()).filter(isEnumType).flatMap(formerValuesOf);
-  const schema = additions.length === 0 ? given : extend(given, additions, { assumeValidSDL: true });
-  const types = Object.values(schema.getTypeMap());
-  for (const value of types.filter(isEnumType).flatMap((type) => type.getValues())) {
-    const { presentName, deprecation = value.deprecationReason } = value.extensions;
-    Object.assign(
-      value,
-      { deprecationReason: deprecation },
-      presentName !== undefined && { value: presentName },
-    );
-  }
-  const inputFields = types.filter(isInputObjectType).map((type) => type.getFields());
-  const fields = types.filter(isObjectType).map((type) => type.getFields());
-  if (
-    inputFields.some((all) =>
-      Object.values(all).some(({ extensions }) => extensions['formerName'] !== undefined),
-    )
-  )
-    for (const field of fields.flatMap((all) => Object.values(all))) acceptFormerNames(field);
-  for (const all of inputFields) {
-    for (const field of Object.values(all)) {
-      const isRequired = isRequiredInputField(field);
-      // Either name will do, so GraphQL cannot require one. Nor can it deprecate what it requires.
-      if (addCopy(all, field, { type: getNullableType(field.type) }))
-        field.extensions = { ...field.extensions, isRequired };
-      if (!isRequiredInputField(field)) deprecate(field);
-    }
-  }
-  for (const all of fields) {
-    for (const field of Object.values(all)) {
-      addCopy(all, field, {});
-      deprecate(field);
-    }
-  }
-  return schema;
-}
-
-interface Named {
+/** An output field or an input field. */
+interface AnyField {
   readonly name: string;
   readonly extensions: Readonly<Record<string, unknown>>;
 }
 
-function deprecate(member: Named): void {
+const describeReplacement = (presentName: string): string => `Use \`${presentName}\`.`;
+
+/** Adds the aliases to a complete schema, and turns each extension `deprecation` into `@deprecated`. Can modify `original`. */
+export function addFormerNames(original: GraphQLSchema): GraphQLSchema {
+  const schema = addEnumAliases(original);
+  const types = Object.values(schema.getTypeMap());
+  const enumValues = types.filter(isEnumType).flatMap((type) => type.getValues());
+  const inputFieldMaps = types.filter(isInputObjectType).map((type) => type.getFields());
+  const outputFieldMaps = types.filter(isObjectType).map((type) => type.getFields());
+
+  for (const value of enumValues) applyEnumExtensions(value);
+
+  // Resolvers are wrapped first, so that the aliases of output fields get the wrapped resolvers too.
+  if (inputFieldMaps.some(hasRenamedField)) {
+    const outputFields = outputFieldMaps.flatMap((fields) => Object.values(fields));
+    for (const field of outputFields) wrapArgumentConsumers(field);
+  }
+  for (const fields of inputFieldMaps) addInputAliases(fields);
+  for (const fields of outputFieldMaps) addOutputAliases(fields);
+  return schema;
+}
+
+const hasRenamedField = (fields: GraphQLInputFieldMap): boolean =>
+  Object.values(fields).some(({ extensions }) => extensions['formerName'] !== undefined);
+
+function addEnumAliases(schema: GraphQLSchema): GraphQLSchema {
+  const additions = Object.values(schema.getTypeMap()).filter(isEnumType).flatMap(defineEnumAliases);
+  return additions.length === 0 ? schema : extend(schema, additions, { assumeValidSDL: true });
+}
+
+function defineEnumAliases(type: GraphQLEnumType): readonly SchemaAddition[] {
+  const additions: SchemaAddition[] = [];
+  for (const value of type.getValues()) {
+    const { formerName, ...extensions } = value.extensions;
+    if (typeof formerName !== 'string' || type.getValue(formerName) != null) continue;
+
+    const alias = { ...extensions, presentName: value.name, deprecation: describeReplacement(value.name) };
+    additions.push({
+      typeDefs: `extend enum ${type.name} { ${formerName} }`,
+      members: { [`${type.name}.${formerName}`]: alias },
+    });
+  }
+  return additions;
+}
+
+/** Sets the deprecation reason of an enum value, and makes an alias reach resolvers as the present name. */
+function applyEnumExtensions(enumValue: GraphQLEnumValue): void {
+  applyDeprecation(enumValue);
+  const { presentName } = enumValue.extensions;
+  if (presentName !== undefined) enumValue.value = presentName;
+}
+
+function addInputAliases(fields: GraphQLInputFieldMap): void {
+  for (const field of Object.values(fields)) {
+    const aliasName = findAliasName(field, fields);
+    if (aliasName !== null) {
+      // A client may use either name, so both must be optional. An extension records whether a value is required.
+      const isRequired = isRequiredInputField(field);
+      field.type = getNullableType(field.type);
+      fields[aliasName] = createAlias(field, aliasName);
+      field.extensions = { ...field.extensions, isRequired };
+    }
+    // GraphQL does not allow a required input field to be deprecated.
+    if (!isRequiredInputField(field)) applyDeprecation(field);
+  }
+}
+
+function addOutputAliases(fields: Record<string, AnyField>): void {
+  for (const field of Object.values(fields)) {
+    const aliasName = findAliasName(field, fields);
+    if (aliasName !== null) fields[aliasName] = createAlias(field, aliasName);
+    applyDeprecation(field);
+  }
+}
+
+function applyDeprecation(member: AnyField | GraphQLEnumValue): void {
   const { deprecation } = member.extensions;
   if (deprecation !== undefined) Object.assign(member, { deprecationReason: deprecation });
 }
 
-/** Returns false if there is no former name to add. Otherwise both members get the `changes`. */
-function addCopy(all: Record<string, Named>, member: Named, changes: object): boolean {
-  const { formerName, deprecation: _, ...extensions } = member.extensions;
-  if (typeof formerName !== 'string' || formerName in all) return false;
-  const copy = {
-    name: formerName,
-    deprecationReason: reasonFor(member.name),
-    extensions: { ...extensions, presentName: member.name },
-  };
-  all[formerName] = { ...Object.assign(member, changes), ...copy };
-  return true;
+/** Returns the former name of a field, or null if the field was not renamed or a sibling has that name. */
+function findAliasName(field: AnyField, siblings: Record<string, AnyField>): string | null {
+  const { formerName } = field.extensions;
+  if (typeof formerName !== 'string' || formerName in siblings) return null;
+  return formerName;
 }
 
-const formerValuesOf = (type: GraphQLEnumType): readonly Addition[] =>
-  type.getValues().flatMap(({ name, extensions: { formerName, ...extensions } }) =>
-    typeof formerName !== 'string' || type.getValue(formerName) != null
-      ? []
-      : {
-          typeDefs: `extend enum ${type.name} { ${formerName} }`,
-          members: {
-            [`${type.name}.${formerName}`]: {
-              ...extensions,
-              presentName: name,
-              deprecation: reasonFor(name),
-            },
-          },
-        },
-  );
+function createAlias<Field extends AnyField>(field: Field, aliasName: string): Field {
+  const { formerName: _formerName, deprecation: _deprecation, ...inherited } = field.extensions;
+  return {
+    ...field,
+    name: aliasName,
+    deprecationReason: describeReplacement(field.name),
+    extensions: { ...inherited, presentName: field.name },
+  };
+}
 
-/** @throws BadInputError if an input has both names of a field, unless `path` is null */
-function withPresentNames(value: unknown, wrapped: GraphQLInputType, path: string | null): unknown {
-  const type = getNamedType(wrapped);
+/**
+ * Returns a copy of an input value in which all aliases, at any depth, are replaced by the present names.
+ * @throws BadInputError if an object has both names of a field. With a null `errorPath`, nothing is thrown, and a
+ * non-null value under the present name wins.
+ */
+function replaceAliases(value: unknown, inputType: GraphQLInputType, errorPath: string | null): unknown {
+  const type = getNamedType(inputType);
   if (value == null || !isInputObjectType(type)) return value;
   if (Array.isArray(value))
-    return value.map((item, at) => withPresentNames(item, type, path && `${path}[${at}]`));
+    return value.map((item, index) => replaceAliases(item, type, extendPath(errorPath, `[${index}]`)));
+
   const input = asObject(value);
-  const entries = Object.entries(input).flatMap(([name, item]) => {
-    const field = type.getFields()[name];
-    const presentName = field?.extensions['presentName'];
-    const present = typeof presentName === 'string' ? presentName : name;
-    if (path !== null && present !== name && input[present] !== undefined)
-      throw bothNamesError(`${path}.${name}`, present);
-    if (present !== name && input[present] != null) return [];
-    return [
-      [present, field === undefined ? item : withPresentNames(item, field.type, path && `${path}.${name}`)],
-    ];
-  });
+  const fields = type.getFields();
+  const entries: [name: string, value: unknown][] = [];
+  for (const [name, fieldValue] of Object.entries(input)) {
+    const field = fields[name];
+    const fieldPath = extendPath(errorPath, `.${name}`);
+    const aliasTarget = field?.extensions['presentName'];
+    const presentName = typeof aliasTarget === 'string' ? aliasTarget : name;
+
+    const hasBothNames = presentName !== name && input[presentName] !== undefined;
+    if (hasBothNames && fieldPath !== null) throw bothNamesError(fieldPath, presentName);
+    if (hasBothNames && input[presentName] !== null) continue;
+
+    const converted = field === undefined ? fieldValue : replaceAliases(fieldValue, field.type, fieldPath);
+    entries.push([presentName, converted]);
+  }
   return Object.fromEntries(entries);
 }
 
-/** Wraps each function that gets the arguments of a field. */
-function acceptFormerNames(field: GraphQLField<unknown, unknown>): void {
-  const inputs = field.args.filter(({ type }) => isInputObjectType(getNamedType(type)));
-  if (inputs.length === 0) return;
-  const convert = (args: Input, isStrict = true): Input => ({
-    ...args,
-    ...Object.fromEntries(
-      inputs.flatMap(({ name, type }) =>
-        name in args ? [[name, withPresentNames(args[name], type, isStrict ? name : null)]] : [],
-      ),
-    ),
-  });
-  for (const key of ['resolve', 'subscribe'] as const) {
-    const resolve = field[key];
-    if (resolve)
-      field[key] = (source, args: Input, context, info) => resolve(source, convert(args), context, info);
-  }
-  const { plan, checkArguments, cost } = field.extensions;
-  const [costOf, filterType] = [cost?.filter, inputs.find(({ name }) => name === 'filter')?.type];
-  field.extensions = {
-    ...field.extensions,
-    ...(plan && { plan: (args) => plan(convert(args)) }),
-    ...(checkArguments && { checkArguments: (args) => checkArguments(convert(args, false)) }),
-    ...(costOf &&
-      filterType && {
-        cost: { ...cost, filter: (filter) => costOf(withPresentNames(filter, filterType, null)) },
-      }),
+const extendPath = (path: string | null, suffix: string): string | null =>
+  path === null ? null : path + suffix;
+
+/** Wraps the resolvers and extensions that receive the arguments of a field, so that they see only present names. */
+function wrapArgumentConsumers(field: GraphQLField<unknown, unknown>): void {
+  const objectArguments = field.args.filter(({ type }) => isInputObjectType(getNamedType(type)));
+  if (objectArguments.length === 0) return;
+
+  const convertArguments = (args: Input, onBothNames: 'throw' | 'tolerate'): Input => {
+    const converted = { ...args };
+    for (const { name, type } of objectArguments) {
+      const errorPath = onBothNames === 'throw' ? name : null;
+      if (name in args) converted[name] = replaceAliases(args[name], type, errorPath);
+    }
+    return converted;
   };
+
+  for (const key of ['resolve', 'subscribe'] as const) {
+    const resolver = field[key];
+    if (!resolver) continue;
+    field[key] = (source, args: Input, context, info) =>
+      resolver(source, convertArguments(args, 'throw'), context, info);
+  }
+
+  const extensions = { ...field.extensions };
+  const { plan, checkArguments, cost } = extensions;
+  if (plan) extensions.plan = (args) => plan(convertArguments(args, 'throw'));
+  if (checkArguments)
+    extensions.checkArguments = (args) => checkArguments(convertArguments(args, 'tolerate'));
+
+  const estimateFilterCost = cost?.filter;
+  const filterType = objectArguments.find(({ name }) => name === 'filter')?.type;
+  if (estimateFilterCost && filterType) {
+    extensions.cost = {
+      ...cost,
+      filter: (filter) => estimateFilterCost(replaceAliases(filter, filterType, null)),
+    };
+  }
+  field.extensions = extensions;
 }

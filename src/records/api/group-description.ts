@@ -2,28 +2,38 @@ import { orderNameOf, type Space, type SpaceField } from '../model/space.js';
 import { groupKeysOf, totalFieldsOf } from '../query/grouping.js';
 import type { Period } from '../values/periods.js';
 
-/** What a client may ask of the groups of a list. `field` is the name of a field, and `name` its value in an argument. */
+/**
+ * The aggregations that a client may request in the field `groups` of a list. The web UIs build their queries from
+ * this description.
+ */
 export interface GroupsDescription {
-  /** `hiredAt`, `month`, `HIRED_AT_MONTH`, `hiredAtMonth` */
+  /** The values by which rows can be grouped. */
   readonly keys: readonly {
+    /** The GraphQL name of the field, such as `hiredAt`. */
     readonly field: string;
+    /** The period to which a time is truncated, such as `month`. Null groups by the exact value. */
     readonly period: Period | null;
+    /** The enum value for the argument `by`, such as `HIRED_AT_MONTH`. */
     readonly name: string;
+    /** The field of the result that has the value, such as `hiredAtMonth`. */
     readonly graphqlName: string;
   }[];
-  /** The fields that have a sum and an average. */
+  /** The fields that have a sum and an average, each with its GraphQL name (`salary`) and its enum value (`SALARY`). */
   readonly numbers: readonly { readonly field: string; readonly name: string }[];
 }
 
-/** Groups need the permissions of a filter. `allows` takes a coordinate of the schema. */
+/**
+ * Describes the aggregations of a space (a Tarantool table) for one client, who may aggregate the fields that it may
+ * filter by. `allows` tells whether the client may use a schema coordinate, such as `EmployeeFilter.salary`.
+ */
 export function describeGroups(space: Space, allows: (coordinate: string) => boolean): GroupsDescription {
-  const canUse = ({ graphqlName }: SpaceField) => allows(`${space.names.type}Filter.${graphqlName}`);
+  const canFilterBy = ({ graphqlName }: SpaceField) => allows(`${space.names.type}Filter.${graphqlName}`);
   return {
     keys: groupKeysOf(space)
-      .filter(({ field }) => canUse(field))
+      .filter(({ field }) => canFilterBy(field))
       .map((key) => ({ ...key, field: key.field.graphqlName })),
     numbers: totalFieldsOf(space, 'sum')
-      .filter(canUse)
+      .filter(canFilterBy)
       .map((field) => ({ field: field.graphqlName, name: orderNameOf(field) })),
   };
 }

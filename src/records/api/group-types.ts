@@ -25,212 +25,319 @@ import { rowById } from '../query/read.js';
 import { isFloat, fieldTypeOf } from '../values/field-types.js';
 import { formatPeriod, type Period } from '../values/periods.js';
 import { bigIntScalar, decimalScalar } from '../values/scalars.js';
-import { historyOf, membersOf, type Addition, type Api, type Member } from './feature.js';
-import { rootModeOf } from './read-options.js';
-import { lines, text } from './sdl.js';
+import {
+  buildFieldDeprecation,
+  membersOf,
+  type SchemaAddition,
+  type FeatureContext,
+  type Member,
+} from './feature.js';
+import { getRootReadMode } from './read-options.js';
+import { printLines, printDescription } from './sdl.js';
 
-/* The types of groups. A group reveals the values of all its rows, so each use of a field needs the permissions of a filter. */
+/*
+ * The GraphQL types for aggregating the rows of a space (a Tarantool table), as in
+ * `groups(by: [CITY]) { by { city } count sum { salary } }`. A key is a value to group by: a field, or the day, month or
+ * year of a time. A total is a sum, average, minimum or maximum.
+ *
+ * A group reveals values from all its rows, so each use of a field needs the same permissions as a filter on the field.
+ */
 
-export interface ShownGroup {
+/** The source object for the resolvers of one group. */
+export interface GroupSource {
+  /** The computed keys and totals, as lists in the order of `grouping`. */
   readonly group: Group;
+  /** The keys and totals that were requested. */
   readonly grouping: Grouping;
 }
 
-interface ShownTotals extends ShownGroup {
+/** The source object for the resolvers inside `sum`, `average`, `min` or `max`. */
+interface TotalsSource extends GroupSource {
   readonly kind: TotalKind;
 }
 
-/** A field or an enum value. `type` is a scalar, or the name of a type. */
-interface Item extends Member {
+/** A field or an enum value, with its resolver and permissions. */
+interface MemberSpec extends Member {
   readonly name: string;
+  /** A scalar, or the name of a type. Absent for an enum value. */
   readonly type?: GraphQLLeafType | string;
-  readonly about?: string;
+  readonly description?: string;
 }
 
-/** Returns the additions, and the names that the field `groups` needs. `key` is null if no field can be one. */
-export function defineGroupTypes(space: Space, keys: readonly NamedKey[], api: Api) {
-  const additions: Addition[] = [];
-  /** Returns null for a type without members. */
-  const define = (keyword: string, suffix: string, about: string, items: readonly Item[]): string | null => {
-    if (items.length === 0) return null;
-    const name = api.names.allocate(space.names.type + suffix);
-    additions.push(additionOf({ keyword, name, about, items }, api));
+interface TypeSpec {
+  readonly keyword: 'type' | 'input' | 'enum';
+  /** The end of the type's name: `Sums` for `EmployeeSums`. */
+  readonly suffix: string;
+  readonly description: string;
+  readonly members: readonly MemberSpec[];
+}
+
+/** Adds a type to the schema and returns its name. Returns null instead if the type would have no members. */
+type DefineType = (spec: TypeSpec) => string | null;
+
+/** The name of a type for `by` and for each kind of total. Null if the space has no suitable field. */
+type TypeNamesByKind = Readonly<Record<'by' | TotalKind, string | null>>;
+
+/** Returns the schema additions, and the type names that the field `groups` needs. `keyEnum` is null without any key. */
+export function defineGroupTypes(space: Space, keys: readonly NamedKey[], api: FeatureContext) {
+  const additions: SchemaAddition[] = [];
+  const defineType: DefineType = (spec) => {
+    if (spec.members.length === 0) return null;
+    const name = api.names.allocate(space.names.type + spec.suffix);
+    additions.push(buildAddition(name, spec, api));
     return name;
   };
-  const [numbers, ordered] = [totalFieldsOf(space, 'sum'), totalFieldsOf(space, 'min')];
-  const key = define(
-    'enum',
-    'GroupField',
-    'A value that the rows of a group have in common.',
-    keys.map(keyValueOf),
-  );
-  const numberField = define('enum', 'NumberField', 'A field that has a sum.', numbers.map(fieldValueOf));
-  const orderedField = define(
-    'enum',
-    'OrderedField',
-    'A field that has a minimum.',
-    ordered.map(fieldValueOf),
-  );
-  const ofNulls = 'Rows without a value are left out. Null if no row has one.';
-  const extremes = define(
-    'type',
-    'Extremes',
-    ofNulls,
-    totalsOf(ordered, (field) => fieldTypeOf(field).scalar),
-  );
-  const types = {
-    by: define(
-      'type',
-      'GroupKey',
-      'Select only the fields that the argument `by` has.',
-      keys.flatMap((each) => keyFieldsOf(each, api)),
-    ),
-    sum: define('type', 'Sums', `Exact, except for floats. ${ofNulls}`, totalsOf(numbers, sumScalarOf)),
-    average: define('type', 'Averages', ofNulls, totalsOf(numbers, averageScalarOf)),
-    min: extremes,
-    max: extremes,
-  };
-  const group = define('type', 'Group', `The ${space.names.many} that have values in common.`, [
+
+  const enums = defineArgumentEnums(space, keys, defineType);
+  const keyFields = keys.flatMap((key) => buildKeyFields(key, api));
+  const resultTypes = defineResultTypes(space, keyFields, defineType);
+  const groupType = defineType({
+    keyword: 'type',
+    suffix: 'Group',
+    description: `The ${space.names.many} that have values in common.`,
+    members: buildGroupFields(resultTypes),
+  });
+
+  // This input refers to itself, so its name must be known before its fields are built.
+  const orderInput = api.names.allocate(`${space.names.type}GroupOrder`);
+  const description = 'Needs exactly one value to order by. Null is the smallest value.';
+  const members = buildOrderFields(orderInput, enums);
+  additions.push(buildAddition(orderInput, { keyword: 'input', description, members }, api));
+
+  return { additions, groupType, keyEnum: enums.by, orderInput };
+}
+
+/** Defines the enums with which the arguments `by` and `orderBy` name keys and fields. */
+function defineArgumentEnums(
+  space: Space,
+  keys: readonly NamedKey[],
+  defineType: DefineType,
+): TypeNamesByKind {
+  const keyEnum = defineType({
+    keyword: 'enum',
+    suffix: 'GroupField',
+    description: 'A value that the rows of a group have in common.',
+    members: keys.map(buildKeyEnumValue),
+  });
+  const numberEnum = defineType({
+    keyword: 'enum',
+    suffix: 'NumberField',
+    description: 'A field that has a sum.',
+    members: totalFieldsOf(space, 'sum').map(buildFieldEnumValue),
+  });
+  const orderedEnum = defineType({
+    keyword: 'enum',
+    suffix: 'OrderedField',
+    description: 'A field that has a minimum.',
+    members: totalFieldsOf(space, 'min').map(buildFieldEnumValue),
+  });
+  return { by: keyEnum, sum: numberEnum, average: numberEnum, min: orderedEnum, max: orderedEnum };
+}
+
+/** Defines the object types that hold the keys and the totals of a group. */
+function defineResultTypes(
+  space: Space,
+  keyFields: readonly MemberSpec[],
+  defineType: DefineType,
+): TypeNamesByKind {
+  const numberFields = totalFieldsOf(space, 'sum');
+  const nullNote = 'Rows without a value are left out. Null if no row has one.';
+
+  const extremes = defineType({
+    keyword: 'type',
+    suffix: 'Extremes',
+    description: nullNote,
+    members: totalFieldsOf(space, 'min').map((field) => buildTotalField(field, fieldTypeOf(field).scalar)),
+  });
+  const by = defineType({
+    keyword: 'type',
+    suffix: 'GroupKey',
+    description: 'Select only the fields that the argument `by` has.',
+    members: keyFields,
+  });
+  const sum = defineType({
+    keyword: 'type',
+    suffix: 'Sums',
+    description: `Exact, except for floats. ${nullNote}`,
+    members: numberFields.map((field) => buildTotalField(field, chooseSumScalar(field))),
+  });
+  const average = defineType({
+    keyword: 'type',
+    suffix: 'Averages',
+    description: nullNote,
+    members: numberFields.map((field) => buildTotalField(field, chooseAverageScalar(field))),
+  });
+  return { by, sum, average, min: extremes, max: extremes };
+}
+
+function buildGroupFields(resultTypes: TypeNamesByKind): readonly MemberSpec[] {
+  const fields: MemberSpec[] = [
     {
       name: 'count',
       type: 'Int!',
-      about: 'Number of rows.',
-      resolve: (shown: ShownGroup) => shown.group.count,
+      description: 'Number of rows.',
+      resolve: ({ group }: GroupSource) => group.count,
     },
-    ...(['by', ...totalKinds] as const).flatMap((kind) =>
-      types[kind] === null
-        ? []
-        : { name: kind, type: `${types[kind]}!`, resolve: (shown: ShownGroup) => ({ ...shown, kind }) },
-    ),
-  ]);
-  const order = api.names.allocate(`${space.names.type}GroupOrder`);
-  const inputs = { by: key, sum: numberField, average: numberField, min: orderedField, max: orderedField };
-  const items: Item[] = [
-    { name: 'count', type: 'Boolean', about: 'True to order by the number of rows.' },
-    ...Object.entries(inputs).flatMap(([name, type]) => (type === null ? [] : { name, type })),
-    { name: 'direction', type: 'OrderDirection! = ASC' },
-    { name: 'thenBy', type: order, about: 'Orders the groups that have equal values.' },
   ];
-  const about = 'Needs exactly one value to order by. Null is the smallest value.';
-  additions.push(additionOf({ keyword: 'input', name: order, about, items }, api));
-  return { additions, group, key, order };
+  for (const kind of ['by', ...totalKinds] as const) {
+    const type = resultTypes[kind];
+    if (type === null) continue;
+    fields.push({ name: kind, type: `${type}!`, resolve: (source: GroupSource) => ({ ...source, kind }) });
+  }
+  return fields;
 }
 
-function additionOf(
-  { keyword, name, about, items }: { keyword: string; name: string; about: string; items: readonly Item[] },
-  { names }: Api,
-): Addition {
-  const typeOf = ({ type }: Item) => (type === undefined ? '' : `: ${String(type)}`);
+function buildOrderFields(orderInput: string, enums: TypeNamesByKind): readonly MemberSpec[] {
+  const enumFields = Object.entries(enums).flatMap(([name, type]) => (type === null ? [] : { name, type }));
+  return [
+    { name: 'count', type: 'Boolean', description: 'True to order by the number of rows.' },
+    ...enumFields,
+    { name: 'direction', type: 'OrderDirection! = ASC' },
+    { name: 'thenBy', type: orderInput, description: 'Orders the groups that have equal values.' },
+  ];
+}
+
+/** Converts the specification of a type into its definition, its resolvers, and the scalars that it needs. */
+function buildAddition(
+  typeName: string,
+  spec: Omit<TypeSpec, 'suffix'>,
+  { names }: FeatureContext,
+): SchemaAddition {
+  const scalars = spec.members.map(({ type }) => type).filter((type) => typeof type === 'object');
+  const definitions = printLines(spec.members, printMember);
   return {
-    // A project can have its own scalar of such a name.
-    types: items.flatMap(({ type }) => (typeof type === 'object' && !names.has(type.name) ? type : [])),
-    typeDefs: `${text(about)} ${keyword} ${name} { ${lines(items, (item) => `${text(item.about ?? null)} ${item.name}${typeOf(item)}`)} }`,
-    members: membersOf(items, ({ name: own, type: _type, about: _about, ...member }) => [
-      `${name}.${own}`,
+    // A project can already have its own scalar with the same name.
+    types: scalars.filter((scalar) => !names.has(scalar.name)),
+    typeDefs: `${printDescription(spec.description)} ${spec.keyword} ${typeName} { ${definitions} }`,
+    members: membersOf(spec.members, ({ name, type: _type, description: _description, ...member }) => [
+      `${typeName}.${name}`,
       member,
     ]),
   };
 }
 
-const fieldValueOf = (field: SpaceField): Item => ({
+function printMember({ name, type, description }: MemberSpec): string {
+  const annotation = type === undefined ? '' : `: ${String(type)}`;
+  return `${printDescription(description ?? null)} ${name}${annotation}`;
+}
+
+const buildFieldEnumValue = (field: SpaceField): MemberSpec => ({
   name: orderNameOf(field),
   requires: privatePermissionsOf([field]),
-  ...historyOf(field, orderNameOf),
+  ...buildFieldDeprecation(field, orderNameOf),
 });
 
-const keyValueOf = ({ name, field, period }: NamedKey): Item => ({
+const buildKeyEnumValue = ({ name, field, period }: NamedKey): MemberSpec => ({
   name,
   requires: privatePermissionsOf([field]),
-  ...historyOf(field, (each) => nameKey({ field: each, period }).name),
+  ...buildFieldDeprecation(field, (former) => nameKey({ field: former, period }).name),
 });
 
-/** A row that has only this value, which is then shown like that of any row. */
-const rowWith = ({ index }: SpaceField, value: unknown): Row =>
-  new Row(Object.assign([], { [index]: value }));
+/** Wraps a value in a row that has only this field, so that the conversions for rows can be reused. */
+function wrapInRow(field: SpaceField, value: unknown): Row {
+  const values: unknown[] = [];
+  values[field.index] = value;
+  return new Row(values);
+}
 
-const show = (field: SpaceField, value: unknown): unknown =>
-  value == null ? null : outputOf(rowWith(field, value), field);
+const toOutputValue = (field: SpaceField, value: unknown): unknown =>
+  value == null ? null : outputOf(wrapInRow(field, value), field);
 
-const periodTypes: Readonly<Record<Period, Pick<Item, 'type' | 'about'>>> = {
-  day: { type: GraphQLString, about: 'Such as "2026-01-31".' },
-  month: { type: GraphQLString, about: 'Such as "2026-01".' },
+const periodTypes: Readonly<Record<Period, Pick<MemberSpec, 'type' | 'description'>>> = {
+  day: { type: GraphQLString, description: 'Such as "2026-01-31".' },
+  month: { type: GraphQLString, description: 'Such as "2026-01".' },
   year: { type: GraphQLInt },
 };
 
-/** A reference also has its row. */
-function keyFieldsOf(key: NamedKey, { spaces }: Api): readonly Item[] {
-  const { field, period, graphqlName: name } = key;
-  const valueIn = ({ group, grouping }: ShownGroup): unknown => {
-    // Null would look like the group of the rows without a value.
-    if (!grouping.by.includes(key))
-      throw new BadInputError('by', `must have ${key.name}, because the operation selects it`);
-    const value = group.by[grouping.by.indexOf(key)] ?? null;
-    if (value !== null && typeof value === 'object') throw new InvalidStoredValueError(field);
-    return value;
+/** Returns the value that the rows of a group share for a key, or null for the group of the rows without a value. */
+function readKeyValue(key: NamedKey, { group, grouping }: GroupSource): unknown {
+  const position = grouping.by.indexOf(key);
+  // Returning null here would look like the group of the rows without a value.
+  if (position === -1)
+    throw new BadInputError('by', `must have ${key.name}, because the operation selects it`);
+
+  const value = group.by[position] ?? null;
+  // The database sends `{}` for a stored value that does not fit its field.
+  if (value !== null && typeof value === 'object') throw new InvalidStoredValueError(key.field);
+  return value;
+}
+
+/** Builds the field for the value of a key. A reference gets a second field, for the row that it refers to. */
+function buildKeyFields(key: NamedKey, { spaces }: FeatureContext): readonly MemberSpec[] {
+  const { field, period } = key;
+  const common = {
+    name: key.graphqlName,
+    requires: privatePermissionsOf([field]),
+    ...buildFieldDeprecation(field, (former) => nameKey({ field: former, period }).graphqlName),
   };
-  const requires = privatePermissionsOf([field]);
-  const common = { requires, ...historyOf(field, (each) => nameKey({ field: each, period }).graphqlName) };
+
   if (period !== null) {
-    const resolve = (shown: ShownGroup) =>
-      valueIn(shown) === null ? null : formatPeriod(Number(valueIn(shown)), period);
-    return [{ name, ...periodTypes[period], ...common, resolve }];
+    const resolve = (source: GroupSource) => {
+      const value = readKeyValue(key, source);
+      return value === null ? null : formatPeriod(Number(value), period);
+    };
+    return [{ ...common, ...periodTypes[period], resolve }];
   }
-  const own: Item = {
-    name,
-    type: fieldTypeOf(field).scalar,
+
+  const valueField: MemberSpec = {
     ...common,
-    resolve: (shown: ShownGroup) => show(field, valueIn(shown)),
+    type: fieldTypeOf(field).scalar,
+    resolve: (source: GroupSource) => toOutputValue(field, readKeyValue(key, source)),
   };
-  if (field.references === null) return [own];
-  const target = findSpace(field.references, spaces);
-  const resolve = (shown: ShownGroup, _args: unknown, context: RecordContext, info: GraphQLResolveInfo) =>
-    valueIn(shown) === null
-      ? null
-      : context.store.read(
-          rowById(target, Row.idPart(rowWith(field, valueIn(shown)), field), rootModeOf(context, info)),
-        );
-  const related = historyOf(field, (each) => relationNameOf(each.graphqlName.endsWith('Id') ? each : field));
-  return [
-    own,
-    {
-      name: relationNameOf(field),
-      type: target.names.type,
-      requires: [readOf(target.name), ...requires],
-      ...related,
-      resolve,
+  if (field.references === null) return [valueField];
+  return [valueField, buildRelatedRowField(key, findSpace(field.references, spaces))];
+}
+
+/** Builds a field such as `department` for the key `departmentId`. */
+function buildRelatedRowField(key: NamedKey, target: Space): MemberSpec {
+  const { field } = key;
+  // A renamed field had a relation only if its former name ends in `Id`.
+  const nameFormerRelation = (former: SpaceField) =>
+    relationNameOf(former.graphqlName.endsWith('Id') ? former : field);
+  return {
+    name: relationNameOf(field),
+    type: target.names.type,
+    requires: [readOf(target.name), ...privatePermissionsOf([field])],
+    ...buildFieldDeprecation(field, nameFormerRelation),
+    resolve(source: GroupSource, _args: unknown, context: RecordContext, info: GraphQLResolveInfo) {
+      const value = readKeyValue(key, source);
+      if (value === null) return null;
+      const id = Row.idPart(wrapInRow(field, value), field);
+      return context.store.read(rowById(target, id, getRootReadMode(context, info)));
     },
-  ];
+  };
 }
 
 const isInt = (field: SpaceField): boolean => fieldTypeOf(field).scalar === GraphQLInt;
 
-/** A sum can exceed the type of its field. */
-const sumScalarOf = (field: SpaceField): GraphQLLeafType =>
-  isFloat(field.type) ? GraphQLFloat : isInt(field) ? bigIntScalar : decimalScalar;
+/** Returns a scalar that is wide enough for a sum, which can exceed the type of its field. */
+function chooseSumScalar(field: SpaceField): GraphQLLeafType {
+  if (isFloat(field.type)) return GraphQLFloat;
+  return isInt(field) ? bigIntScalar : decimalScalar;
+}
 
-const averageScalarOf = (field: SpaceField): GraphQLLeafType =>
+const chooseAverageScalar = (field: SpaceField): GraphQLLeafType =>
   isFloat(field.type) || isInt(field) ? GraphQLFloat : decimalScalar;
 
-function sumOutOfRange({ graphqlName }: SpaceField): GraphQLError {
+function createSumOverflowError({ graphqlName }: SpaceField): GraphQLError {
   const message = `The sum of ${graphqlName} exceeds the range of a Float, so it has neither a total nor an average: filter out the largest values`;
   return new GraphQLError(message, {
     extensions: { code: 'LIMIT_EXCEEDED', limit: 'floatSum', max: Number.MAX_VALUE },
   });
 }
 
-const totalsOf = (
-  fields: readonly SpaceField[],
-  scalarOf: (field: SpaceField) => GraphQLLeafType,
-): readonly Item[] =>
-  fields.map((field) => ({
-    name: field.graphqlName,
-    type: scalarOf(field),
-    requires: privatePermissionsOf([field]),
-    ...historyOf(field),
-    resolve({ group, grouping, kind }: ShownTotals) {
-      const value = group[kind][grouping[kind === 'average' ? 'sum' : kind].indexOf(field)];
-      if (kind === 'min' || kind === 'max') return show(field, value);
-      if (typeof value === 'number' && !Number.isFinite(value)) throw sumOutOfRange(field);
-      return value;
-    },
-  }));
+/** Builds a field such as `salary` in `sum { salary }`. */
+const buildTotalField = (field: SpaceField, scalar: GraphQLLeafType): MemberSpec => ({
+  name: field.graphqlName,
+  type: scalar,
+  requires: privatePermissionsOf([field]),
+  ...buildFieldDeprecation(field),
+  resolve({ group, grouping, kind }: TotalsSource) {
+    // Averages are computed for the same fields as sums.
+    const requestedFields = kind === 'average' ? grouping.sum : grouping[kind];
+    const value = group[kind][requestedFields.indexOf(field)];
+    if (kind === 'min' || kind === 'max') return toOutputValue(field, value);
+    if (typeof value === 'number' && !Number.isFinite(value)) throw createSumOverflowError(field);
+    return value;
+  },
+});

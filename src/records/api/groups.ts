@@ -18,11 +18,11 @@ import {
   type TotalKind,
 } from '../query/grouping.js';
 import { offsetsOf, utc } from '../values/periods.js';
-import type { Feature } from './feature.js';
-import { defineGroupTypes, type ShownGroup } from './group-types.js';
+import type { FieldCost, SpaceFeature } from './feature.js';
+import { defineGroupTypes, type GroupSource } from './group-types.js';
 import { countCost } from './lists.js';
-import type { Page } from './page.js';
-import { fieldsInside } from './selections.js';
+import type { RowConnection } from './page.js';
+import { collectSubfieldNodes } from './selections.js';
 
 interface GroupsArgs {
   readonly by?: readonly string[] | null;
@@ -32,87 +32,116 @@ interface GroupsArgs {
   readonly offset?: number | null;
 }
 
-/** Five years by day. */
-const maxShownGroups = 2_000;
+/** The most groups in one result: enough for five years by day. */
+const maxReturnedGroups = 2_000;
 
-/** `EmployeeConnection.groups`. */
-export const groups: Feature = (space, api) => {
+/**
+ * Adds the field `groups` to a connection such as `EmployeeConnection`. The field aggregates rows like GROUP BY in
+ * SQL.
+ */
+export const groupsFeature: SpaceFeature = (space, api) => {
   const connection = `${space.names.type}Connection`;
   const field = api.names.allocate('groups', { needs: (name) => [`${connection}.${name}`] });
   const keys = groupKeysOf(space);
-  const { additions, group, key, order } = defineGroupTypes(space, keys, api);
+  const { additions, groupType, keyEnum, orderInput } = defineGroupTypes(space, keys, api);
+
+  const byArgument = `"Up to ${maxGroupKeys} values that the rows of a group have in common. Without any, there is one group of all rows." by: [${keyEnum}!]`;
+  const timeZoneArgument =
+    '"For the days, months and years of times: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String';
   const hasTimes = keys.some(({ period }) => period === 'day');
   const typeDefs = `
 extend type ${connection} {
   "Counts and totals of the items that match the filter, on all pages. Computed after the page is read."
   ${field}(
-    ${key === null ? '' : `"Up to ${maxGroupKeys} values that the rows of a group have in common. Without any, there is one group of all rows." by: [${key}!]`}
-    ${hasTimes ? '"For the days, months and years of times: a name such as Europe/Berlin, or an offset such as +05:30. The default is UTC." timeZone: String' : ''}
+    ${keyEnum === null ? '' : byArgument}
+    ${hasTimes ? timeZoneArgument : ''}
     "The default, also for equal values, is by the values of \`by\`, ascending."
-    orderBy: ${order}
-    "Number of groups: 1 to ${maxShownGroups}. The default is all, which fails if they are more."
+    orderBy: ${orderInput}
+    "Number of groups: 1 to ${maxReturnedGroups}. The default is all, which fails if they are more."
     first: Int
     "Number of groups to skip."
     offset: Int
-  ): [${group}!]!
+  ): [${groupType}!]!
 }`;
-  const cost = { work: countCost, items: { by: ['first'], max: maxShownGroups, otherwise: maxShownGroups } };
-  const resolve = (page: Page, args: GroupsArgs, _context: unknown, info: GraphQLResolveInfo) =>
+
+  const cost: FieldCost = {
+    work: countCost,
+    items: { by: ['first'], max: maxReturnedGroups, otherwise: maxReturnedGroups },
+  };
+  const resolve = (page: RowConnection, args: GroupsArgs, _context: unknown, info: GraphQLResolveInfo) =>
     readGroups(page, args, { space, keys, info });
   return [...additions, { typeDefs, members: { [`${connection}.${field}`]: { cost, resolve } } }];
 };
 
-interface Scope {
+interface GroupsScope {
   readonly space: Space;
+  /** All values by which the rows can be grouped: fields, and the days, months and years of time fields. */
   readonly keys: readonly NamedKey[];
   readonly info: GraphQLResolveInfo;
 }
 
-async function readGroups(page: Page, args: GroupsArgs, scope: Scope): Promise<readonly ShownGroup[]> {
-  const limit = args.first ?? maxShownGroups;
-  if (limit < 1 || limit > maxShownGroups)
-    throw new BadInputError('first', `must be from 1 to ${maxShownGroups}`);
+/** Validates the arguments, reads all groups, and returns the requested range in the requested order. */
+async function readGroups(
+  page: RowConnection,
+  args: GroupsArgs,
+  scope: GroupsScope,
+): Promise<readonly GroupSource[]> {
+  const limit = args.first ?? maxReturnedGroups;
+  if (limit < 1 || limit > maxReturnedGroups)
+    throw new BadInputError('first', `must be from 1 to ${maxReturnedGroups}`);
   const offset = args.offset ?? 0;
   if (offset < 0) throw new BadInputError('offset', 'must be 0 or more');
+
   const by = parseGroupKeys(args.by ?? [], scope.keys);
   const order = parseGroupOrder(scope.space, args.orderBy, by);
-  const offsets = await offsetsOf(args.timeZone?.trim() ?? 'UTC');
-  if (offsets === null)
+  const zoneOffsets = await offsetsOf(args.timeZone?.trim() ?? 'UTC');
+  if (zoneOffsets === null)
     throw new BadInputError(
       'timeZone',
       'must be a name such as "Europe/Berlin", or an offset such as "+05:30"',
     );
+
+  const groupsByPeriod = by.some(({ period }) => period !== null);
   const grouping: Grouping = {
     by,
-    sum: neededFields(['sum', 'average'], order, scope),
-    min: neededFields(['min'], order, scope),
-    max: neededFields(['max'], order, scope),
-    offsets: by.some(({ period }) => period !== null) ? offsets : utc,
+    sum: listAggregatedFields(['sum', 'average'], order, scope),
+    min: listAggregatedFields(['min'], order, scope),
+    max: listAggregatedFields(['max'], order, scope),
+    offsets: groupsByPeriod ? zoneOffsets : utc,
   };
-  const all = await page.readGroups(grouping);
-  // A part of the groups would look like all of them.
-  if (args.first == null && all.length > offset + limit) {
-    const extensions = { code: 'LIMIT_EXCEEDED', limit: 'groups', max: limit, actual: all.length };
-    const message = `A list may have ${limit} groups at most; this one has ${all.length}: give first and offset, or narrow the filter`;
-    throw new GraphQLError(message, { extensions });
-  }
-  const shown = firstGroups(all, { order, grouping, limit: offset + limit }).slice(offset);
-  return shown.map((group) => ({ group, grouping }));
+  const allGroups = await page.readGroups(grouping);
+
+  // A client that gave no `first` would mistake a truncated list for all groups.
+  if (args.first == null && allGroups.length > offset + limit)
+    throw createTooManyGroupsError(limit, allGroups.length);
+  const leadingGroups = firstGroups(allGroups, { order, grouping, limit: offset + limit });
+  return leadingGroups.slice(offset).map((group) => ({ group, grouping }));
 }
 
-/** Those that the operation selects or orders by: one scan computes all of them. */
-function neededFields(
+function createTooManyGroupsError(max: number, actual: number): GraphQLError {
+  const message = `A list may have ${max} groups at most; this one has ${actual}: give first and offset, or narrow the filter`;
+  return new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit: 'groups', max, actual } });
+}
+
+/**
+ * Returns the fields for which the query selects, or orders by, an aggregate of these kinds: `salary` for
+ * `sum { salary }`. The fields must be known in advance, because a single scan computes all aggregates.
+ */
+function listAggregatedFields(
   kinds: readonly [TotalKind, ...TotalKind[]],
   order: readonly GroupOrderStep[],
-  { space, info }: Scope,
+  { space, info }: GroupsScope,
 ): readonly SpaceField[] {
-  const isKind = (name: string) => kinds.some((kind) => kind === name);
-  const totals = fieldsInside(info.fieldNodes, info.fragments).filter(({ name }) => isKind(name.value));
-  const names = new Set(fieldsInside(totals, info.fragments).map(({ name }) => name.value));
-  return totalFieldsOf(space, kinds[0]).filter(
-    (field) =>
-      names.has(field.graphqlName) ||
-      names.has(formerOf(field).graphqlName) ||
-      order.some((step) => isKind(step.kind) && 'field' in step && step.field === field),
-  );
+  const isWantedKind = (name: string) => kinds.some((kind) => kind === name);
+  const groupSelections = collectSubfieldNodes(info.fieldNodes, info.fragments);
+  const aggregateSelections = groupSelections.filter(({ name }) => isWantedKind(name.value));
+  const fieldSelections = collectSubfieldNodes(aggregateSelections, info.fragments);
+  const selectedNames = new Set(fieldSelections.map(({ name }) => name.value));
+
+  // A renamed field can also be selected by its former name.
+  const isSelected = (field: SpaceField) =>
+    selectedNames.has(field.graphqlName) || selectedNames.has(formerOf(field).graphqlName);
+  const isOrderedBy = (field: SpaceField) =>
+    order.some((step) => isWantedKind(step.kind) && 'field' in step && step.field === field);
+  return totalFieldsOf(space, kinds[0]).filter((field) => isSelected(field) || isOrderedBy(field));
 }

@@ -8,8 +8,8 @@ import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from '../query/cursor.js';
 import type { HistoryCursor } from '../query/history.js';
 import type { PastChange } from '../store/changes/history.js';
-import { changeKindOf } from './changes.js';
-import type { Feature } from './feature.js';
+import { defineChangeKind } from './changes.js';
+import type { Items, SpaceFeature } from './feature.js';
 import { countCost } from './lists.js';
 
 interface HistoryArgs {
@@ -21,21 +21,53 @@ interface HistoryArgs {
   readonly after?: string | null;
 }
 
-const pageSize = { otherwise: 20, max: 200 };
+const defaultPageSize = 20;
+const maxPageSize = 200;
 
-const historyNameOf = ({ names }: Space): string => `${names.one}History`;
+const nameHistoryQuery = ({ names }: Space): string => `${names.one}History`;
 
-/** `employeeHistory`. */
-export const history: Feature = (space, { names }) => {
+/** Adds a query such as `employeeHistory`, which pages through the change log of a space (a Tarantool table). */
+export const historyFeature: SpaceFeature = (space, { names }) => {
+  const wantedName = nameHistoryQuery(space);
+  const queryName = names.allocate(wantedName, { needs: (name) => [`Query.${name}`] });
+  const pageType = names.allocate(`${space.names.type}History`);
+  const entryType = names.allocate(`${space.names.type}HistoryEntry`);
+  const { kindType, shared } = defineChangeKind(names);
+  const pageSize: Items = { by: ['first'], otherwise: defaultPageSize, max: maxPageSize };
+
+  return {
+    shared,
+    typeDefs: printTypeDefs(space, { queryName, pageType, entryType, kindType }),
+    members: {
+      [`Query.${queryName}`]: {
+        wantedName,
+        requires: [readOf(space.name), historyPermission],
+        cost: { work: countCost, itemsOf: { nodes: pageSize } },
+        notLive: `subscribe to ${space.names.changed}`,
+        resolve: (_source, args: HistoryArgs, context: RecordContext) =>
+          readHistoryPage(space, args, context),
+      },
+      [`${entryType}.before`]: { resolve: ({ previous }: PastChange) => previous },
+      [`${entryType}.after`]: { resolve: ({ row }: PastChange) => row },
+      [`${entryType}.subject`]: { resolve: ({ author }: PastChange) => author?.subject },
+      [`${entryType}.operation`]: { resolve: ({ author }: PastChange) => author?.operation },
+    },
+  };
+};
+
+interface HistoryNames {
+  readonly queryName: string;
+  readonly pageType: string;
+  readonly entryType: string;
+  readonly kindType: string;
+}
+
+function printTypeDefs(space: Space, { queryName, pageType, entryType, kindType }: HistoryNames): string {
   const { type, one } = space.names;
-  const wantedName = historyNameOf(space);
-  const field = names.allocate(wantedName, { needs: (name) => [`Query.${name}`] });
-  const [page, entry] = [names.allocate(`${type}History`), names.allocate(`${type}HistoryEntry`)];
-  const { kind, shared } = changeKindOf(names);
-  const typeDefs = `
+  return `
 "A past change of one ${one}. Relations of its rows are those of today."
-type ${entry} {
-  kind: ${kind}!
+type ${entryType} {
+  kind: ${kindType}!
   at: DateTime!
   id: ID!
   "Null for ADDED. Do not select its \`id\` with a normalized cache, nor that of \`after\`."
@@ -50,9 +82,9 @@ type ${entry} {
   transaction: String!
 }
 
-type ${page} {
+type ${pageType} {
   "The newest first."
-  nodes: [${entry}!]!
+  nodes: [${entryType}!]!
   "Pass it as \`after\` for older changes, also if this page is not full. Null at the end."
   nextCursor: String
   "The log has all changes after this time."
@@ -61,35 +93,18 @@ type ${page} {
 
 extend type Query {
   "The changes of one ${one}, or of all. Requires the permission ${historyPermission}."
-  ${field}(id: ID, since: DateTime, until: DateTime, subject: String, first: Int, after: String): ${page}!
+  ${queryName}(id: ID, since: DateTime, until: DateTime, subject: String, first: Int, after: String): ${pageType}!
 }`;
-  return {
-    shared,
-    typeDefs,
-    members: {
-      [`Query.${field}`]: {
-        wantedName,
-        requires: [readOf(space.name), historyPermission],
-        cost: { work: countCost, itemsOf: { nodes: { by: ['first'], ...pageSize } } },
-        notLive: `subscribe to ${space.names.changed}`,
-        resolve: (_source, args: HistoryArgs, context: RecordContext) => readPage(space, args, context),
-      },
-      [`${entry}.before`]: { resolve: ({ previous }: PastChange) => previous },
-      [`${entry}.after`]: { resolve: ({ row }: PastChange) => row },
-      [`${entry}.subject`]: { resolve: ({ author }: PastChange) => author?.subject },
-      [`${entry}.operation`]: { resolve: ({ author }: PastChange) => author?.operation },
-    },
-  };
-};
+}
 
-async function readPage(
+async function readHistoryPage(
   space: Space,
   { id, since, until, subject, first, after }: HistoryArgs,
   { store }: RecordContext,
 ) {
-  const limit = first ?? pageSize.otherwise;
-  if (limit < 1 || limit > pageSize.max)
-    throw new BadInputError('first', `must be from 1 to ${pageSize.max}`);
+  const limit = first ?? defaultPageSize;
+  if (limit < 1 || limit > maxPageSize) throw new BadInputError('first', `must be from 1 to ${maxPageSize}`);
+
   const filter = {
     id: id == null ? undefined : parseId(space, id, 'id'),
     since: since ?? undefined,
@@ -101,14 +116,25 @@ async function readPage(
     limit,
     after: after == null ? null : decodeCursor(space, after),
   });
-  return { nodes: changes, nextCursor: next && encodeList([space.name, [...next]]), reachesBackTo: reach.at };
+  const nextCursor = next === null ? null : encodeCursor(space, next);
+  return { nodes: changes, nextCursor, reachesBackTo: reach.at };
 }
 
-const cursorFields = z.tuple([z.string(), z.array(z.tuple([z.string(), z.int().min(0).max(1e13)]))]);
+/** The largest number of a log entry that is accepted in a client's cursor. */
+const maxEntryNumber = 1e13;
+/** The name of a shard, and the number of the log entry below which reading continues on that shard. */
+const shardPositionSchema = z.tuple([z.string(), z.int().min(0).max(maxEntryNumber)]);
+/** The content of a cursor: the name of the space, and the positions of the shards. */
+const cursorSchema = z.tuple([z.string(), z.array(shardPositionSchema)]);
 
+const encodeCursor = (space: Space, positions: HistoryCursor): string =>
+  encodeList([space.name, [...positions]]);
+
+/** @throws BadInputError if the cursor is malformed, or belongs to another space */
 function decodeCursor(space: Space, cursor: string): HistoryCursor {
-  const [name, positions = []] = cursorFields.safeParse(decodeList(cursor)).data ?? [];
-  if (!isNameOfSpace(name, space))
-    throw new BadInputError('after', `must be a nextCursor of ${historyNameOf(space)}`);
+  const parsed = cursorSchema.safeParse(decodeList(cursor));
+  const [spaceName, positions] = parsed.data ?? [];
+  if (!isNameOfSpace(spaceName, space))
+    throw new BadInputError('after', `must be a nextCursor of ${nameHistoryQuery(space)}`);
   return new Map(positions);
 }

@@ -2,12 +2,12 @@ import type { RecordContext } from '../context.js';
 import { readOf } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import { filterCostOf } from '../query/filter-cost.js';
-import { callCost, type Feature, type FieldCost, type Items } from './feature.js';
+import { callCost, type SpaceFeature, type FieldCost, type Items } from './feature.js';
 import { defaultPageSize, maxPageSize, parsePageRequest, readPage, type PageArgs } from './page.js';
-import { startReading, type ReadArgs } from './read-options.js';
-import { text, weaknessesOf } from './sdl.js';
+import { recordRootReadMode, type ReadArgs } from './read-options.js';
+import { printDescription, listReadCaveats } from './sdl.js';
 
-// Counting takes several calls, until all rows in the range of the filter are scanned.
+/** The cost of a count toward the limit of an operation. Counting takes several calls, until all candidate rows are scanned. */
 export const countCost = 100;
 
 const pageInfo = /* GraphQL */ `
@@ -21,8 +21,11 @@ const pageInfo = /* GraphQL */ `
   }
 `;
 
-/** `employees(first, after, filter, orderBy)`, and its connection. */
-export const lists: Feature = (space, { spaces }) => {
+/**
+ * Adds the paginated query of a space (a Tarantool table), such as `employees(first, after, filter, orderBy)`, and its
+ * Relay connection types.
+ */
+export const listsFeature: SpaceFeature = (space, { spaces }) => {
   const { many, type } = space.names;
   return {
     shared: { pageInfo },
@@ -47,20 +50,18 @@ type ${type}Edge {
 }
 
 extend type Query {
-  ${text(`Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`, ...weaknessesOf(space))}
-  ${many}(read: ReadOptions, ${pageArguments(type)}): ${type}Connection!
+  ${printDescription(`Returns a page of ${many}. Adding or removing other rows does not make the next page skip or repeat items.`, ...listReadCaveats(space))}
+  ${many}(read: ReadOptions, ${printPageArguments(type)}): ${type}Connection!
 }`,
     members: {
       [`Query.${many}`]: {
         requires: [readOf(space.name)],
-        cost: listCostOf(space, spaces),
-        resolve: (_source, args: PageArgs & ReadArgs, context: RecordContext, info) =>
-          readPage(
-            parsePageRequest(space, args, context),
-            context.store,
-            startReading(args, context, info),
-            info,
-          ),
+        cost: buildListCost(space, spaces),
+        resolve(_source, args: PageArgs & ReadArgs, context: RecordContext, info) {
+          const request = parsePageRequest(space, args, context);
+          const mode = recordRootReadMode(args, context, info);
+          return readPage(request, context.store, mode, info);
+        },
       },
       [`${type}Connection.totalCount`]: { cost: { work: countCost } },
       'PageInfo.hasNextPage': { cost: { work: callCost } },
@@ -69,16 +70,20 @@ extend type Query {
   };
 };
 
-const page: Items = { by: ['first', 'last'], max: maxPageSize, otherwise: defaultPageSize };
+const pageSize: Items = { by: ['first', 'last'], max: maxPageSize, otherwise: defaultPageSize };
 
-/** Lists of relations share calls, but each takes its own work on the node. */
-export const listCostOf = (space: Space, spaces: readonly Space[]): FieldCost => ({
+/**
+ * Returns the cost of a paginated field. The lists of a relation share database calls, but each list is charged as a
+ * call, because the database does separate work for each.
+ */
+export const buildListCost = (space: Space, spaces: readonly Space[]): FieldCost => ({
   work: callCost,
-  filter: (given) => filterCostOf(given, space, spaces),
-  itemsOf: { nodes: page, edges: page },
+  filter: (filter) => filterCostOf(filter, space, spaces),
+  itemsOf: { nodes: pageSize, edges: pageSize },
 });
 
-export const pageArguments = (type: string): string => `
+/** Prints the argument definitions of a paginated field whose rows have this GraphQL type. */
+export const printPageArguments = (type: string): string => `
   "Number of items from the start: 1 to 200. The default is 20."
   first: Int
   "Returns only items after this cursor."

@@ -1,8 +1,11 @@
 import { liveDirective } from '../../base/operation-kind.js';
 import type { SchemaFeature } from './feature.js';
 
-/** `subscription { live }` and `query @live`. graphql/live executes both. */
-export const live: SchemaFeature = ({ names }) => {
+/**
+ * Adds the two forms of a live query to the schema: `subscription { live { … } }` and `query @live { … }`. The code in
+ * graphql/live executes both, so the resolver only supplies an empty root for the nested query.
+ */
+export const liveFeature: SchemaFeature = ({ names }) => {
   const field = names.allocate('live', { needs: (name) => [`Subscription.${name}`] });
   return {
     typeDefs: `

@@ -9,59 +9,76 @@ import { leaderMode } from '../query/read-mode.js';
 import { rowById } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
 import { membersOf, type SchemaFeature } from './feature.js';
-import { lines } from './sdl.js';
+import { printLines } from './sdl.js';
 
-/** `Node`, `nodeId` and `node`, for Relay: https://graphql.org/learn/global-object-identification/ */
-export const nodes: SchemaFeature = ({ spaces, names }) => {
-  const types = spaces.map((space) => space.names.type);
-  const type = names.allocate('Node');
-  const query = names.allocate('node', { needs: (name) => [`Query.${name}`] });
-  const field = names.allocate('nodeId', { needs: (name) => types.map((each) => `${each}.${name}`) });
-  const definition = `"Identifies the row among those of all types. Pass it to \`${query}\`." ${field}: ID!`;
-  const readRow = createRowReader(spaces, `Query.${query}`);
+/** Splits a global id such as `Employee:42` into the type name and the id of the row. */
+const globalIdPattern = /^(\w+):(.*)$/s;
+
+/**
+ * Adds the interface `Node`, the field `nodeId` and the query `node`, with which Relay can fetch a row of any space
+ * (a Tarantool table): https://graphql.org/learn/global-object-identification/
+ */
+export const relayNodeFeature: SchemaFeature = ({ spaces, names }) => {
+  const rowTypes = spaces.map((space) => space.names.type);
+  const interfaceName = names.allocate('Node');
+  const queryName = names.allocate('node', { needs: (name) => [`Query.${name}`] });
+  const idField = names.allocate('nodeId', { needs: (name) => rowTypes.map((type) => `${type}.${name}`) });
+
+  const idDefinition = `"Identifies the row among those of all types. Pass it to \`${queryName}\`." ${idField}: ID!`;
+  const idResolvers = membersOf(rowTypes, (type) => [
+    `${type}.${idField}`,
+    { resolve: ({ id }: Row) => `${type}:${id}` },
+  ]);
+  const readRow = createAnyRowReader(spaces, `Query.${queryName}`);
+
   return {
     typeDefs: `
 "A row of any space."
-interface ${type} { ${definition} }
-${lines(types, (each) => `extend type ${each} implements ${type} { ${definition} }`)}
+interface ${interfaceName} { ${idDefinition} }
+${printLines(rowTypes, (type) => `extend type ${type} implements ${interfaceName} { ${idDefinition} }`)}
 extend type Query {
-  "Returns the row with this \`${field}\`, or null. Requires the permission to read its space."
-  ${query}(${field}: ID!): ${type}
+  "Returns the row with this \`${idField}\`, or null. Requires the permission to read its space."
+  ${queryName}(${idField}: ID!): ${interfaceName}
 }`,
     members: {
-      ...membersOf(types, (each) => [`${each}.${field}`, { resolve: ({ id }: Row) => `${each}:${id}` }]),
-      [`Query.${query}`]: {
+      ...idResolvers,
+      [`Query.${queryName}`]: {
         requires: [],
         resolve(_source, args: Readonly<Record<string, string>>, context: RecordContext) {
-          const [, typeName, id] = /^(\w+):(.*)$/s.exec(args[field] ?? '') ?? [];
-          const row = readRow({ typeName, id, path: field }, context);
-          if (row === null) throw new BadInputError(field, `must be the ${field} of a row`);
-          return row;
+          const [, typeName, id] = globalIdPattern.exec(args[idField] ?? '') ?? [];
+          const pendingRow = readRow({ typeName, id, path: idField }, context);
+          if (pendingRow === null) throw new BadInputError(idField, `must be the ${idField} of a row`);
+          return pendingRow;
         },
       },
     },
   };
 };
 
-interface Reference {
+/** The type and id of a row as a client has sent them, not validated yet. */
+interface TypedRowId {
   readonly typeName: unknown;
   readonly id: string | undefined;
-  /** Of the id in the arguments. */
+  /** The path of the id in the arguments, for error messages. */
   readonly path: string;
 }
 
 /**
- * For fields that return rows of any type: the type is known only now, so its permission is checked here, before the read.
- * The reader returns null if no space has the type. It throws BadInputError, and FORBIDDEN.
+ * Creates the reader for a field that returns rows of any type. `coordinate` names that field, such as `Query.node`.
+ * The type is known only during execution, so the reader itself checks the permission, and throws FORBIDDEN.
+ *
+ * The reader returns null at once for an unknown type or a missing id, and throws BadInputError for a malformed id.
+ * Otherwise it returns a promise, which resolves to null if the row does not exist.
  */
-export function createRowReader(
+export function createAnyRowReader(
   spaces: readonly Space[],
   coordinate: string,
-): (reference: Reference, context: RecordContext) => Promise<MaskedRow | null> | null {
-  const byType = new Map<unknown, Space>(spaces.map((space) => [space.names.type, space]));
+): (reference: TypedRowId, context: RecordContext) => Promise<MaskedRow | null> | null {
+  const spacesByType = new Map<unknown, Space>(spaces.map((space) => [space.names.type, space]));
   return ({ typeName, id, path }, { identity, store }) => {
-    const space = byType.get(typeName);
+    const space = spacesByType.get(typeName);
     if (space === undefined || id === undefined) return null;
+
     const permission = readOf(space.name);
     if (!identity.permissions.has(permission)) {
       const extensions = { code: 'FORBIDDEN', coordinate, permission };

@@ -1,8 +1,8 @@
 import { privatePermissionsOf } from '../model/permissions.js';
 import { orderNameOf } from '../model/space.js';
 import { conditionOf, maxOrderFields, ordersOf, type Order } from '../query/order.js';
-import { historyOf, membersOf, type Feature } from './feature.js';
-import { lines, text } from './sdl.js';
+import { buildFieldDeprecation, membersOf, type Member, type SpaceFeature } from './feature.js';
+import { printLines, printDescription } from './sdl.js';
 
 const direction = /* GraphQL */ `
   enum OrderDirection {
@@ -13,10 +13,13 @@ const direction = /* GraphQL */ `
   }
 `;
 
-/** `EmployeeOrder`. An order needs the permissions of all its fields: cursors contain their values. */
-export const orders: Feature = (space) => {
+/**
+ * Adds the input for sorting the rows of a space (a Tarantool table), such as `EmployeeOrder`, and the enum of its
+ * sortable fields. One enum value can have several variants, because several indexes can sort by the same field.
+ */
+export const ordersFeature: SpaceFeature = (space) => {
   const { type } = space.names;
-  const all = [...ordersOf(space)];
+  const variantsByName = [...ordersOf(space)];
   return {
     shared: { direction },
     typeDefs: `
@@ -29,23 +32,30 @@ input ${type}Order {
 
 "The field to order by. Strings are compared by their collation, or by their UTF-8 bytes. Equal values are ordered by id. Null is the smallest value."
 enum ${type}OrderField {
-  ${lines(all, ([name, variants]) => `${describeOrder(variants)} ${name}`)}
+  ${printLines(variantsByName, ([name, variants]) => `${describeOrder(variants)} ${name}`)}
 }`,
-    members: membersOf(all, ([name, variants]) => [
+    members: membersOf(variantsByName, ([name, variants]) => [
       `${type}OrderField.${name}`,
-      {
-        requires: privatePermissionsOf(variants.flatMap(({ parts }) => parts)),
-        ...(name !== 'ID' && variants[0] && historyOf(variants[0].field, orderNameOf)),
-      },
+      buildOrderMetadata(name, variants),
     ]),
   };
 };
 
+/** Returns the permissions and the deprecation of an enum value. */
+function buildOrderMetadata(name: string, variants: readonly Order[]): Member {
+  // Cursors contain the values of all fields of an order, so the client must be allowed to see all these fields.
+  const requires = privatePermissionsOf(variants.flatMap(({ parts }) => parts));
+  const [firstVariant] = variants;
+  if (name === 'ID' || firstVariant === undefined) return { requires };
+  return { requires, ...buildFieldDeprecation(firstVariant.field, orderNameOf) };
+}
+
+/** Prints the description of an enum value: the filter that its indexes need, and how they break ties. */
 function describeOrder(variants: readonly Order[]): string {
-  const condition = conditionOf(variants);
-  const hasFollowing = variants.some(({ following }) => following !== null && following.length > 0);
-  return text(
-    condition && `Needs a filter with ${condition}.`,
-    hasFollowing ? 'Equal values are first ordered by the next fields of the index.' : null,
+  const requiredFilter = conditionOf(variants);
+  const hasTieBreakers = variants.some(({ following }) => following !== null && following.length > 0);
+  return printDescription(
+    requiredFilter === null ? null : `Needs a filter with ${requiredFilter}.`,
+    hasTieBreakers ? 'Equal values are first ordered by the next fields of the index.' : null,
   );
 }

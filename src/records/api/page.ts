@@ -16,6 +16,8 @@ import type { Store } from '../store/store.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { selectsPage } from './selections.js';
 
+/* Relay-style pagination for the rows of a space (a Tarantool table): parses the arguments, and reads one page. */
+
 export const defaultPageSize = 20;
 // 200 rows are about 20 kB of JSON, and take a node less than a millisecond.
 export const maxPageSize = 200;
@@ -34,6 +36,7 @@ export interface PageArgs {
 /** The validated arguments of a list. `after` and `before` refer to the order of the list. */
 export interface PageRequest {
   readonly space: Space;
+  /** The order and the filter for which the cursors of this list are valid. */
   readonly scope: CursorScope;
   readonly filter: RowFilter;
   readonly descending: boolean;
@@ -46,25 +49,34 @@ export interface PageRequest {
 }
 
 interface PageOptions {
-  /** Those that filters can lead to. */
+  /** The spaces that a filter can reach through relations. */
   readonly spaces?: readonly Space[];
-  /** The rule of the caller can complete the filter that an order needs. */
+  /**
+   * Supplies the caller's row-level rule. Some orders need an equality condition, which the rule can provide in place of
+   * the filter.
+   */
   readonly store?: Pick<Store, 'ruleOf'>;
   /** Restricts the list to the rows that refer to one row. */
-  readonly refersTo?: Reference | null;
+  readonly refersTo?: ParentReference | null;
 }
 
-/** @throws BadInputError */
+/** Validates the arguments of a list, and decodes its cursors. @throws BadInputError */
 export function parsePageRequest(space: Space, args: PageArgs, options: PageOptions = {}): PageRequest {
   const { spaces, store, refersTo = null } = options;
   const { first, last, after, before, orderBy } = args;
   if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
-  const given = parseFilter(space, args.filter, spaces);
-  const filter = refersTo === null ? given : withEqual(given, refersTo.field, refersTo.id);
+
+  const clientFilter = parseFilter(space, args.filter, spaces);
+  let filter = clientFilter;
+  let cursorFilter = clientFilter;
+  if (refersTo !== null) {
+    filter = withEqual(clientFilter, refersTo.field, refersTo.id);
+    // The client's conditions on the reference match either all rows of a relation or no row, so cursors ignore them.
+    cursorFilter = { ...clientFilter, [refersTo.field.name]: { eq: refersTo.id } };
+  }
+
   const order = parseOrder(space, orderBy, filter, store?.ruleOf(space));
-  // Conditions on the reference match all rows of a relation or none, so cursors do not depend on them.
-  const listed = refersTo === null ? given : { ...given, [refersTo.field.name]: { eq: refersTo.id } };
-  const scope = new LazyScope(order, listed);
+  const scope = new LazyCursorScope(order, cursorFilter);
   return {
     space,
     scope,
@@ -78,13 +90,14 @@ export function parsePageRequest(space: Space, args: PageArgs, options: PageOpti
   };
 }
 
-interface Reference {
+/** A reference field, and the id of the parent row that the field must contain. */
+interface ParentReference {
   readonly field: SpaceField;
   readonly id: StoredValue;
 }
 
 /** Computes the fingerprint on first use: most requests neither send nor select a cursor. */
-class LazyScope implements CursorScope {
+class LazyCursorScope implements CursorScope {
   readonly order: Order;
   readonly #filter: RowFilter;
   #fingerprint: string | null = null;
@@ -108,21 +121,26 @@ function parsePageSize(size: number, field: 'first' | 'last'): number {
 function parseOffset(args: PageArgs): number {
   if (args.offset == null || args.offset === 0) return 0;
   if (args.offset < 0) throw new BadInputError('offset', 'must be 0 or more');
-  const other = (['after', 'last', 'before'] as const).find((name) => args[name] != null);
-  if (other !== undefined) throw new BadInputError('offset', `must not be given together with ${other}`);
+  const conflicting = (['after', 'last', 'before'] as const).find((name) => args[name] != null);
+  if (conflicting !== undefined)
+    throw new BadInputError('offset', `must not be given together with ${conflicting}`);
   return args.offset;
 }
 
-const unread: Results<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
+const skippedPage: Results<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
 
-/** Reads a page, unless `info` selects nothing of it, and one more row to learn whether another follows. Rejects like the store. */
+/**
+ * Reads a page, plus one row that shows whether another page follows. Skips the read if `info` selects only counts and
+ * aggregates. Rejects with the errors of `store.read`.
+ */
 export async function readPage(
   request: PageRequest,
   store: Readable<MaskedRow>,
   mode: ReadMode,
   info?: GraphQLResolveInfo,
-): Promise<Page> {
+): Promise<RowConnection> {
   const { space, filter, scope, from, size, offset } = request;
+  // A page from the end is read in reverse, and RowConnection restores the order.
   const isForwards = from === 'start';
   const read: Read<'page'> = {
     kind: 'page',
@@ -130,21 +148,19 @@ export async function readPage(
     filter,
     mode,
     order: scope.order,
-    descending: request.descending === isForwards,
+    descending: isForwards ? request.descending : !request.descending,
     after: isForwards ? request.after : request.before,
     before: isForwards ? request.before : request.after,
     limit: size + 1,
     ...(offset > 0 && { offset }),
   };
-  return new Page({
-    request,
-    store,
-    read,
-    result: info === undefined || selectsPage(info) ? await store.read(read) : unread,
-  });
+
+  const needsRows = info === undefined || selectsPage(info);
+  const result = needsRows ? await store.read(read) : skippedPage;
+  return new RowConnection({ request, store, read, result });
 }
 
-interface PageParts {
+interface ConnectionParts {
   readonly request: PageRequest;
   readonly store: Readable<MaskedRow>;
   readonly read: Read<'page'>;
@@ -152,13 +168,14 @@ interface PageParts {
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
-export class Page {
+export class RowConnection {
   readonly nodes: readonly MaskedRow[];
   readonly answeredBy: string | null;
-  readonly #parts: PageParts;
+  readonly #parts: ConnectionParts;
 
-  constructor(parts: PageParts) {
-    const [{ size, from }, { rows, answeredBy }] = [parts.request, parts.result];
+  constructor(parts: ConnectionParts) {
+    const { size, from } = parts.request;
+    const { rows, answeredBy } = parts.result;
     const nodes = rows.length > size ? rows.slice(0, size) : rows;
     this.nodes = from === 'start' ? nodes : nodes.toReversed();
     this.answeredBy = answeredBy;
@@ -166,25 +183,32 @@ export class Page {
   }
 
   edges(): readonly { readonly node: MaskedRow; readonly cursor: string }[] {
-    return this.nodes.map((node) => ({ node, cursor: this.#cursorOf(node) }));
+    return this.nodes.map((node) => ({ node, cursor: this.#encodeRowCursor(node) }));
   }
 
   get pageInfo() {
-    const [head, tail] = [this.nodes[0], this.nodes.at(-1)];
+    const firstRow = this.nodes[0];
+    const lastRow = this.nodes.at(-1);
     const { request, result } = this.#parts;
     const hasMore = async (): Promise<boolean> => result.rows.length > request.size;
     const hasEarlier = () => this.#hasEarlierRows();
     return {
-      startCursor: head === undefined ? null : this.#cursorOf(head),
-      endCursor: tail === undefined ? null : this.#cursorOf(tail),
+      startCursor: firstRow === undefined ? null : this.#encodeRowCursor(firstRow),
+      endCursor: lastRow === undefined ? null : this.#encodeRowCursor(lastRow),
       hasNextPage: request.from === 'start' ? hasMore : hasEarlier,
       hasPreviousPage: request.from === 'start' ? hasEarlier : hasMore,
     };
   }
 
+  /**
+   * Returns the cursor from which a subscription gets all changes after this page, or null if the log position is
+   * unknown.
+   */
   changesCursor(): string | null | Promise<string | null> {
-    const [{ space }, { position }] = [this.#parts.request, this.#parts.result];
+    const { space } = this.#parts.request;
+    const { position } = this.#parts.result;
     if (typeof position !== 'function') return position && encodeChangesCursor(space, position);
+    // With shards, finding the log positions can cost another read.
     return position().then((positions) => positions && encodeChangesCursor(space, positions));
   }
 
@@ -193,24 +217,30 @@ export class Page {
     return this.#parts.store.read({ kind: 'count', space, filter, mode });
   }
 
-  /** Of all rows that match the filter. */
+  /** Aggregates all rows that match the filter, on all pages. */
   readGroups(grouping: Grouping): Promise<Results['groups']> {
     const { space, filter, mode } = this.#parts.read;
     return this.#parts.store.read({ kind: 'groups', space, filter, mode, grouping });
   }
 
-  #cursorOf(row: MaskedRow): string {
+  #encodeRowCursor(row: MaskedRow): string {
     const { scope } = this.#parts.request;
-    return encodeCursor(formatKey(keyOf(row, scope.order)), scope);
+    const sortKey = keyOf(row, scope.order);
+    return encodeCursor(formatKey(sortKey), scope);
   }
 
-  // Against the direction of the read. Needs another one, because the row of the cursor may have been removed. For an empty page, the scan starts at the opposite cursor.
+  /**
+   * True if rows precede this page in the direction in which it was read. Having a cursor does not prove that, because
+   * the cursor's row may have been removed, so this takes another read.
+   */
   async #hasEarlierRows(): Promise<boolean> {
     const { store, read, result } = this.#parts;
     if (read.offset !== undefined) return result.rows.length > 0 || (await this.totalCount()) > 0;
     if (read.after === null) return false;
-    const [edge] = result.rows;
-    const after = edge === undefined ? read.before : keyOf(edge, read.order);
+
+    // Looks for one row in the opposite direction. If the page is empty, the scan starts at the far end of its range.
+    const [firstReadRow] = result.rows;
+    const after = firstReadRow === undefined ? read.before : keyOf(firstReadRow, read.order);
     try {
       const { rows } = await store.read({
         ...read,
@@ -221,7 +251,8 @@ export class Page {
       });
       return rows.length > 0;
     } catch (error) {
-      // A hash index cannot be read backwards, or the next match is too far away. There was a row when the cursor was made.
+      // A hash index cannot be read backwards, or the next match is too far away.
+      // True is the best guess, because an earlier row existed when the cursor was made.
       if (error instanceof NotAvailableError || error instanceof FilterTooExpensiveError) return true;
       throw error;
     }

@@ -2,13 +2,16 @@ import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
 import { leaderMode, parseReadMode, type ReadMode, type ReadOptions } from '../query/read-mode.js';
 
-/* The argument `read` of a root field, which also applies to the relations below it. */
+/*
+ * The argument `read` of a root query field selects the database node and the consistency of a read. The parsed value,
+ * the read mode, also applies to the relations below that field.
+ */
 
 export interface ReadArgs {
   readonly read?: ReadOptions | null;
 }
 
-export const readOptions = /* GraphQL */ `
+export const readOptionsTypeDefs = /* GraphQL */ `
   "Which node serves a read, and how fresh it must be."
   enum Consistency {
     """
@@ -41,7 +44,7 @@ export const readOptions = /* GraphQL */ `
 `;
 
 /** Parses the read mode of a root field, and stores it for the relations below that field. */
-export function startReading(
+export function recordRootReadMode(
   { read }: ReadArgs,
   { readModes }: RecordContext,
   info: GraphQLResolveInfo,
@@ -51,8 +54,11 @@ export function startReading(
   return mode;
 }
 
-/** The read mode of the root field. Relations below a mutation are read from the leader. */
-export function rootModeOf({ readModes }: RecordContext, { path }: GraphQLResolveInfo): ReadMode {
+/**
+ * Returns the read mode of the root field above the current field. The default, also below a mutation, is to read from
+ * the leader.
+ */
+export function getRootReadMode({ readModes }: RecordContext, { path }: GraphQLResolveInfo): ReadMode {
   let root = path;
   while (root.prev !== undefined) root = root.prev;
   return readModes.get(root.key) ?? leaderMode;

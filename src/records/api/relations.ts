@@ -5,67 +5,91 @@ import { Row } from '../model/row.js';
 import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
 import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
 import { rowById } from '../query/read.js';
-import { historyOf, historyOfSpace, membersOf, type Feature, type Member } from './feature.js';
-import { listCostOf, pageArguments } from './lists.js';
+import {
+  buildFieldDeprecation,
+  buildSpaceDeprecation,
+  membersOf,
+  type SpaceFeature,
+  type Member,
+} from './feature.js';
+import { buildListCost, printPageArguments } from './lists.js';
 import { parsePageRequest, readPage, type PageArgs } from './page.js';
-import { rootModeOf } from './read-options.js';
-import { whereShown } from './rows.js';
-import { lines } from './sdl.js';
+import { getRootReadMode } from './read-options.js';
+import { guardWithReadRule } from './rows.js';
+import { printLines } from './sdl.js';
 
-/** References in both directions: `Employee.department` and `Department.employees`. The store combines their reads. */
-export const relations: Feature = (space, { spaces }) => {
-  const { one, type } = space.names;
-  const keys = filterKeysOf(space).filter((key) => key.kind === 'relation');
-  const define = ({ name, space: otherName, field, isList }: RelationKey): string => {
-    const other = findSpace(otherName, spaces);
-    return isList
-      ? `"The rows that refer to this ${one}. Uses the read options of the root field." ${name}(${pageArguments(other.names.type)}): ${other.names.type}Connection @semanticNonNull`
-      : `${name}: ${other.names.type}${alwaysHasTarget(space, field, other) ? ' @semanticNonNull' : ''}`;
-  };
+/**
+ * Adds the fields that follow a reference between spaces (Tarantool tables) in both directions: to the target row, as in
+ * `Employee.department`, and back to the list of referring rows, as in `Department.employees`. The store batches the reads.
+ */
+export const relationsFeature: SpaceFeature = (space, { spaces }) => {
+  const { type } = space.names;
+  const relations = filterKeysOf(space).filter((key) => key.kind === 'relation');
+  const definitions = printLines(relations, (relation) => printRelation(space, relation, spaces));
+
   return {
-    typeDefs: keys.length === 0 ? '' : `extend type ${type} { ${lines(keys, define)} }`,
-    members: membersOf(keys, (key) => [
-      `${type}.${key.name}`,
-      { ...(key.isList ? listOf : targetOf)(space, key, spaces), ...historyOfRelation(key, spaces) },
-    ]),
+    typeDefs: relations.length === 0 ? '' : `extend type ${type} { ${definitions} }`,
+    members: membersOf(relations, (relation) => {
+      const member = relation.isList
+        ? buildListMember(space, relation, spaces)
+        : buildTargetMember(space, relation, spaces);
+      return [`${type}.${relation.name}`, { ...member, ...buildRelationDeprecation(relation, spaces) }];
+    }),
   };
 };
 
-export function historyOfRelation(key: RelationKey, spaces: readonly Space[]): Member {
-  return {
-    ...historyOf(key.field, () => formerRelationName(key)),
-    ...(key.isList && historyOfSpace(findSpace(key.space, spaces))),
-  };
+function printRelation(space: Space, relation: RelationKey, spaces: readonly Space[]): string {
+  const relatedSpace = findSpace(relation.space, spaces);
+  const relatedType = relatedSpace.names.type;
+  if (relation.isList) {
+    const description = `"The rows that refer to this ${space.names.one}. Uses the read options of the root field."`;
+    return `${description} ${relation.name}(${printPageArguments(relatedType)}): ${relatedType}Connection @semanticNonNull`;
+  }
+
+  const directive = alwaysHasTarget(space, relation.field, relatedSpace) ? ' @semanticNonNull' : '';
+  return `${relation.name}: ${relatedType}${directive}`;
 }
 
-export const relationPermissionsOf = ({ space, field }: RelationKey): readonly string[] => [
+/** Returns the former name and the deprecation that a relation inherits from its reference field, or a list from its space. */
+export function buildRelationDeprecation(relation: RelationKey, spaces: readonly Space[]): Member {
+  const fromField = buildFieldDeprecation(relation.field, () => formerRelationName(relation));
+  if (!relation.isList) return fromField;
+  const fromSpace = buildSpaceDeprecation(findSpace(relation.space, spaces));
+  return { ...fromField, ...fromSpace };
+}
+
+/** Returns the permissions to list or filter by a relation: to read the related space, and the reference field in all rows. */
+export const listRelationPermissions = ({ space, field }: RelationKey): readonly string[] => [
   readOf(space),
   ...privatePermissionsOf([field]),
 ];
 
-function targetOf(space: Space, { space: name, field }: RelationKey, spaces: readonly Space[]): Member {
-  const target = findSpace(name, spaces);
-  return {
-    requires: [readOf(name), ...selectPermissionsOf(field)],
-    ...whereShown(space, field, (row: Row, _args, context: RecordContext, info) => {
-      const id = Row.idPart(row, field);
-      return id === null ? null : context.store.read(rowById(target, id, rootModeOf(context, info)));
-    }),
-  };
+/** Builds the resolver and permissions of a field such as `Employee.department`. */
+function buildTargetMember(
+  space: Space,
+  { space: targetName, field }: RelationKey,
+  spaces: readonly Space[],
+): Member {
+  const target = findSpace(targetName, spaces);
+  const resolver = guardWithReadRule(space, field, (row, _args, context, info) => {
+    const id = Row.idPart(row, field);
+    if (id === null) return null;
+    return context.store.read(rowById(target, id, getRootReadMode(context, info)));
+  });
+  return { requires: [readOf(targetName), ...selectPermissionsOf(field)], ...resolver };
 }
 
-function listOf({ key }: Space, relation: RelationKey, spaces: readonly Space[]): Member {
-  const [source, { field }] = [findSpace(relation.space, spaces), relation];
+/** Builds the resolver, permissions and cost of a field such as `Department.employees`. */
+function buildListMember(space: Space, relation: RelationKey, spaces: readonly Space[]): Member {
+  const referringSpace = findSpace(relation.space, spaces);
+  const [idField] = space.key;
   return {
-    requires: relationPermissionsOf(relation),
-    cost: listCostOf(source, spaces),
+    requires: listRelationPermissions(relation),
+    cost: buildListCost(referringSpace, spaces),
     resolve(row: Row, args: PageArgs, context: RecordContext, info) {
-      const request = parsePageRequest(source, args, {
-        spaces,
-        store: context.store,
-        refersTo: { field, id: Row.idPart(row, key[0]) },
-      });
-      return readPage(request, context.store, rootModeOf(context, info), info);
+      const refersTo = { field: relation.field, id: Row.idPart(row, idField) };
+      const request = parsePageRequest(referringSpace, args, { spaces, store: context.store, refersTo });
+      return readPage(request, context.store, getRootReadMode(context, info), info);
     },
   };
 }

@@ -10,32 +10,37 @@ import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.
 import { rowById } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
 import { fieldTypeOf } from '../values/field-types.js';
-import { historyOf, membersOf, type Feature, type Member } from './feature.js';
-import { readOptions, rootModeOf, startReading, type ReadArgs } from './read-options.js';
-import { lines, text, typed, weaknessesOf } from './sdl.js';
+import { buildFieldDeprecation, membersOf, type SpaceFeature, type Member } from './feature.js';
+import { readOptionsTypeDefs, getRootReadMode, recordRootReadMode, type ReadArgs } from './read-options.js';
+import { printLines, printDescription, printNameAndType, listReadCaveats } from './sdl.js';
 
 export const semanticNonNull = /* GraphQL */ `
   "The field is null only if the response has an error for it. Unlike with \`!\`, its parent then stays."
   directive @semanticNonNull(levels: [Int!]! = [0]) on FIELD_DEFINITION
 `;
 
-/** The fields of `Employee`, and `employee(id)`. The type exists already, without fields: see model/row.ts. */
-export const rows: Feature = (space) => {
+/**
+ * Adds the fields of a row type such as `Employee`, and the query `employee(id)`, for a space (a Tarantool table). The
+ * type itself already exists, without fields: see model/row.ts.
+ */
+export const rowsFeature: SpaceFeature = (space) => {
   const { one, type } = space.names;
   const fields = space.fields.filter((field) => !isId(field));
-  const needsDirective = space.referrers.length > 0 || space.fields.some(({ values }) => values !== null);
+  const hasEnumField = space.fields.some(({ values }) => values !== null);
+  const needsDirective = space.referrers.length > 0 || hasEnumField;
+
   return {
-    shared: { readOptions, ...(needsDirective && { semanticNonNull }) },
+    shared: needsDirective ? { readOptionsTypeDefs, semanticNonNull } : { readOptionsTypeDefs },
     types: space.fields.map((field) => fieldTypeOf(field).scalar),
     typeDefs: `
 extend type ${type} {
-  ${text(space.fields.find(isId)?.description ?? describeId(space))}
+  ${printDescription(space.fields.find(isId)?.description ?? describeId(space))}
   id: ID!
-  ${lines(fields, outputField)}
+  ${printLines(fields, printOutputField)}
 }
 
 extend type Query {
-  ${text(`Returns the ${one} with this id, or null.`, ...weaknessesOf(space))}
+  ${printDescription(`Returns the ${one} with this id, or null.`, ...listReadCaveats(space))}
   ${one}(id: ID!, read: ReadOptions): ${type}
 }`,
     members: {
@@ -44,16 +49,17 @@ extend type Query {
         `${type}.${field.graphqlName}`,
         {
           requires: selectPermissionsOf(field),
-          ...whereShown(space, field, readerOf(field)),
-          ...historyOf(field),
+          ...guardWithReadRule(space, field, createFieldResolver(field)),
+          ...buildFieldDeprecation(field),
         },
       ]),
       [`Query.${one}`]: {
         requires: [readOf(space.name)],
-        resolve: (_source, args: ReadArgs & { id: string }, context: RecordContext, info) =>
-          context.store.read(
-            rowById(space, parseId(space, args.id, 'id'), startReading(args, context, info)),
-          ),
+        resolve(_source, args: ReadArgs & { id: string }, context: RecordContext, info) {
+          const id = parseId(space, args.id, 'id');
+          const mode = recordRootReadMode(args, context, info);
+          return context.store.read(rowById(space, id, mode));
+        },
       },
     },
   };
@@ -66,46 +72,69 @@ type RowResolver = (
   info: GraphQLResolveInfo,
 ) => unknown;
 
-/** Makes a member null, without an error, in the rows in which the rule of a field hides it. */
-export function whereShown(space: Space, field: SpaceField, resolve: RowResolver): Member {
-  const rule = space.rules.get(field.readRule ?? '');
+/**
+ * Wraps a resolver so that it returns null, without an error, for each row in which the field's row-level read rule
+ * hides the value from the caller. Each relation that the rule follows adds to the cost.
+ */
+export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowResolver): Member {
+  const rule = field.readRule === null ? undefined : space.rules.get(field.readRule);
   if (rule === undefined) return { resolve };
-  const resolveIfShown: RowResolver = (row, args, context, info) => {
-    const ifShown = (revealed: MaskedRow) =>
+
+  const guardedResolve: RowResolver = (row, args, context, info) => {
+    const resolveUnlessHidden = (revealed: MaskedRow) =>
       Row.hides(revealed, field) ? null : resolve(revealed, args, context, info);
-    const revealed = context.store.reveal(space, row, { fields: [field], mode: rootModeOf(context, info) });
-    return revealed instanceof Promise ? revealed.then(ifShown) : ifShown(revealed);
+    // Evaluates the rule for this row. The result is a promise only if the database must be asked.
+    const revealed = context.store.reveal(space, row, {
+      fields: [field],
+      mode: getRootReadMode(context, info),
+    });
+    return revealed instanceof Promise ? revealed.then(resolveUnlessHidden) : resolveUnlessHidden(revealed);
   };
   return {
-    resolve: resolveIfShown,
+    resolve: guardedResolve,
     cost: { work: partsOf(rule).filter(({ kind }) => kind === 'relation').length },
   };
 }
 
-/** With `read`, the execution needs no resolver call for each row. */
-function readerOf(field: SpaceField): (row: Row) => unknown {
+/**
+ * Returns the resolver of a stored field. If the value needs no conversion, the resolver also has the property `read`:
+ * a fast path that the executor calls with only the row, and that returns errors instead of throwing them.
+ */
+function createFieldResolver(field: SpaceField): (row: Row) => unknown {
   if (!isSentAsStored(field)) return (row) => outputOf(row, field);
   if (field.defaultsToNow) return (row) => Row.read(row, field) ?? outputOf(row, field);
+
   const readStored = Row.readerOf(field);
-  // A version in the history can be from before a change of the type. The node then sends `{}`. `read` must not throw.
   const read = (row: Row): unknown => {
     const value = readStored(row);
-    const isUnfit = typeof value === 'object' && value !== null && isDeepStrictEqual(value, {});
-    return isUnfit ? new InvalidStoredValueError(field) : value;
+    // A row from the history can predate a change of the field's type. The database then sends `{}` as the value.
+    const hasWrongType = typeof value === 'object' && value !== null && isDeepStrictEqual(value, {});
+    return hasWrongType ? new InvalidStoredValueError(field) : value;
   };
   return Object.assign(read, { read });
 }
 
-function outputField(field: SpaceField): string {
+function printOutputField(field: SpaceField): string {
   const { permission, description } = field;
-  // A value that does not fit must fail only its field.
-  const isNullable = field.isNullable || (field.isExisting && !field.isKey);
-  // So must one that an enum has dropped, or that only a newer gateway knows.
-  const nonNull = field.values === null ? '!' : ' @semanticNonNull';
+  const nullableField = printNameAndType(field);
   if (field.readRule !== null)
-    return `${text(description, 'Null in the rows in which a rule hides it.')} ${typed(field)}`;
-  if (permission === null) return `${text(description)} ${typed(field)}${isNullable ? '' : nonNull}`;
-  return `${text(description, `Requires the permission ${permission}. Without it, the field is null and the response has an error.`)} ${typed(field)}`;
+    return `${printDescription(description, 'Null in the rows in which a rule hides it.')} ${nullableField}`;
+  if (permission !== null) {
+    const note = `Requires the permission ${permission}. Without it, the field is null and the response has an error.`;
+    return `${printDescription(description, note)} ${nullableField}`;
+  }
+  return `${printDescription(description)} ${nullableField}${printNonNullMarker(field)}`;
+}
+
+/** Returns `!` only if the stored value is always valid, because an error in a non-null field also nulls its row. */
+function printNonNullMarker(field: SpaceField): string {
+  // Another program owns an existing space, and can store values that do not fit the declared type.
+  const canBeInvalid = field.isExisting && !field.isKey;
+  if (field.isNullable || canBeInvalid) return '';
+
+  // A row can have an enum value that was dropped, or that only a newer gateway knows.
+  const isEnum = field.values !== null;
+  return isEnum ? ' @semanticNonNull' : '!';
 }
 
 function describeId(space: Space): string {

@@ -1,21 +1,24 @@
 import type { Space, SpaceField } from '../model/space.js';
 import { fieldTypeOf } from '../values/field-types.js';
 
-/* Prints parts of the schema definition language. */
+/* Prints pieces of the GraphQL schema definition language (SDL). */
 
-export const typed = (field: SpaceField): string => `${field.graphqlName}: ${fieldTypeOf(field).scalar.name}`;
+/** Prints a field with its nullable type, such as `salary: Int`. */
+export const printNameAndType = (field: SpaceField): string =>
+  `${field.graphqlName}: ${fieldTypeOf(field).scalar.name}`;
 
-/** A GraphQL description; empty if all parts are null. */
-export function text(...parts: readonly (string | null)[]): string {
-  const given = parts.filter((part) => part !== null);
-  return given.length === 0 ? '' : JSON.stringify(given.join(' '));
+/** Joins sentences into a quoted description, skipping nulls. Returns an empty string if no sentence remains. */
+export function printDescription(...sentences: readonly (string | null)[]): string {
+  const remaining = sentences.filter((sentence) => sentence !== null);
+  return remaining.length === 0 ? '' : JSON.stringify(remaining.join(' '));
 }
 
-export const lines = <T>(items: readonly T[], define: (item: T) => string): string =>
-  items.map(define).join('\n  ');
+/** Prints each item on its own line. */
+export const printLines = <T>(items: readonly T[], printItem: (item: T) => string): string =>
+  items.map(printItem).join('\n  ');
 
-/** For the description of a query. */
-export const weaknessesOf = ({ isExisting, isSync }: Space): readonly (string | null)[] => [
+/** Returns the warnings for the description of a query that reads this space. A warning that does not apply is null. */
+export const listReadCaveats = ({ isExisting, isSync }: Space): readonly (string | null)[] => [
   isExisting
     ? 'Another program owns the space: a value that does not fit its type is null, with an error, and a reference can lead to no row. With a hash index as primary key, pages have no order, go only forwards, and are not stable under writes.'
     : null,

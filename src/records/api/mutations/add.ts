@@ -1,65 +1,69 @@
 import { fieldPermissionsOf, privatePermissionsOf } from '../../model/permissions.js';
 import { canBeGenerated, inputFieldsOf, isRequired, type Space, type SpaceField } from '../../model/space.js';
 import { parseNewRow, parseNewRows } from '../../query/inputs.js';
-import type { Feature } from '../feature.js';
-import { defineMutation, limitsOf, withFixedNames } from './mutation.js';
-import { lines, text, typed } from '../sdl.js';
+import type { SpaceFeature } from '../feature.js';
+import { defineMutation, describeInputLimits, withFixedNames, type MutationSpec } from './mutation.js';
+import { printLines, printDescription, printNameAndType } from '../sdl.js';
 
-/** `addEmployee` and `addEmployees`. */
-export const add: Feature = (space, api) => {
+/** Adds the mutations that insert rows into a space (a Tarantool table), such as `addEmployee` and `addEmployees`. */
+export const addRowFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
   const { one, many, type, types, code } = space.names;
-  return [
-    defineMutation(
-      space,
-      {
-        ...newRowsOf(space),
-        name: `add${type}`,
-        about: {
-          field: `Adds one ${one}. Fails with ${code}_EXISTS if the id or a unique value is taken.`,
-          rows: `The new ${one}, as stored.`,
-        },
-        parse: (input) => [parseNewRow(space, input, 'input')],
-      },
-      withFixedNames(api),
-    ),
-    defineMutation(
-      space,
-      {
-        ...newRowsOf(space),
-        name: `add${types}`,
-        about: {
-          field: `Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken.`,
-          rows: `The new ${many}, as stored, in the order of the input.`,
-        },
-        items: { type: `New${type}Input`, about: '1 to 100 items. If one item fails, nothing is added.' },
-        parse: (input) => parseNewRows(space, input[many], `input.${many}`),
-      },
-      withFixedNames(api),
-    ),
-  ];
+
+  const single: MutationSpec = {
+    ...buildNewRowSpec(space),
+    name: `add${type}`,
+    descriptions: {
+      mutation: `Adds one ${one}. Fails with ${code}_EXISTS if the id or a unique value is taken.`,
+      rows: `The new ${one}, as stored.`,
+    },
+    parse: (input) => [parseNewRow(space, input, 'input')],
+  };
+  const bulk: MutationSpec = {
+    ...buildNewRowSpec(space),
+    name: `add${types}`,
+    descriptions: {
+      mutation: `Adds ${many} in one transaction. Fails with ${code}_EXISTS if an id or a unique value is taken.`,
+      rows: `The new ${many}, as stored, in the order of the input.`,
+    },
+    bulk: {
+      itemType: `New${type}Input`,
+      description: '1 to 100 items. If one item fails, nothing is added.',
+    },
+    parse: (input) => parseNewRows(space, input[many], `input.${many}`),
+  };
+  return [single, bulk].map((spec) => defineMutation(space, spec, withFixedNames(api)));
 };
 
-export const newRowsOf = (space: Space) => ({
+/** Returns the input fields and permissions that all mutations which take a new row have in common. */
+export const buildNewRowSpec = (space: Space) => ({
   kind: 'add' as const,
-  fields: lines(inputFieldsOf(space), (field) => newField(space, field)),
-  // The error `_EXISTS` reveals all fields of a unique key, also those that the input omits.
+  fields: printLines(inputFieldsOf(space), (field) => printNewRowField(space, field)),
+  // An error such as EMPLOYEE_EXISTS reveals the values of a whole unique key, even of fields that the input omits.
   requires: privatePermissionsOf(space.unique.flat()),
-  requiresFor: newValuePermissionsOf,
+  listFieldPermissions: listNewValuePermissions,
 });
 
-/** A refusal reveals that a unique value is taken. An existing space can have a unique index that is not declared. */
-export const newValuePermissionsOf = (field: SpaceField): readonly string[] =>
-  field.isUnique ? privatePermissionsOf([field]) : fieldPermissionsOf(field.isExisting ? [field] : []);
-
-export function newField(space: Space, field: SpaceField): string {
-  const description = canBeGenerated(space, field) ? generationOf(field) : limitsOf(field);
-  const preset = field.preset === null ? null : `The default is the claim \`${field.preset}\` of the token.`;
-  const now = field.defaultsToNow ? 'The default is now, by the clock of the leader.' : null;
-  return `${text(description, preset, now)} ${typed(field)}${isRequired(space, field) ? '!' : ''}`;
+/** Returns the permissions to give a value for a field. A rejected duplicate reveals that another row has the value. */
+export function listNewValuePermissions(field: SpaceField): readonly string[] {
+  if (field.isUnique) return privatePermissionsOf([field]);
+  // An existing space belongs to another program, and can have a unique index that is not declared.
+  if (field.isExisting) return fieldPermissionsOf([field]);
+  return [];
 }
 
-function generationOf({ isSerial, type }: SpaceField): string {
+/** Prints the definition of a field in the input of a new row. */
+export function printNewRowField(space: Space, field: SpaceField): string {
+  const description = printDescription(
+    canBeGenerated(space, field) ? describeGeneratedId(field) : describeInputLimits(field),
+    field.preset === null ? null : `The default is the claim \`${field.preset}\` of the token.`,
+    field.defaultsToNow ? 'The default is now, by the clock of the leader.' : null,
+  );
+  const nonNullMarker = isRequired(space, field) ? '!' : '';
+  return `${description} ${printNameAndType(field)}${nonNullMarker}`;
+}
+
+function describeGeneratedId({ isSerial, type }: SpaceField): string {
   if (isSerial) return 'An unused id from 1 to 9007199254740991. Generated if omitted.';
   return type === 'uuid' ? 'Generated if omitted.' : 'Can be omitted if the primary index has a sequence.';
 }

@@ -2,80 +2,130 @@ import { capitalize } from '../../model/names.js';
 import { inSomeRows, privatePermissionsOf } from '../../model/permissions.js';
 import { inputFieldsOf, relationNameOf, type Space } from '../../model/space.js';
 import { childrenOf, type Children } from '../../query/children.js';
-import { newField, newRowsOf, newValuePermissionsOf } from './add.js';
-import { historyOfSpace, membersOf, type Addition, type Api, type Feature } from '../feature.js';
-import { itemTypeOf, requirementsOf, valueMembersOf } from './mutation.js';
-import { removalOf } from './remove.js';
-import { lines } from '../sdl.js';
-import { canUpdate, updateOf } from './update.js';
+import { printNewRowField, buildNewRowSpec, listNewValuePermissions } from './add.js';
+import {
+  buildSpaceDeprecation,
+  membersOf,
+  type SchemaAddition,
+  type FeatureContext,
+  type Member,
+  type SpaceFeature,
+} from '../feature.js';
+import { allocateItemType, listMutationPermissions, buildInputMembers } from './mutation.js';
+import { buildRemoveSpec } from './remove.js';
+import { printLines } from '../sdl.js';
+import { hasUpdateMutation, buildUpdateSpec } from './update.js';
 
-/** An input needs a field. */
-const offeredBy = (space: Space, { spaces }: Api): readonly Children[] =>
-  childrenOf(space, spaces).filter((each) => each.space.hasMutations && inputFieldsOf(each.space).length > 1);
-
-/** `NewOrderItemOfOrderInput`, and with `many` `OrderItemsOfOrderInput`. */
-function typeOf({ space, field }: Children, { names }: Api, number: 'one' | 'many' = 'one'): string {
-  const { type, types } = space.names;
-  const name = `${number === 'one' ? `New${type}` : types}Of${capitalize(relationNameOf(field))}Input`;
-  return names.allocate(name, { meaning: `${number} ${space.name}.${field.name}` });
-}
-
-/** The input fields for the children of a space, such as `orderItems` in `addOrder` and `updateOrder`. */
-export const children: Feature = (space, api) => {
+/**
+ * Lets the mutations of a space (a Tarantool table) also write children, such as `orderItems` in `addOrder` and
+ * `updateOrder`. The children of a row are the rows that refer to it. A child list has a name, the space of the
+ * children, and the field by which they refer to their parent.
+ */
+export const childrenFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
   const { type } = space.names;
-  const updates = canUpdate(space) ? [`Update${type}Input`, itemTypeOf(space, 'update', api.names)] : [];
-  return offeredBy(space, api).flatMap((each) => [
-    ...defineNew(each, api),
-    ...[`Add${type}Input`, `New${type}Input`].map((input) => addNewTo(input, each, api)),
-    ...(updates.length > 0 ? [defineChanges(each, updates, api)] : []),
-  ]);
+  const addInputs = [`Add${type}Input`, `New${type}Input`];
+  const updateInputs = hasUpdateMutation(space)
+    ? [`Update${type}Input`, allocateItemType(space, 'update', api.names)]
+    : [];
+
+  const additions: SchemaAddition[] = [];
+  for (const childList of listWritableChildLists(space, api)) {
+    additions.push(...defineNewChildInput(childList, api));
+    for (const input of addInputs) additions.push(defineNewChildrenField(input, childList, api));
+    if (updateInputs.length > 0) additions.push(defineChildChanges(childList, updateInputs, api));
+  }
+  return additions;
 };
 
-const requirementsOfNew = ({ space, field }: Children): readonly string[] => [
-  ...requirementsOf(space, newRowsOf(space)),
-  ...newValuePermissionsOf(field),
+/** Returns the child lists that mutations accept. A child needs a field besides its reference, because an input type cannot be empty. */
+function listWritableChildLists(parent: Space, { spaces }: FeatureContext): readonly Children[] {
+  return childrenOf(parent, spaces).filter(
+    ({ space }) => space.hasMutations && inputFieldsOf(space).length > 1,
+  );
+}
+
+/** Returns a name such as `NewOrderItemOfOrderInput`. Calls with the same `meaning` get the same name. */
+function allocateNewChildType({ space, field }: Children, { names }: FeatureContext): string {
+  const name = `New${space.names.type}Of${capitalize(relationNameOf(field))}Input`;
+  return names.allocate(name, { meaning: `one ${space.name}.${field.name}` });
+}
+
+/** Returns a name such as `OrderItemsOfOrderInput`. */
+function allocateChangesType({ space, field }: Children, { names }: FeatureContext): string {
+  const name = `${space.names.types}Of${capitalize(relationNameOf(field))}Input`;
+  return names.allocate(name, { meaning: `many ${space.name}.${field.name}` });
+}
+
+/** Returns the permissions to add a child row, and to set its reference to the parent. */
+const listNewChildPermissions = ({ space, field }: Children): readonly string[] => [
+  ...listMutationPermissions(space, buildNewRowSpec(space)),
+  ...listNewValuePermissions(field),
   ...inSomeRows(field.writeRule),
 ];
 
-const addNewTo = (input: string, of: Children, api: Api): Addition => ({
-  typeDefs: `extend input ${input} { "Up to 100 are added with it, in the same transaction." ${of.name}: [${typeOf(of, api)}!] }`,
-  members: { [`${input}.${of.name}`]: { requires: requirementsOfNew(of), ...historyOfSpace(of.space) } },
-});
-
-function defineNew(of: Children, api: Api): readonly Addition[] {
-  const [{ space, field: reference }, input] = [of, typeOf(of, api)];
-  const fields = inputFieldsOf(space).filter((field) => field !== reference);
-  return [
-    {
-      typeDefs: `input ${input} { ${lines(fields, (field) => newField(space, field))} }`,
-      members: valueMembersOf(input, fields, newRowsOf(space)),
-    },
-    ...offeredBy(space, api).map((each) => addNewTo(input, each, api)),
-  ];
-}
-
-function defineChanges(of: Children, inputs: readonly string[], api: Api): Addition {
-  const [{ space, field, name }, type] = [of, typeOf(of, api, 'many')];
-  // The error for the child of another row reveals its reference.
-  const ofStored = privatePermissionsOf([field]);
-  const about = `Each list has up to 100 items. They are applied in the order remove, update, add. The ${space.names.many} of other rows count as missing.`;
+/** Extends the input of a new parent with a field that takes its new children. */
+function defineNewChildrenField(
+  parentInput: string,
+  childList: Children,
+  api: FeatureContext,
+): SchemaAddition {
+  const childInput = allocateNewChildType(childList, api);
+  const member = { requires: listNewChildPermissions(childList), ...buildSpaceDeprecation(childList.space) };
   return {
-    typeDefs: `
-"${about}"
-input ${type} {
-  add: [${typeOf(of, api)}!]
-  ${canUpdate(space) ? `update: [${itemTypeOf(space, 'update', api.names)}!]` : ''}
-  remove: [${itemTypeOf(space, 'remove', api.names)}!]
-}
-${lines(inputs, (input) => `extend input ${input} { "Changed in the same transaction." ${name}: ${type} }`)}`,
-    members: {
-      ...membersOf(inputs, (input) => [`${input}.${name}`, historyOfSpace(space)]),
-      [`${type}.add`]: { requires: requirementsOfNew(of) },
-      [`${type}.remove`]: { requires: [...requirementsOf(space, removalOf(space)), ...ofStored] },
-      ...(canUpdate(space) && {
-        [`${type}.update`]: { requires: [...requirementsOf(space, updateOf(space)), ...ofStored] },
-      }),
-    },
+    typeDefs: `extend input ${parentInput} { "Up to 100 are added with it, in the same transaction." ${childList.name}: [${childInput}!] }`,
+    members: { [`${parentInput}.${childList.name}`]: member },
   };
+}
+
+/** Defines the input of one new child: its fields without the reference to the parent, and its own children. */
+function defineNewChildInput(childList: Children, api: FeatureContext): readonly SchemaAddition[] {
+  const { space, field: reference } = childList;
+  const input = allocateNewChildType(childList, api);
+  const fields = inputFieldsOf(space).filter((field) => field !== reference);
+  const definition = {
+    typeDefs: `input ${input} { ${printLines(fields, (field) => printNewRowField(space, field))} }`,
+    members: buildInputMembers(input, fields, buildNewRowSpec(space)),
+  };
+
+  const grandchildFields = listWritableChildLists(space, api).map((grandchildren) =>
+    defineNewChildrenField(input, grandchildren, api),
+  );
+  return [definition, ...grandchildFields];
+}
+
+/** Defines the input `{ add, update, remove }` for the children of a stored row, and adds it to the parent's update inputs. */
+function defineChildChanges(
+  childList: Children,
+  parentInputs: readonly string[],
+  api: FeatureContext,
+): SchemaAddition {
+  const { space, field: reference, name } = childList;
+  const changesType = allocateChangesType(childList, api);
+  const newChildType = allocateNewChildType(childList, api);
+  const updateField = hasUpdateMutation(space)
+    ? `update: [${allocateItemType(space, 'update', api.names)}!]`
+    : '';
+  const typeDefs = `
+"Each list has up to 100 items. They are applied in the order remove, update, add. The ${space.names.many} of other rows count as missing."
+input ${changesType} {
+  add: [${newChildType}!]
+  ${updateField}
+  remove: [${allocateItemType(space, 'remove', api.names)}!]
+}
+${printLines(parentInputs, (input) => `extend input ${input} { "Changed in the same transaction." ${name}: ${changesType} }`)}`;
+
+  // Changing the child of another parent fails, which reveals something about the value of the child's reference.
+  const referencePermissions = privatePermissionsOf([reference]);
+  const removePermissions = listMutationPermissions(space, buildRemoveSpec(space));
+  const members: Record<string, Member> = {
+    ...membersOf(parentInputs, (input) => [`${input}.${name}`, buildSpaceDeprecation(space)]),
+    [`${changesType}.add`]: { requires: listNewChildPermissions(childList) },
+    [`${changesType}.remove`]: { requires: [...removePermissions, ...referencePermissions] },
+  };
+  if (hasUpdateMutation(space)) {
+    const updatePermissions = listMutationPermissions(space, buildUpdateSpec(space));
+    members[`${changesType}.update`] = { requires: [...updatePermissions, ...referencePermissions] };
+  }
+  return { typeDefs, members };
 }

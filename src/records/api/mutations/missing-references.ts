@@ -6,39 +6,52 @@ import type { GivenRow } from '../../query/children.js';
 import { leaderMode } from '../../query/read-mode.js';
 import { rowById } from '../../query/read.js';
 
-/** The client has its error already, and should not wait long for more. */
+/** The time limit for the lookups. The mutation has already failed, so the client should not wait long for more errors. */
 const timeLimitMs = 500;
 
+interface RowsToCheck {
+  /** The input rows of the failed mutation. */
+  readonly rows: readonly GivenRow[];
+  /** The input rows of the whole write, including earlier mutations in the same transaction. */
+  readonly allRows: readonly GivenRow[];
+}
+
 /**
- * No node gets a write with an invalid value, so none checks its references. Adds those of `rows` that lead nowhere to a
- * BadInputError. `all` has the rows of the whole write, which can add what they refer to. Never rejects.
+ * Returns a BadInputError that also lists the references to rows that do not exist, so that a form can show all
+ * problems at once. The database normally checks references, but it never gets a write with an invalid value.
+ * Returns any other error unchanged. Never rejects: a failed lookup is ignored.
  */
-export async function withMissingReferences(
+export async function addMissingReferenceErrors(
   thrown: unknown,
-  { rows, all }: { readonly rows: readonly GivenRow[]; readonly all: readonly GivenRow[] },
+  { rows, allRows }: RowsToCheck,
   { store, spaces }: RecordContext,
 ): Promise<unknown> {
   if (!(thrown instanceof BadInputError)) return thrown;
-  const source = store.withTimeLimit(timeLimitMs);
-  const added = new Set(
-    all.flatMap(({ kind, space }) => (kind === 'add' || kind === 'upsert' ? space.name : [])),
-  );
-  const check = async ({ input, path }: GivenRow, field: SpaceField): Promise<InputError[]> => {
-    const [given, place] = [input[field.graphqlName], `${path}.${field.graphqlName}`];
-    if (field.references === null || given == null || added.has(field.references)) return [];
-    const target = findSpace(field.references, spaces);
-    const row = await source.read(rowById(target, parseValue(given, field, place), leaderMode));
-    return row === null ? [{ field: place, code: 'NOT_FOUND', reason: 'does not exist' }] : [];
+
+  const limitedStore = store.withTimeLimit(timeLimitMs);
+  const newRows = allRows.filter(({ kind }) => kind === 'add' || kind === 'upsert');
+  const spacesWithNewRows = new Set(newRows.map(({ space }) => space.name));
+
+  const checkReference = async ({ input, path }: GivenRow, field: SpaceField): Promise<InputError[]> => {
+    const value = input[field.graphqlName];
+    if (field.references === null || value == null) return [];
+    // The write itself might add the row that the field refers to.
+    if (spacesWithNewRows.has(field.references)) return [];
+
+    const fieldPath = `${path}.${field.graphqlName}`;
+    const targetSpace = findSpace(field.references, spaces);
+    const id = parseValue(value, field, fieldPath);
+    const targetRow = await limitedStore.read(rowById(targetSpace, id, leaderMode));
+    return targetRow === null ? [{ field: fieldPath, code: 'NOT_FOUND', reason: 'does not exist' }] : [];
   };
-  const checks = rows.flatMap((row) =>
-    row.space.fields.filter(({ references }) => references !== null).map((field) => check(row, field)),
-  );
-  const missing = (await Promise.allSettled(checks)).flatMap((each) =>
-    each.status === 'fulfilled' ? each.value : [],
-  );
-  return new BadInputError(
-    thrown.field,
-    thrown.reason,
-    [...thrown.errors, ...missing].slice(0, maxInputErrors),
-  );
+
+  const checks = rows.flatMap((row) => {
+    const referenceFields = row.space.fields.filter(({ references }) => references !== null);
+    return referenceFields.map((field) => checkReference(row, field));
+  });
+  const results = await Promise.allSettled(checks);
+  const referenceErrors = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+
+  const allErrors = [...thrown.errors, ...referenceErrors].slice(0, maxInputErrors);
+  return new BadInputError(thrown.field, thrown.reason, allErrors);
 }

@@ -27,20 +27,24 @@ import { fieldTypeOf } from '../../values/field-types.js';
 import {
   callCost,
   fixed,
-  historyOf,
+  buildFieldDeprecation,
   membersOf,
-  type Addition,
-  type Api,
+  type SchemaAddition,
+  type FeatureContext,
   type Member,
   type Members,
   type PlannedMutation,
 } from '../feature.js';
-import { withMissingReferences } from './missing-references.js';
-import { text } from '../sdl.js';
+import { addMissingReferenceErrors } from './missing-references.js';
+import { printDescription } from '../sdl.js';
 
-/* What all mutations have in common. */
+/*
+ * Turns the specification of a generated mutation into its GraphQL types, permissions and resolver. A mutation writes
+ * to a space (a Tarantool table), and takes either one row or, as a bulk mutation, a list. A step is the write of one
+ * row. Children are rows that refer to a row and are nested in its input.
+ */
 
-const keyField = `
+const idempotencyKeyField = `
   """
   Makes retries safe: a mutation with the same key and arguments is applied once, and returns the same result. 1 to
   128 visible ASCII characters. Overrides the \`Idempotency-Key\` header and \`extensions.idempotencyKey\` of the
@@ -52,204 +56,292 @@ const bookmarkField = `
   "Pass it as \`read.bookmark\`, and a later read from a replica includes this mutation."
   bookmark: String!`;
 
-const asynchronous =
+const asynchronousNote =
   'The space is asynchronous: a failover can lose the acknowledged writes of other programs, and all rows if it is not replicated.';
-const oneShard = 'Fails with SEVERAL_SHARDS unless all of them are on one shard.';
+const oneShardNote = 'Fails with SEVERAL_SHARDS unless all of them are on one shard.';
 
-export const limitsOf = (field: SpaceField): string | null =>
+/** Returns a sentence about the limits of a field, for its description, or null if there is nothing to say. */
+export const describeInputLimits = (field: SpaceField): string | null =>
   fieldTypeOf(field).limits?.describe?.(field) ?? null;
 
 /** One call of a mutation. */
 export interface MutationCall {
   readonly idempotencyKey: string;
-  /** Rejects like `Store.write`. */
+  /** Applies the write under the idempotency key. Rejects with the errors of `Store.write`. */
   readonly apply: (write: Write) => Promise<MaskedWritten>;
 }
 
-/** Call it before anything else in a resolver, so that a retried operation gets the same keys. @throws BadInputError */
+/**
+ * Assigns a mutation its idempotency key. Call it before anything else in a resolver, so that a retried operation gets
+ * the same keys.
+ * @throws BadInputError if the client's key is invalid
+ */
 export function beginMutation(
-  { idempotencyKey: given }: { readonly idempotencyKey?: unknown },
+  args: { readonly idempotencyKey?: unknown },
   { idempotencyKeys, store }: RecordContext,
   { path, parentType, fieldName }: GraphQLResolveInfo,
 ): MutationCall {
-  const isArgument = parentType.getFields()[fieldName]?.args.some(({ name }) => name === 'idempotencyKey');
-  const own = typeof given === 'string' ? given : null;
-  const key = idempotencyKeys.next(own, path.key, isArgument ? 'idempotencyKey' : undefined);
+  // A custom mutation can take the key as an argument of its own. By default, errors point to `input.idempotencyKey`.
+  const field = parentType.getFields()[fieldName];
+  const hasKeyArgument = field?.args.some(({ name }) => name === 'idempotencyKey');
+  const errorPath = hasKeyArgument ? 'idempotencyKey' : undefined;
+
+  const clientKey = typeof args.idempotencyKey === 'string' ? args.idempotencyKey : null;
+  const key = idempotencyKeys.next(clientKey, path.key, errorPath);
   return {
     idempotencyKey: key,
     async apply(write) {
       const written = await store.write(write, key, fieldName);
+      // `rows` is null if the outcome stored under this key is the failure of a custom operation.
       if (written.rows !== null) idempotencyKeys.applied.add(path.key);
       return written;
     },
   };
 }
 
-/** A generated mutation. Its argument `input` and its payload have one row, or with `items` a list. */
-export interface Mutation {
-  /** Its rules narrow `write`. */
+/** The specification of a generated mutation. */
+export interface MutationSpec {
+  /** The kind of write, which also selects the row-level rules that apply in addition to the rule `write`. */
   readonly kind: StepKind;
-  /** Such as `addEmployee`. Its types are named after it. */
+  /** The name of the mutation, such as `addEmployee`. The input and payload types are named after the mutation. */
   readonly name: string;
   /** The descriptions of the mutation, of its input, and of the rows in its payload. */
-  readonly about: { readonly field: string; readonly input?: string; readonly rows: string };
-  /** The input fields of one row. */
+  readonly descriptions: { readonly mutation: string; readonly input?: string; readonly rows: string };
+  /** The definitions of the input fields of one row. */
   readonly fields: string;
-  /** The input fields that are about all rows. */
+  /** The definitions of input fields that apply to all rows. */
   readonly options?: string;
-  /** The name of their type, and the description of the list. */
-  readonly items?: { readonly type: string; readonly about: string };
-  /** Beside the permission to write the space. */
+  /** Set for a bulk mutation: the name of the input type of one row, and the description of the list. */
+  readonly bulk?: { readonly itemType: string; readonly description: string };
+  /** The permissions that are needed in addition to the permission to write the space. */
   readonly requires?: readonly string[];
-  /** For a new value of a field. */
-  readonly requiresFor?: (field: SpaceField) => readonly string[];
-  /** Without their children. @throws BadInputError */
+  /** Returns the permissions that are needed to give a value for a field. Absent if the mutation takes no values. */
+  readonly listFieldPermissions?: (field: SpaceField) => readonly string[];
+  /** Returns the steps for the top-level rows, without their children. @throws BadInputError */
   readonly parse: (input: Input, rows: readonly GivenRow[]) => readonly Step[];
 }
 
-/** The names of the mutations that version 0.4 has are fixed. */
-export const withFixedNames = ({ spaces }: Api): Api => ({ spaces, names: new Names([]) });
+/** Returns a context in which no name counts as taken. The mutations of version 0.4 use it, because their names must never change. */
+export const withFixedNames = ({ spaces }: FeatureContext): FeatureContext => ({
+  spaces,
+  names: new Names([]),
+});
 
-const allocateItem = (type: string, names: Names): string => names.allocate(type, { meaning: type });
+/** Allocates a type name in such a way that repeated calls return the same name. */
+const allocateSharedType = (type: string, names: Names): string => names.allocate(type, { meaning: type });
 
-/** The input of one row in `updateEmployees` or `removeEmployees`. */
-export const itemTypeOf = (space: Space, verb: 'update' | 'remove', names = new Names([])): string =>
-  allocateItem(`${capitalize(verb)}${space.names.types}Item`, names);
+const nameItemType = (space: Space, verb: 'update' | 'remove'): string =>
+  `${capitalize(verb)}${space.names.types}Item`;
 
-const listCost: Member = { cost: { items: fixed(maxSteps) } };
+/** Returns the name of the input type for one row of `updateEmployees` or `removeEmployees`. */
+export const allocateItemType = (space: Space, verb: 'update' | 'remove', names: Names): string =>
+  allocateSharedType(nameItemType(space, verb), names);
 
-const wasAddedOf = ({ names: { one, many } }: Space): string => avoiding('wasAdded', [one, many]);
+/** The cost of a list in the payload of a bulk mutation. */
+const bulkListCost: Member = { cost: { items: fixed(maxSteps) } };
 
-export function defineMutation(space: Space, mutation: Mutation, { spaces, names }: Api): Addition {
-  const { name: wantedName, about, fields, options = '', items } = mutation;
-  const name = names.allocate(wantedName, { needs: (each) => [`Mutation.${each}`] });
-  const [input = '', payload = ''] = ['Input', 'Payload'].map((suffix) =>
-    names.allocate(capitalize(wantedName) + suffix),
-  );
-  const item = items && allocateItem(items.type, names);
-  const notes = [items && space.shardingKey !== null ? oneShard : null, space.isSync ? null : asynchronous];
-  return {
-    typeDefs: `
-extend type Mutation { ${text(about.field, ...notes)} ${name}(input: ${input}!): ${payload} }
-${text(about.input ?? null)} input ${input} { ${options} ${items ? `${text(items.about)} ${space.names.many}: [${item}!]!` : fields} ${keyField} }
-${items ? `input ${item} { ${fields} }` : ''}
-type ${payload} { ${payloadFieldsOf(space, mutation)} ${bookmarkField} }`,
-    members: {
-      [`Mutation.${name}`]: { ...fieldOf(space, mutation, spaces), wantedName },
-      ...(items && { [`${payload}.${space.names.many}`]: listCost }),
-      ...(items && mutation.kind === 'upsert' && { [`${payload}.${wasAddedOf(space)}`]: listCost }),
-      ...valueMembersOf(
-        item ?? input,
-        (mutation.kind === 'update' ? changeableFieldsOf : inputFieldsOf)(space),
-        mutation,
-      ),
-    },
-  };
+/** Returns the name of the payload field that tells whether an upsert has added a row. */
+const nameWasAddedField = ({ names }: Space): string => avoiding('wasAdded', [names.one, names.many]);
+
+interface MutationNames {
+  readonly name: string;
+  readonly inputType: string;
+  readonly payloadType: string;
+  /** The input type with the fields of one row. It differs from `inputType` only in a bulk mutation. */
+  readonly rowInputType: string;
 }
 
-function payloadFieldsOf(space: Space, { kind, items, about }: Mutation): string {
-  const { one, many, type } = space.names;
-  const rows = `${text(about.rows)} ${items ? `${many}: [${type}!]!` : `${one}: ${type}!`}`;
-  if (kind !== 'upsert') return rows;
-  const [subject, flags] = items ? [`For each ${one}: true`, '[Boolean!]!'] : ['True', 'Boolean!'];
-  return `${rows} "${subject} if it is new, false if it was stored already." ${wasAddedOf(space)}: ${flags}`;
-}
-
-/** The permissions that a mutation needs. */
-export const requirementsOf = (
+/** Returns the type definitions, resolver, permissions and costs of a mutation. */
+export function defineMutation(
   space: Space,
-  { kind, requires = [] }: Pick<Mutation, 'kind' | 'requires'>,
-): readonly string[] => [
-  writeOf(space.name),
-  ...(['write', ...ruleKindsOf(kind)] as const).flatMap((rule) => inSomeRows(rulePathOf(space, rule))),
-  ...requires,
-];
+  spec: MutationSpec,
+  { spaces, names }: FeatureContext,
+): SchemaAddition {
+  const name = names.allocate(spec.name, { needs: (candidate) => [`Mutation.${candidate}`] });
+  const inputType = names.allocate(`${capitalize(spec.name)}Input`);
+  const payloadType = names.allocate(`${capitalize(spec.name)}Payload`);
+  const rowInputType = spec.bulk ? allocateSharedType(spec.bulk.itemType, names) : inputType;
 
-/** The members of an input type that has values for these fields. */
-export const valueMembersOf = (
-  input: string,
+  const valueFields = spec.kind === 'update' ? changeableFieldsOf(space) : inputFieldsOf(space);
+  const members: Record<string, Member> = {
+    [`Mutation.${name}`]: { ...buildMutationField(space, spec, spaces), wantedName: spec.name },
+    ...buildInputMembers(rowInputType, valueFields, spec),
+  };
+  if (spec.bulk) {
+    members[`${payloadType}.${space.names.many}`] = bulkListCost;
+    if (spec.kind === 'upsert') members[`${payloadType}.${nameWasAddedField(space)}`] = bulkListCost;
+  }
+
+  return { typeDefs: printTypeDefs(space, spec, { name, inputType, payloadType, rowInputType }), members };
+}
+
+function printTypeDefs(
+  space: Space,
+  spec: MutationSpec,
+  { name, inputType, payloadType, rowInputType }: MutationNames,
+): string {
+  const { descriptions, fields, options = '', bulk } = spec;
+  const description = printDescription(
+    descriptions.mutation,
+    bulk && space.shardingKey !== null ? oneShardNote : null,
+    space.isSync ? null : asynchronousNote,
+  );
+  const inputFields = bulk
+    ? `${printDescription(bulk.description)} ${space.names.many}: [${rowInputType}!]!`
+    : fields;
+  const itemDefinition = bulk ? `input ${rowInputType} { ${fields} }` : '';
+
+  return `
+extend type Mutation { ${description} ${name}(input: ${inputType}!): ${payloadType} }
+${printDescription(descriptions.input ?? null)}
+input ${inputType} { ${options} ${inputFields} ${idempotencyKeyField} }
+${itemDefinition}
+type ${payloadType} { ${printPayloadFields(space, spec)} ${bookmarkField} }`;
+}
+
+function printPayloadFields(space: Space, { kind, bulk, descriptions }: MutationSpec): string {
+  const { one, many, type } = space.names;
+  const nameAndType = bulk ? `${many}: [${type}!]!` : `${one}: ${type}!`;
+  const rowsField = `${printDescription(descriptions.rows)} ${nameAndType}`;
+  if (kind !== 'upsert') return rowsField;
+
+  const opening = bulk ? `For each ${one}: true` : 'True';
+  const wasAddedType = bulk ? '[Boolean!]!' : 'Boolean!';
+  return `${rowsField} "${opening} if it is new, false if it was stored already." ${nameWasAddedField(space)}: ${wasAddedType}`;
+}
+
+/** Returns the permissions for a mutation. Each row-level rule that applies must allow the caller at least some rows. */
+export function listMutationPermissions(
+  space: Space,
+  { kind, requires = [] }: Pick<MutationSpec, 'kind' | 'requires'>,
+): readonly string[] {
+  const ruleKinds = ['write', ...ruleKindsOf(kind)] as const;
+  const rulePermissions = ruleKinds.flatMap((ruleKind) => inSomeRows(rulePathOf(space, ruleKind)));
+  return [writeOf(space.name), ...rulePermissions, ...requires];
+}
+
+/** Returns the permissions and deprecations for the fields of an input type that takes the values of a row. */
+export function buildInputMembers(
+  inputType: string,
   fields: readonly SpaceField[],
-  { kind, requiresFor }: Pick<Mutation, 'kind' | 'requiresFor'>,
-): Members =>
-  membersOf(requiresFor ? fields : [], (field) => [
-    `${input}.${field.graphqlName}`,
-    {
-      requires: field.isKey ? [] : [...(requiresFor?.(field) ?? []), ...inSomeRows(field.writeRule)],
-      nullRequires: kind === 'add' ? [] : inSomeRows(field.writeRule),
-      ...historyOf(field),
-    },
-  ]);
+  { kind, listFieldPermissions }: Pick<MutationSpec, 'kind' | 'listFieldPermissions'>,
+): Members {
+  if (listFieldPermissions === undefined) return {};
+  return membersOf(fields, (field) => {
+    const rulePermissions = inSomeRows(field.writeRule);
+    const member = {
+      requires: field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions],
+      // Null overwrites nothing in a new row, but it can clear a value in a stored row.
+      nullRequires: kind === 'add' ? [] : rulePermissions,
+      ...buildFieldDeprecation(field),
+    };
+    return [`${inputType}.${field.graphqlName}`, member];
+  });
+}
 
-/** What makes a mutation of one row by its id into one of a list. */
-export function manyOf(space: Space, verb: 'update' | 'remove', parse: ParseStep): Omit<Mutation, 'fields'> {
+/** Returns the properties that turn the specification of a single-row update or removal into its bulk form. */
+export function buildBulkSpec(
+  space: Space,
+  verb: 'update' | 'remove',
+  parseItem: ParseStep,
+): Omit<MutationSpec, 'fields'> {
   const { many, type, types } = space.names;
   return {
     kind: verb,
     name: verb + types,
-    about: {
-      field: `Like \`${verb}${type}\`, for several ${many} in one transaction.`,
+    descriptions: {
+      mutation: `Like \`${verb}${type}\`, for several ${many} in one transaction.`,
       rows: `The ${verb}d ${many}, in the order of the input.`,
     },
-    items: {
-      type: itemTypeOf(space, verb),
-      about: `1 to 100 items with different ids. If one item fails, nothing is ${verb}d.`,
+    bulk: {
+      itemType: nameItemType(space, verb),
+      description: `1 to 100 items with different ids. If one item fails, nothing is ${verb}d.`,
     },
-    parse: (input) => parseItems(space, input[many], `input.${many}`, parse),
+    parse: (input) => parseItems(space, input[many], `input.${many}`, parseItem),
   };
 }
 
-function plannerOf(space: Space, { kind, items, parse }: Mutation, spaces: readonly Space[]) {
-  const [{ one, many }, wasAdded] = [space.names, wasAddedOf(space)];
-  const rootsIn = (input: Input): readonly GivenRow[] => {
-    if (!items) return [{ kind, space, input, path: 'input' }];
-    const list = Array.isArray(input[many]) ? input[many].slice(0, maxSteps) : [];
-    return list.map((item, at) => ({ kind, space, input: asObject(item), path: `input.${many}[${at}]` }));
-  };
+/** Returns the unvalidated rows of an input, without their children. `spec.parse` rejects a list that is too long. */
+function listTopLevelRows(space: Space, { kind, bulk }: MutationSpec, input: Input): readonly GivenRow[] {
+  if (!bulk) return [{ kind, space, input, path: 'input' }];
+
+  const { many } = space.names;
+  const items = Array.isArray(input[many]) ? input[many].slice(0, maxSteps) : [];
+  return items.map((item, index) => ({
+    kind,
+    space,
+    input: asObject(item),
+    path: `input.${many}[${index}]`,
+  }));
+}
+
+/** Returns the function that binds a mutation to its arguments, so that it can be applied alone or in a transaction. */
+function createPlanner(space: Space, spec: MutationSpec, spaces: readonly Space[]) {
+  const { one, many } = space.names;
+  const wasAddedField = nameWasAddedField(space);
+
   return (args: Input): PlannedMutation => {
     const input = asObject(args['input']);
-    const roots = rootsIn(input);
-    const tree = treeOf(roots, spaces);
+    const topLevelRows = listTopLevelRows(space, spec, input);
+    const tree = treeOf(topLevelRows, spaces);
     return {
       idempotencyKey: input['idempotencyKey'],
       rows: tree.rows,
-      parse: () => parseTree(tree, () => parse(input, roots)),
-      payloadOf({ rows, added, bookmark }, first) {
+      parse: () => parseTree(tree, () => spec.parse(input, topLevelRows)),
+      buildPayload({ rows, added: addedIndexes, bookmark }, firstRowIndex) {
         const payload: Record<string, unknown> = { bookmark };
-        payload[items ? many : one] = items ? rows?.slice(first, first + roots.length) : rows?.[first];
-        if (kind !== 'upsert') return payload;
-        const flags = roots.map((_, at) => added.includes(first + at));
-        return { ...payload, [wasAdded]: items ? flags : flags[0] };
+        if (spec.bulk) payload[many] = rows?.slice(firstRowIndex, firstRowIndex + topLevelRows.length);
+        else payload[one] = rows?.[firstRowIndex];
+
+        if (spec.kind === 'upsert') {
+          const wasAdded = topLevelRows.map((_, index) => addedIndexes.includes(firstRowIndex + index));
+          payload[wasAddedField] = spec.bulk ? wasAdded : wasAdded[0];
+        }
+        return payload;
       },
     };
   };
 }
 
-function fieldOf(space: Space, mutation: Mutation, all: readonly Space[]): Member {
-  const [origin, spaces] = [{ kind: mutation.items ? 'list' : 'row' } as const, [space]];
-  const plan = plannerOf(space, mutation, all);
-  const writeOfLists = (lists: ReturnType<PlannedMutation['parse']>): Write =>
-    lists.length > 1
-      ? sequenceOf(lists.map((steps) => ({ steps })))
-      : { origin, spaces, steps: lists[0] ?? [] };
+/** The steps of the top-level rows, followed by the steps of each list of children. */
+type StepLists = ReturnType<PlannedMutation['parse']>;
+
+function buildMutationField(space: Space, spec: MutationSpec, spaces: readonly Space[]): Member {
+  const plan = createPlanner(space, spec, spaces);
+  const origin = { kind: spec.bulk ? 'list' : 'row' } as const;
+  const writtenSpaces = [space];
+  const buildWrite = (stepLists: StepLists): Write => {
+    const hasChildren = stepLists.length > 1;
+    if (hasChildren) return sequenceOf(stepLists.map((steps) => ({ steps })));
+    return { origin, spaces: writtenSpaces, steps: stepLists[0] ?? [] };
+  };
+
   return {
-    requires: requirementsOf(space, mutation),
+    requires: listMutationPermissions(space, spec),
     cost: { work: callCost },
     plan,
     async resolve(_source, args: Input, context: RecordContext, info) {
       if (context.transaction !== null) return context.transaction.payloadOf(String(info.path.key), context);
+
       const planned = plan(args);
       let call: MutationCall;
-      let lists: ReturnType<PlannedMutation['parse']>;
+      let stepLists: StepLists;
       try {
-        [call, lists] = parseBoth(() => beginMutation(planned, context, info), planned.parse);
+        // Reports an invalid idempotency key and invalid rows together.
+        [call, stepLists] = parseBoth(() => beginMutation(planned, context, info), planned.parse);
       } catch (error) {
-        throw await withMissingReferences(error, { rows: planned.rows, all: planned.rows }, context);
+        throw await addMissingReferenceErrors(error, { rows: planned.rows, allRows: planned.rows }, context);
       }
-      return planned.payloadOf(await call.apply(writeOfLists(lists)), 0);
+
+      const written = await call.apply(buildWrite(stepLists));
+      return planned.buildPayload(written, 0);
     },
     checkArguments(args) {
-      const { idempotencyKey: given, parse } = plan(args);
-      parseBoth(() => given == null || parseIdempotencyKey(given, 'input.idempotencyKey'), parse);
+      const { idempotencyKey, parse } = plan(args);
+      const checkKey = (): void => {
+        if (idempotencyKey != null) parseIdempotencyKey(idempotencyKey, 'input.idempotencyKey');
+      };
+      parseBoth(checkKey, parse);
     },
   };
 }

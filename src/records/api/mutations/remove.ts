@@ -1,37 +1,48 @@
 import { privatePermissionsOf } from '../../model/permissions.js';
 import type { Space } from '../../model/space.js';
 import { parseRemoval } from '../../query/inputs.js';
-import type { Feature } from '../feature.js';
-import { defineMutation, manyOf, withFixedNames, type Mutation } from './mutation.js';
-import { canUpdate, expectedIn } from './update.js';
+import type { SpaceFeature } from '../feature.js';
+import { defineMutation, buildBulkSpec, withFixedNames, type MutationSpec } from './mutation.js';
+import { hasUpdateMutation, printExpectedField } from './update.js';
 
-/** `removeEmployee`. */
-export const remove: Feature = (space, api) =>
-  space.hasMutations ? defineMutation(space, removalOf(space), withFixedNames(api)) : [];
+/** Adds the mutation that deletes one row of a space (a Tarantool table), such as `removeEmployee`. */
+export const removeRowFeature: SpaceFeature = (space, api) => {
+  if (!space.hasMutations) return [];
+  return defineMutation(space, buildRemoveSpec(space), withFixedNames(api));
+};
 
-/** `removeEmployees`. */
-export const removeMany: Feature = (space, api) =>
-  !space.hasMutations
-    ? []
-    : defineMutation(space, { ...removalOf(space), ...manyOf(space, 'remove', parseRemoval) }, api);
+/** Adds the mutation that deletes several rows, such as `removeEmployees`. */
+export const removeManyFeature: SpaceFeature = (space, api) => {
+  if (!space.hasMutations) return [];
+  const spec = { ...buildRemoveSpec(space), ...buildBulkSpec(space, 'remove', parseRemoval) };
+  return defineMutation(space, spec, api);
+};
 
-export function removalOf(space: Space): Mutation {
+/** Returns the GraphQL names of the lists of rows that refer to this space with the given `on_remove` action. */
+const findReferringLists = ({ referrers }: Space, action: 'restrict' | 'cascade'): readonly string[] =>
+  referrers.filter(({ field }) => field.onRemove === action).map(({ graphqlName }) => graphqlName);
+
+/** Returns the specification of the mutation that removes one row. */
+export function buildRemoveSpec(space: Space): MutationSpec {
   const { one, type, code } = space.names;
-  const listsOf = (action: string) =>
-    space.referrers.filter(({ field }) => field.onRemove === action).map((each) => each.graphqlName);
-  const [restrict, cascade] = [listsOf('restrict'), listsOf('cascade')];
-  const also = cascade.length === 0 ? '' : `, with all its ${cascade.join(', ')}`;
-  const inUse =
-    restrict.length + cascade.length === 0 ? '' : `, and with ${code}_IN_USE if other rows refer to it`;
+  const restrictingLists = findReferringLists(space, 'restrict');
+  const cascadingLists = findReferringLists(space, 'cascade');
+  const canBeInUse = restrictingLists.length > 0 || cascadingLists.length > 0;
+
+  const cascadeNote = cascadingLists.length === 0 ? '' : `, with all its ${cascadingLists.join(', ')}`;
+  const inUseNote = canBeInUse ? `, and with ${code}_IN_USE if other rows refer to it` : '';
+  // The input type of `expected` exists only if the space has an update mutation.
+  const expectedField = hasUpdateMutation(space) ? printExpectedField(space, 'removal') : '';
+
   return {
     kind: 'remove',
     name: `remove${type}`,
-    about: {
-      field: `Removes one ${one}${also}. Fails with ${code}_NOT_FOUND if it does not exist${inUse}.`,
+    descriptions: {
+      mutation: `Removes one ${one}${cascadeNote}. Fails with ${code}_NOT_FOUND if it does not exist${inUseNote}.`,
       rows: `The removed ${one}.`,
     },
-    fields: `id: ID! ${canUpdate(space) ? expectedIn(space, 'removal') : ''}`,
-    // The error `_IN_USE` reveals the values of references.
+    fields: `id: ID! ${expectedField}`,
+    // An error such as DEPARTMENT_IN_USE reveals the values of the fields that refer to this space.
     requires: privatePermissionsOf(space.referrers.map(({ field }) => field)),
     parse: (input) => [parseRemoval(space, input, 'input')],
   };

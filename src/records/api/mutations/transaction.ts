@@ -1,105 +1,129 @@
 import { BadInputError, parseBoth } from '../../../base/errors.js';
 import type { RecordContext } from '../../context.js';
 import { RejectedMutationError, TransactionAbortedError } from '../../model/errors.js';
-import { tooManyRows } from '../../query/children.js';
+import { tooManyRows, type GivenRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { maxSequenceSteps, sequenceOf, type Step } from '../../query/write.js';
+import type { MaskedWritten } from '../../store/masks.js';
 import type { PlannedMutation, SchemaFeature } from '../feature.js';
-import { withMissingReferences } from './missing-references.js';
+import { addMissingReferenceErrors } from './missing-references.js';
 
 export const transactionDirective = 'transaction';
 
-/** `mutation @transaction`. */
-export const transactions: SchemaFeature = ({ spaces }) =>
-  spaces.some(({ hasMutations }) => hasMutations)
-    ? {
-        typeDefs: `
+/** Adds the directive for `mutation @transaction`, if the schema has any generated mutation. */
+export const transactionsFeature: SchemaFeature = ({ spaces }) => {
+  if (!spaces.some(({ hasMutations }) => hasMutations)) return [];
+  return {
+    typeDefs: `
 "Applies all mutations of the operation, in their order, or none. They must be generated ones, and have one idempotency key."
 directive @${transactionDirective} on MUTATION`,
-        members: {},
-      }
-    : [];
+    members: {},
+  };
+};
 
-/** By response key. */
-type Results = ReadonlyMap<string, PromiseSettledResult<object>>;
+/** Results by response key: either the payloads of all mutations, or the errors of only the failed mutations. */
+type MutationResults = ReadonlyMap<string, PromiseSettledResult<object>>;
 
-/** The mutations of an operation as one write. */
+interface ParsedMutation {
+  readonly responseKey: string;
+  readonly planned: PlannedMutation;
+  /** The writes of single rows: one list for the top-level rows, then one for each nested list of child rows. */
+  readonly stepLists: readonly (readonly Step[])[];
+}
+
+/** Applies all mutations of a GraphQL operation as one atomic write, and gives each resolver its part of the result. */
 export class Transaction {
   readonly #mutations: ReadonlyMap<string, () => PlannedMutation>;
-  #results: Promise<Results> | null = null;
+  /** Null until the first resolver starts the write. */
+  #results: Promise<MutationResults> | null = null;
 
-  /** By response key, in their order. A function throws if its arguments are invalid. */
+  /** Takes one function per mutation, by response key and in order. Each function binds the arguments, and throws if they are invalid. */
   constructor(mutations: ReadonlyMap<string, () => PlannedMutation>) {
     this.#mutations = mutations;
   }
 
-  /** The first call applies all. Rejects with the error of this mutation or of the whole write, or with TransactionAbortedError. */
-  async payloadOf(key: string, context: RecordContext): Promise<object> {
-    const results = await (this.#results ??= this.#apply(context));
-    const own = results.get(key);
-    if (own?.status === 'fulfilled') return own.value;
-    throw own === undefined ? new TransactionAbortedError(results.keys()) : own.reason;
+  /**
+   * Resolves to the payload of one mutation. The first call applies the whole transaction. Rejects with the error of this
+   * mutation or of the whole write, or with TransactionAbortedError if another mutation has failed.
+   */
+  async payloadOf(responseKey: string, context: RecordContext): Promise<object> {
+    this.#results ??= this.#apply(context);
+    const results = await this.#results;
+
+    const result = results.get(responseKey);
+    if (result === undefined) throw new TransactionAbortedError(results.keys());
+    if (result.status === 'rejected') throw result.reason;
+    return result.value;
   }
 
-  /** Resolves to all payloads, or to the errors of those that have failed. */
-  async #apply(context: RecordContext): Promise<Results> {
-    const { parsed, failures, ownKey } = await this.#parse(context);
+  async #apply(context: RecordContext): Promise<MutationResults> {
+    const { mutations, failures, clientKey } = await this.#parse(context);
     if (failures.size > 0) return failures;
-    const write = sequenceOf(
-      parsed.flatMap(({ key, lists }) => lists.map((steps) => ({ steps, owner: key }))),
+
+    // `owner` lets a rejection by the database be traced to its mutation.
+    const ownedLists = mutations.flatMap(({ responseKey, stepLists }) =>
+      stepLists.map((steps) => ({ steps, owner: responseKey })),
     );
+    const write = sequenceOf(ownedLists);
     try {
-      const written = await context.store.write(
-        write,
-        context.idempotencyKeys.next(ownKey, ''),
-        `@${transactionDirective}`,
-      );
-      let first = 0;
-      return new Map(
-        parsed.map(({ key, planned, lists: [roots = []] }) => {
-          context.idempotencyKeys.applied.add(key);
-          const value = planned.payloadOf(written, first);
-          first += roots.length;
-          return [key, { status: 'fulfilled', value }];
-        }),
-      );
+      // The write belongs to no single field, so its response key is empty.
+      const idempotencyKey = context.idempotencyKeys.next(clientKey, '');
+      const written = await context.store.write(write, idempotencyKey, `@${transactionDirective}`);
+      for (const { responseKey } of mutations) context.idempotencyKeys.applied.add(responseKey);
+      return splitIntoPayloads(written, mutations);
     } catch (error) {
       if (!(error instanceof RejectedMutationError)) throw error;
       return new Map([[error.responseKey, { status: 'rejected', reason: error.cause }]]);
     }
   }
 
+  /** Validates every mutation, continuing after a failure. `clientKey` is the idempotency key in the inputs, or null. */
   async #parse(context: RecordContext) {
-    const parsed: { key: string; planned: PlannedMutation; lists: readonly (readonly Step[])[] }[] = [];
+    const mutations: ParsedMutation[] = [];
     const failures = new Map<string, PromiseRejectedResult>();
-    const all: PlannedMutation['rows'][number][] = [];
-    let ownKey: string | null = null;
-    for (const [key, plan] of this.#mutations) {
-      let rows: PlannedMutation['rows'] = [];
+    const allRows: GivenRow[] = [];
+    let clientKey: string | null = null;
+
+    for (const [responseKey, plan] of this.#mutations) {
+      let rows: readonly GivenRow[] = [];
       try {
         const planned = plan();
-        all.push(...(rows = planned.rows));
-        if (all.length > maxSequenceSteps) throw tooManyRows();
-        const [shared, lists]: [string | null, ReturnType<PlannedMutation['parse']>] = parseBoth(
-          () => sharedKey(ownKey, planned),
-          planned.parse,
-        );
-        ownKey = shared;
-        parsed.push({ key, planned, lists });
+        rows = planned.rows;
+        allRows.push(...rows);
+        if (allRows.length > maxSequenceSteps) throw tooManyRows();
+
+        const parseKey = (): string | null => mergeIdempotencyKey(clientKey, planned);
+        const [mergedKey, stepLists] = parseBoth(parseKey, planned.parse);
+        clientKey = mergedKey;
+        mutations.push({ responseKey, planned, stepLists });
       } catch (error) {
-        failures.set(key, {
-          status: 'rejected',
-          reason: await withMissingReferences(error, { rows, all }, context),
-        });
+        const reason = await addMissingReferenceErrors(error, { rows, allRows }, context);
+        failures.set(responseKey, { status: 'rejected', reason });
       }
     }
-    return { parsed, failures, ownKey };
+    return { mutations, failures, clientKey };
   }
 }
 
-function sharedKey(known: string | null, { idempotencyKey: given }: PlannedMutation): string | null {
-  if (given == null) return known;
+/** Builds the payload of each mutation. `written` has the top-level rows of all mutations in one list. */
+function splitIntoPayloads(written: MaskedWritten, mutations: readonly ParsedMutation[]): MutationResults {
+  const results = new Map<string, PromiseFulfilledResult<object>>();
+  let firstRowIndex = 0;
+  for (const { responseKey, planned, stepLists } of mutations) {
+    results.set(responseKey, { status: 'fulfilled', value: planned.buildPayload(written, firstRowIndex) });
+    const [topLevelSteps = []] = stepLists;
+    firstRowIndex += topLevelSteps.length;
+  }
+  return results;
+}
+
+/**
+ * Returns the idempotency key that this mutation or an earlier mutation has, or null.
+ * @throws BadInputError if the key is invalid, or differs from the earlier key
+ */
+function mergeIdempotencyKey(earlierKey: string | null, { idempotencyKey }: PlannedMutation): string | null {
+  if (idempotencyKey == null) return earlierKey;
   const field = 'input.idempotencyKey';
-  if (known === null || known === given) return parseIdempotencyKey(given, field);
+  if (earlierKey === null || earlierKey === idempotencyKey) return parseIdempotencyKey(idempotencyKey, field);
   throw new BadInputError(field, 'must be omitted, or the same in all mutations: a transaction has one key');
 }

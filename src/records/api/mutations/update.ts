@@ -7,101 +7,119 @@ import {
   type SpaceField,
 } from '../../model/space.js';
 import { parseUpdate } from '../../query/inputs.js';
-import { newValuePermissionsOf } from './add.js';
-import { historyOf, membersOf, type Addition, type Feature } from '../feature.js';
-import { defineMutation, limitsOf, manyOf, withFixedNames, type Mutation } from './mutation.js';
-import { lines, text, typed } from '../sdl.js';
+import { listNewValuePermissions } from './add.js';
+import { buildFieldDeprecation, membersOf, type SchemaAddition, type SpaceFeature } from '../feature.js';
+import {
+  defineMutation,
+  describeInputLimits,
+  buildBulkSpec,
+  withFixedNames,
+  type MutationSpec,
+} from './mutation.js';
+import { printLines, printDescription, printNameAndType } from '../sdl.js';
 
-/** A space whose fields are all in its key has nothing to update. */
-export const canUpdate = (space: Space): boolean =>
+/**
+ * True if a space (a Tarantool table) has update mutations. A space whose fields are all in its key has nothing to
+ * update.
+ */
+export const hasUpdateMutation = (space: Space): boolean =>
   space.hasMutations && changeableFieldsOf(space).length > 0;
 
-/** `updateEmployee`, and the input `expected`. */
-export const update: Feature = (space, api) =>
-  canUpdate(space)
-    ? [defineMutation(space, updateOf(space), withFixedNames(api)), defineExpected(space)]
-    : [];
+/** Adds a mutation such as `updateEmployee`, and the input type of `expected`, for optimistic locking. */
+export const updateRowFeature: SpaceFeature = (space, api) => {
+  if (!hasUpdateMutation(space)) return [];
+  return [defineMutation(space, buildUpdateSpec(space), withFixedNames(api)), defineExpectedInput(space)];
+};
 
-/** `updateEmployees`, and the input `increment` of both. */
-export const updateMany: Feature = (space, api) => {
-  if (!canUpdate(space)) return [];
-  const many = { ...updateOf(space), ...manyOf(space, 'update', parseUpdate) };
-  if (incrementableFieldsOf(space).length === 0) return defineMutation(space, many, api);
-  const type = api.names.allocate(`Increment${space.names.type}Input`);
-  const field = `"Adds to the stored values. Fails with ${space.names.code}_OUT_OF_RANGE if a field cannot have its sum." ${space.incrementName}: ${type}`;
+/** Adds a bulk mutation such as `updateEmployees`, and the input field `increment` of both update mutations. */
+export const updateManyFeature: SpaceFeature = (space, api) => {
+  if (!hasUpdateMutation(space)) return [];
+  const bulkSpec = { ...buildUpdateSpec(space), ...buildBulkSpec(space, 'update', parseUpdate) };
+  if (incrementableFieldsOf(space).length === 0) return defineMutation(space, bulkSpec, api);
+
+  const { type, code } = space.names;
+  const incrementType = api.names.allocate(`Increment${type}Input`);
+  const incrementField = `"Adds to the stored values. Fails with ${code}_OUT_OF_RANGE if a field cannot have its sum." ${space.incrementName}: ${incrementType}`;
   return [
-    defineMutation(space, { ...many, fields: `${many.fields} ${field}` }, api),
-    defineIncrement(space, type),
-    { typeDefs: `extend input Update${space.names.type}Input { ${field} }`, members: {} },
+    defineMutation(space, { ...bulkSpec, fields: `${bulkSpec.fields} ${incrementField}` }, api),
+    defineIncrementInput(space, incrementType),
+    { typeDefs: `extend input Update${type}Input { ${incrementField} }`, members: {} },
   ];
 };
 
-function defineIncrement(space: Space, type: string): Addition {
+function defineIncrementInput(space: Space, inputType: string): SchemaAddition {
   const fields = incrementableFieldsOf(space);
   return {
-    typeDefs: `"Amounts, which can be negative. A field without a value counts as 0." input ${type} { ${lines(fields, typed)} }`,
-    // A refusal tells something about the stored value.
-    members: membersOf(fields, (field) => [
-      `${type}.${field.graphqlName}`,
-      {
-        requires: [
-          ...privatePermissionsOf([field]),
-          ...changePermissionsOf(space, field),
-          ...inSomeRows(field.writeRule),
-        ],
-        ...historyOf(field),
-      },
-    ]),
+    typeDefs: `
+"Amounts, which can be negative. A field without a value counts as 0."
+input ${inputType} { ${printLines(fields, printNameAndType)} }`,
+    members: membersOf(fields, (field) => {
+      // An out-of-range error reveals something about the stored value, so the client must also be allowed to read the field.
+      const requires = [
+        ...privatePermissionsOf([field]),
+        ...listChangePermissions(space, field),
+        ...inSomeRows(field.writeRule),
+      ];
+      return [`${inputType}.${field.graphqlName}`, { requires, ...buildFieldDeprecation(field) }];
+    }),
   };
 }
 
-/** The error `_EXISTS` reveals all fields of a unique key. */
-export const changePermissionsOf = (space: Space, field: SpaceField): readonly string[] => [
-  ...newValuePermissionsOf(field),
-  ...privatePermissionsOf(space.unique.filter((key) => key.includes(field)).flat()),
-];
+/** Returns the permissions to change a field. A duplicate error reveals the values of each unique key that contains the field. */
+export function listChangePermissions(space: Space, field: SpaceField): readonly string[] {
+  const uniqueKeys = space.unique.filter((key) => key.includes(field));
+  return [...listNewValuePermissions(field), ...privatePermissionsOf(uniqueKeys.flat())];
+}
 
-export function updateOf(space: Space): Mutation {
+/** Returns the specification of the mutation that updates one row. */
+export function buildUpdateSpec(space: Space): MutationSpec {
   const { one, type, code } = space.names;
   return {
     kind: 'update',
     name: `update${type}`,
-    about: {
-      field: `Changes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist, and with ${code}_CHANGED if it does not match \`expected\`.`,
+    descriptions: {
+      mutation: `Changes one ${one}. Fails with ${code}_NOT_FOUND if it does not exist, and with ${code}_CHANGED if it does not match \`expected\`.`,
       input: 'Must have at least one field to change.',
       rows: `The ${one} after the update.`,
     },
-    fields: `id: ID! ${lines(changeableFieldsOf(space), changedField)} ${expectedIn(space, 'update')}`,
-    requiresFor: (field) => changePermissionsOf(space, field),
+    fields: `id: ID! ${printLines(changeableFieldsOf(space), printChangeableField)} ${printExpectedField(space, 'update')}`,
+    listFieldPermissions: (field) => listChangePermissions(space, field),
     parse: (input) => [parseUpdate(space, input, 'input')],
   };
 }
 
-function defineExpected(space: Space): Addition {
-  const [input, fields] = [`Expected${space.names.type}Input`, comparableFieldsOf(space)];
+function defineExpectedInput(space: Space): SchemaAddition {
+  const input = `Expected${space.names.type}Input`;
+  const fields = comparableFieldsOf(space);
   return {
     typeDefs: `
 "The values that the row must still have; otherwise nothing is changed. Omitted fields are not compared."
-input ${input} { ${lines(fields, expectedField)} }`,
+input ${input} { ${printLines(fields, printComparableField)} }`,
     members: membersOf(fields, (field) => {
+      // A comparison reveals the stored value. For a nullable field, so does a comparison with null.
       const requires = privatePermissionsOf([field]);
       return [
         `${input}.${field.graphqlName}`,
-        { requires, nullRequires: field.isNullable ? requires : [], ...historyOf(field) },
+        { requires, nullRequires: field.isNullable ? requires : [], ...buildFieldDeprecation(field) },
       ];
     }),
   };
 }
 
-export const expectedIn = ({ names: { one, type, code } }: Space, noun: 'update' | 'removal'): string =>
+/** Prints the input field `expected` of an update or a removal. */
+export const printExpectedField = (
+  { names: { one, type, code } }: Space,
+  noun: 'update' | 'removal',
+): string =>
   `"Fields of the ${one} as you read it. The ${noun} fails with ${code}_CHANGED if it has changed since." expected: Expected${type}Input`;
 
-const changedField = (field: SpaceField): string =>
-  `${text(
-    limitsOf(field),
-    'Unchanged if omitted.',
-    field.isNullable ? 'Null removes the value.' : null,
-  )} ${typed(field)}`;
+function printChangeableField(field: SpaceField): string {
+  const nullNote = field.isNullable ? 'Null removes the value.' : null;
+  const description = printDescription(describeInputLimits(field), 'Unchanged if omitted.', nullNote);
+  return `${description} ${printNameAndType(field)}`;
+}
 
-const expectedField = (field: SpaceField): string =>
-  `${text(field.isNullable ? 'Null requires that the field has no value.' : null)} ${typed(field)}`;
+function printComparableField(field: SpaceField): string {
+  const nullNote = field.isNullable ? 'Null requires that the field has no value.' : null;
+  return `${printDescription(nullNote)} ${printNameAndType(field)}`;
+}

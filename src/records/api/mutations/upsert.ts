@@ -2,72 +2,94 @@ import { privatePermissionsOf, readOf } from '../../model/permissions.js';
 import { avoiding, Names } from '../../model/names.js';
 import { formerOf } from '../../model/former-names.js';
 import { orderNameOf, type Fields, type Space, type SpaceField } from '../../model/space.js';
-import { parseNewRow, parseNewRows } from '../../query/inputs.js';
+import { parseNewRow, parseNewRows, type Input } from '../../query/inputs.js';
 import { parseUpserts, upsertKeysOf } from '../../query/upserts.js';
-import { newRowsOf } from './add.js';
-import { membersOf, type Feature } from '../feature.js';
-import { defineMutation, type Mutation } from './mutation.js';
-import { changePermissionsOf } from './update.js';
+import { buildNewRowSpec } from './add.js';
+import { membersOf, type Member, type SchemaAddition, type SpaceFeature } from '../feature.js';
+import { defineMutation, type MutationSpec } from './mutation.js';
+import { listChangePermissions } from './update.js';
 
-const nameOf = (key: readonly SpaceField[]): string => key.map(orderNameOf).join('_AND_');
+/** Returns the enum value for a unique key, such as `TENANT_AND_EMAIL`. */
+const nameUniqueKey = (key: readonly SpaceField[]): string => key.map(orderNameOf).join('_AND_');
 
-/** The keys by their names in the enum, such as `ID` and `TENANT_AND_EMAIL`. */
-function keysOf(space: Space): ReadonlyMap<string, Fields> {
+/** Returns the keys by which an upsert can find a row, by their enum values. `ID` is the primary key. */
+function collectKeysByName(space: Space): ReadonlyMap<string, Fields> {
   const names = new Names([]);
-  return new Map(
-    upsertKeysOf(space).map((key) => [names.allocate(key === space.key ? 'ID' : nameOf(key)), key]),
-  );
+  const keysByName = new Map<string, Fields>();
+  for (const key of upsertKeysOf(space)) {
+    const wantedName = key === space.key ? 'ID' : nameUniqueKey(key);
+    keysByName.set(names.allocate(wantedName), key);
+  }
+  return keysByName;
 }
 
-/** `upsertEmployee` and `upsertEmployees`. */
-export const upsert: Feature = (space, api) => {
+/**
+ * Adds the mutations that insert or update rows of a space (a Tarantool table), such as `upsertEmployee` and
+ * `upsertEmployees`. Their input field `by` selects the unique key that identifies a stored row.
+ */
+export const upsertFeature: SpaceFeature = (space, api) => {
   if (!space.hasMutations) return [];
   const { one, many, type, types } = space.names;
-  const [keys, keyType] = [keysOf(space), api.names.allocate(`${type}UniqueKey`)];
-  const by = avoiding('by', [many, ...space.fields.map(({ graphqlName }) => graphqlName)]);
-  const keyIn = (input: Readonly<Record<string, unknown>>) => keys.get(String(input[by])) ?? space.key;
+  const keysByName = collectKeysByName(space);
+  const keyEnum = api.names.allocate(`${type}UniqueKey`);
+  const fieldNames = space.fields.map(({ graphqlName }) => graphqlName);
+  const byField = avoiding('by', [many, ...fieldNames]);
+  const getSelectedKey = (input: Input) => keysByName.get(String(input[byField])) ?? space.key;
+
   const common = {
-    ...newRowsOf(space),
+    ...buildNewRowSpec(space),
     kind: 'upsert',
-    options: `"The key by which a stored ${one} is found. The input must have its fields." ${by}: ${keyType}! = ID`,
-    // It finds rows by their values, and returns them.
-    requires: [readOf(space.name), ...newRowsOf(space).requires],
-    requiresFor: (field) => changePermissionsOf(space, field),
-  } satisfies Partial<Mutation>;
-  const single: Mutation = {
+    options: `"The key by which a stored ${one} is found. The input must have its fields." ${byField}: ${keyEnum}! = ID`,
+    // An upsert finds stored rows by their values and returns them, so the client must be allowed to read.
+    requires: [readOf(space.name), ...buildNewRowSpec(space).requires],
+    listFieldPermissions: (field) => listChangePermissions(space, field),
+  } satisfies Partial<MutationSpec>;
+  const single: MutationSpec = {
     ...common,
     name: `upsert${type}`,
-    about: {
-      field: `Adds one ${one}, or updates the one that has the same values in a unique key.`,
+    descriptions: {
+      mutation: `Adds one ${one}, or updates the one that has the same values in a unique key.`,
       input: `A stored ${one} keeps its id, and the fields that are omitted.`,
       rows: `The ${one}, as stored.`,
     },
-    parse: (input, rows) => parseUpserts(keyIn(input), rows, () => [parseNewRow(space, input, 'input')]),
+    parse: (input, rows) =>
+      parseUpserts(getSelectedKey(input), rows, () => [parseNewRow(space, input, 'input')]),
   };
-  const list: Mutation = {
+  const bulk: MutationSpec = {
     ...common,
     name: `upsert${types}`,
-    about: {
-      field: `Like \`upsert${type}\`, for several ${many} in one transaction.`,
+    descriptions: {
+      mutation: `Like \`upsert${type}\`, for several ${many} in one transaction.`,
       rows: `The ${many}, as stored, in the order of the input.`,
     },
-    items: { type: `Upsert${types}Item`, about: '1 to 100 items. If one item fails, nothing is changed.' },
+    bulk: {
+      itemType: `Upsert${types}Item`,
+      description: '1 to 100 items. If one item fails, nothing is changed.',
+    },
     parse: (input, rows) =>
-      parseUpserts(keyIn(input), rows, () => parseNewRows(space, input[many], `input.${many}`)),
+      parseUpserts(getSelectedKey(input), rows, () => parseNewRows(space, input[many], `input.${many}`)),
   };
+
   return [
     defineMutation(space, single, api),
-    defineMutation(space, list, api),
-    {
-      typeDefs: `"The unique keys of ${many}. ID is the primary key." enum ${keyType} { ${[...keys.keys()].join(' ')} }`,
-      members: membersOf([...keys], ([name, key]) => [
-        `${keyType}.${name}`,
-        {
-          requires: privatePermissionsOf(key),
-          ...(key !== space.key &&
-            key.some(({ renamedFrom }) => renamedFrom !== null) && { formerName: nameOf(key.map(formerOf)) }),
-        },
-      ]),
-    },
+    defineMutation(space, bulk, api),
+    defineKeyEnum(space, keyEnum, keysByName),
   ];
 };
+
+function defineKeyEnum(
+  space: Space,
+  keyEnum: string,
+  keysByName: ReadonlyMap<string, Fields>,
+): SchemaAddition {
+  const enumValues = [...keysByName.keys()].join(' ');
+  return {
+    typeDefs: `"The unique keys of ${space.names.many}. ID is the primary key." enum ${keyEnum} { ${enumValues} }`,
+    members: membersOf([...keysByName], ([name, key]) => {
+      const member: Member = { requires: privatePermissionsOf(key) };
+      const hasRenamedField = key.some(({ renamedFrom }) => renamedFrom !== null);
+      if (key !== space.key && hasRenamedField) member.formerName = nameUniqueKey(key.map(formerOf));
+      return [`${keyEnum}.${name}`, member];
+    }),
+  };
+}

@@ -1,0 +1,78 @@
+import { getNamedType, isInputObjectType, isRequiredInputField, type GraphQLSchema } from 'graphql';
+import type { Permissions } from '../model/permissions.js';
+import type { Space } from '../model/space.js';
+import { findMember } from './feature.js';
+
+/* Tells which parts of the generated GraphQL schema one client may use, so that the web UIs offer only those parts. */
+
+/** The spaces (Tarantool tables), and the schema that was generated for them. */
+export interface DescribedApi {
+  readonly spaces: readonly Space[];
+  readonly schema: GraphQLSchema;
+  /** True if the cluster refuses all mutations. */
+  readonly isReadOnly?: boolean;
+}
+
+/** The schema as one client may use it. */
+export interface ClientView extends DescribedApi {
+  /** True if the schema has a coordinate such as `Employee.salary`, and the client has the permissions to use it. */
+  readonly allows: (coordinate: string) => boolean;
+}
+
+export function createClientView(api: DescribedApi, permissions: Permissions): ClientView {
+  const allows = (coordinate: string): boolean => {
+    const member = findMember(api.schema, coordinate);
+    if (member === undefined) return false;
+    const required = member.extensions.requires ?? [];
+    return required.every((permission) => permissions.has(permission));
+  };
+  return { ...api, allows };
+}
+
+/** A generated mutation as one client may use it. If the mutation does not exist, the names are empty and nothing is allowed. */
+export interface MutationAccess {
+  readonly name: string;
+  /** The name of the input type. */
+  readonly input: string;
+  readonly requiredFields: readonly string[];
+  readonly isAllowed: boolean;
+  /** Returns the type name of an input field. */
+  readonly getFieldType: (field: string) => string | undefined;
+  /** True if the client may call the mutation with this input field. */
+  readonly accepts: (field: string) => boolean;
+}
+
+/**
+ * Looks up a generated mutation by the name that it would have without conflicts. The actual name is unreliable,
+ * because a project's custom mutation can have taken that name.
+ */
+export function inspectMutation(
+  wantedName: string,
+  { schema, isReadOnly, allows }: ClientView,
+): MutationAccess {
+  const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
+  const mutation = mutations.find(({ extensions }) => extensions.wantedName === wantedName);
+  const inputType = getNamedType(mutation?.args[0]?.type);
+  const name = mutation?.name ?? '';
+  const input = inputType?.name ?? '';
+
+  const inputFields = isInputObjectType(inputType) ? Object.values(inputType.getFields()) : [];
+  // A renamed field is optional in the schema, so an extension says whether a value is required.
+  const requiredFields = inputFields
+    .filter((field) => isRequiredInputField(field) || field.extensions['isRequired'] === true)
+    .map((field) => field.name);
+  const allowsField = (field: string) => allows(`${input}.${field}`);
+  const isAllowed = !isReadOnly && allows(`Mutation.${name}`) && requiredFields.every(allowsField);
+
+  return {
+    name,
+    input,
+    requiredFields,
+    isAllowed,
+    getFieldType(fieldName) {
+      const field = inputFields.find((candidate) => candidate.name === fieldName);
+      return getNamedType(field?.type)?.name;
+    },
+    accepts: (field) => isAllowed && allowsField(field),
+  };
+}
