@@ -1,106 +1,164 @@
--- Changes of the type of a field. Numbers can become other numbers, and texts can become dates or times, and back. The stored
--- type only grows, so such a field has values of several types, which are converted when they are read.
+-- Supports changing the declared type of a field. Numbers can become other numbers, and strings can become dates or times, and
+-- back. The type of the field in Tarantool is only widened, so the field has values of several types, which are converted when read.
 local decimal = require('decimal')
 local ffi = require('ffi')
 local types = require('records.values.types')
 
 local conversions = {}
 
-local IS_WHOLE = {unsigned = true, integer = true}
-local IS_NUMBER = {unsigned = true, integer = true, number = true, double = true, decimal = true}
 local IS_TEXT = {string = true, date = true, datetime = true}
 
--- The type in Tarantool for the values of a `stored` type and of a declared one; nil if there is none.
+-- Returns 'integer', 'float' or 'decimal'; nil for any other type, also for a type of Tarantool that cannot be declared.
+local function get_number_kind(type_name)
+    local field_type = types[type_name]
+    return field_type and field_type.number_kind
+end
+
+-- Returns the name of the Tarantool type that holds the values of both a stored and a declared type, or nil if there is none.
 function conversions.common_type(stored, declared)
     if stored == declared or (stored == 'string' and IS_TEXT[declared]) then
         return stored
     end
-    return IS_NUMBER[stored] and IS_NUMBER[declared] and (IS_WHOLE[stored] and IS_WHOLE[declared] and 'integer' or 'number') or nil
+
+    local stored_kind = get_number_kind(stored)
+    local declared_kind = get_number_kind(declared)
+    if stored_kind == nil or declared_kind == nil then
+        return nil
+    elseif stored_kind == 'integer' and declared_kind == 'integer' then
+        return 'integer'
+    end
+    return 'number'
 end
 
 local function is_double(value)
     return type(value) == 'number' or ffi.istype('double', value)
 end
 
--- The shortest text that is exactly this number.
-local function text_of(value)
+-- Returns the shortest string that reads back as exactly this number.
+local function format_number(value)
     if not is_double(value) then
+        -- LuaJIT prints a 64-bit integer with the suffix LL or ULL.
         return (tostring(value):gsub('U?LL$', ''))
     end
-    value = tonumber(value)
-    for _, form in ipairs({value % 1 == 0 and '%.0f' or '%.15g', '%.16g'}) do
-        if tonumber(form:format(value)) == value then
-            return form:format(value)
+
+    local number = tonumber(value)
+    local shortest_format = number % 1 == 0 and '%.0f' or '%.15g'
+    for _, number_format in ipairs({shortest_format, '%.16g'}) do
+        local text = number_format:format(number)
+        if tonumber(text) == number then
+            return text
         end
     end
-    return ('%.17g'):format(value)
+    -- 17 digits are enough for any double.
+    return ('%.17g'):format(number)
 end
 
 local function to_decimal(value)
-    return decimal.is_decimal(value) and value or types.decimal.parse(text_of(value))
+    if decimal.is_decimal(value) then
+        return value
+    end
+    return types.decimal.parse(format_number(value))
 end
 
 local function to_double(value)
     if is_double(value) then
         return tonumber(value)
     end
-    local rounded = tonumber(text_of(value))
-    local again = to_decimal(rounded)
-    return again ~= nil and again == to_decimal(value) and rounded or nil
+    local rounded = tonumber(format_number(value))
+    local round_trip = to_decimal(rounded)
+    local is_lossless = round_trip ~= nil and round_trip == to_decimal(value)
+    return is_lossless and rounded or nil
 end
 
-local function to_whole(field_type)
-    return function(value) return field_type.parse(is_double(value) and tonumber(value) or (text_of(value):gsub('%.0*$', ''))) end
+local function to_integer(integer_type, value)
+    if is_double(value) then
+        return integer_type.parse(tonumber(value))
+    end
+    local without_zero_fraction = format_number(value):gsub('%.0*$', '')
+    return integer_type.parse(without_zero_fraction)
 end
 
 local function to_time(value)
-    local as_text = types.datetime.as_text
-    if as_text.has(value) then
+    local time_type = types.datetime.as_text
+    if time_type.has(value) then
         return value
+    elseif types.date.has(value) then
+        return time_type.parse(value .. 'T00:00:00Z')
     end
-    return as_text.parse(types.date.has(value) and value .. 'T00:00:00Z' or (value:gsub('^([%d-]+) ', '%1T')))
+    -- Accepts a space between the date and the time.
+    local iso_text = value:gsub('^([%d-]+) ', '%1T')
+    return time_type.parse(iso_text)
 end
 
--- Each returns a stored value in that type, or nil if something would be lost.
+local function to_date(value)
+    local without_midnight = value:gsub('T00:00:00%.0+Z$', '')
+    return types.date.parse(without_midnight)
+end
+
+-- By the name of a declared type: converts a stored value to that type, or returns nil if information would be lost.
 local CONVERT = {
-    unsigned = to_whole(types.unsigned),
-    integer = to_whole(types.integer),
+    unsigned = function(value) return to_integer(types.unsigned, value) end,
+    integer = function(value) return to_integer(types.integer, value) end,
     number = to_double,
     double = to_double,
     decimal = to_decimal,
     datetime = to_time,
-    date = function(value) return types.date.parse((value:gsub('T00:00:00%.0+Z$', ''))) end,
+    date = to_date,
 }
 
+-- True if a < b, where each can be an integer, a double or a decimal.
 local function is_less_number(a, b)
-    if not decimal.is_decimal(a) and not decimal.is_decimal(b) then
-        return types[(is_double(a) or is_double(b)) and 'number' or 'integer'].less(a, b)
-    end
-    local exact_a, exact_b = to_decimal(a), to_decimal(b)
-    if exact_a == nil or exact_b == nil then
+    if decimal.is_decimal(a) or decimal.is_decimal(b) then
+        local decimal_a = to_decimal(a)
+        local decimal_b = to_decimal(b)
+        if decimal_a == nil or decimal_b == nil then
+            return types.number.less(a, b)
+        end
+        return decimal_a < decimal_b
+    elseif is_double(a) or is_double(b) then
         return types.number.less(a, b)
     end
-    return exact_a < exact_b
+    return types.integer.less(a, b)
 end
 
--- The variant of an entry of values/types.lua for a field that has had another type. It has one more function: convert(value).
+-- Returns the field type (an entry of values/types.lua) for a field that has had another type. The result works like `field_type`,
+-- but converts each stored value first, and also has convert(value). `stored_as` is the type of the field in Tarantool.
 function conversions.variant(type_name, field_type, stored_as)
     local convert = CONVERT[type_name]
     if convert == nil then
         return field_type
     end
+    local stores_strings = stored_as == 'string'
+
+    local function is_convertible(value)
+        local is_string = type(value) == 'string'
+        if is_string ~= stores_strings then
+            return false
+        end
+        return value ~= nil and convert(value) ~= nil
+    end
+
     local function is_less_text(a, b)
         return (convert(a) or a) < (convert(b) or b)
     end
-    return setmetatable({
+
+    local function to_wire(value)
+        local converted = convert(value)
+        return field_type.text and field_type.text(converted) or converted
+    end
+
+    local variant = {
         stored_as = stored_as,
         convert = convert,
-        has = function(value) return (type(value) == 'string') == (stored_as == 'string') and value ~= nil and convert(value) ~= nil end,
+        has = is_convertible,
         less = IS_TEXT[type_name] and is_less_text or is_less_number,
         key = function(value) return field_type.key(convert(value)) end,
-        text = function(value) return field_type.text and field_type.text(convert(value)) or convert(value) end,
-        sum = field_type.sum and function(value, amount) return field_type.sum(convert(value), amount) end,
-    }, {__index = field_type})
+        text = to_wire,
+    }
+    if field_type.sum then
+        variant.sum = function(value, amount) return field_type.sum(convert(value), amount) end
+    end
+    return setmetatable(variant, {__index = field_type})
 end
 
 return conversions

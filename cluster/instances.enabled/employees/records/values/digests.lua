@@ -1,21 +1,24 @@
--- A digest stands for a row as the gateway gets it, which sends it back with a serializable write (write/repeated_reads.lua).
+-- Short hashes of the rows in a reply. The gateway sends them back with a serializable write, and the node compares them with
+-- the current rows to detect a concurrent change (write/repeated_reads.lua).
 local digest = require('digest')
 local msgpack = require('msgpack')
 
 local digests = {}
 
--- 96 bits.
-local BYTES = 12
+-- A digest is the first 96 bits of a SHA-1 hash.
+local DIGEST_BYTES = 12
 
+-- Returns the digest of each row, in Base64.
 function digests.of(rows)
     local list = {}
     for i, row in ipairs(rows) do
-        list[i] = digest.base64_encode(digest.sha1(msgpack.encode(row)):sub(1, BYTES), {nowrap = true})
+        local hash = digest.sha1(msgpack.encode(row))
+        list[i] = digest.base64_encode(hash:sub(1, DIGEST_BYTES), {nowrap = true})
     end
     return list
 end
 
--- Completes a reply of records.get or records.pages.
+-- Sets `digests` beside the `rows` of a reply of records.get, or of each page of a reply of records.pages.
 function digests.add_to(reply)
     for _, part in ipairs(reply.pages or {reply}) do
         part.digests = part.rows and digests.of(part.rows)

@@ -1,43 +1,51 @@
--- `default: now` and `on_update: now`. Times have whole milliseconds, so that clients can send them back in `expected`.
+-- Automatic timestamps, for the fields that are declared with `default: now` or `on_update: now`. They have whole milliseconds, so
+-- that clients can send them back unchanged for optimistic locking. `field.type.at(ms)` makes the stored value for a time.
 local fiber = require('fiber')
 
 local stamps = {}
 
--- The same throughout a transaction in memtx.
-local function now()
+-- Returns the milliseconds since 1970. fiber.time() advances only at a yield, so all rows of a memtx transaction get one time.
+local function now_ms()
     return math.floor(1000 * fiber.time())
 end
 
--- The value that an older row gets if it has none: the one that it has shown so far.
+-- Returns the value to store in an existing row that lacks the field. `field.implied` comes first: it is the default that clients
+-- have seen for such rows so far, even if another default is declared now.
 function stamps.default_of(field)
     if field.implied ~= nil then
         return field.implied
     elseif field.defaults_to_now then
-        return field.type.at(now())
+        return field.type.at(now_ms())
     end
     return field.default
 end
 
--- Completes a new row with those of `fields` that have `default: now`.
+-- Sets each empty field with `default: now` in a new row to the current time. Changes `row`, and returns it.
 function stamps.complete(row, fields)
     for _, field in ipairs(fields) do
         if field.defaults_to_now and row[field.number] == nil then
+            -- A row must have no holes before the field.
             for number = #row + 1, field.number - 1 do
                 row[number] = box.NULL
             end
-            row[field.number] = field.type.at(now())
+            row[field.number] = field.type.at(now_ms())
         end
     end
     return row
 end
 
--- Returns the changes of an update, with its times. Each is later than the stored one, whatever the clock says.
+-- Returns the changes of an update, {field number -> value}, with a new time for each field with `on_update: now`. The new time
+-- is later than the stored one, even if the clock has gone back. Does not modify `changes`.
 function stamps.advance(space, row, changes)
     for _, field in ipairs(space.timed_fields) do
         if field.is_update_time then
             local stored = row[field.number]
+            local earliest_ms = 0
+            if field.type.has(stored) then
+                earliest_ms = field.type.milliseconds(stored) + 1
+            end
             changes = table.copy(changes)
-            changes[field.number] = field.type.at(math.max(now(), field.type.has(stored) and field.type.milliseconds(stored) + 1 or 0))
+            changes[field.number] = field.type.at(math.max(now_ms(), earliest_ms))
         end
     end
     return changes

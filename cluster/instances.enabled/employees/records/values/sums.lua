@@ -1,20 +1,35 @@
--- Sums that neither round nor overflow. A sum is {count, terms}: each of the `terms` is an amount by its power of ten, and the
--- gateway adds them up (src/records/values/exact-sum.ts). A value adds less than 10^9 to a term, so a double is exact for nine million.
+-- Sums of integers and decimals that neither round nor overflow. A sum is {count, terms}: the number of the values, and an amount
+-- for each power of ten. The total is the sum of amount * 10^exponent, which the gateway computes (src/records/values/exact-sum.ts).
+-- A value adds less than 10^9 to an amount, so an amount, which is a double, stays exact for nine million values.
 local ffi = require('ffi')
 
 local sums = {}
 
-local DIGITS = 9
-local BASE = 10 ^ DIGITS
--- In MessagePack: {first byte -> length} of short extensions; the first byte of one with a length; the type of decimals; the first
--- bytes of integers.
-local FIXED_LENGTHS, EXT_8, DECIMAL = {[0xd5] = 2, [0xd6] = 4, [0xd7] = 8}, 0xc7, 1
-local UINT_8, UINT_16, UINT_32 = 0xcc, 0xcd, 0xce
--- The scale, and 15 digits with their sign.
-local MAX_LENGTH = 9
--- No key of the terms is whole: LuaJIT does not compile the access to a table with keys both in its array and below it.
+local TERM_DIGITS = 9
+local TERM_BASE = 10 ^ TERM_DIGITS
+local MAX_EXACT_DOUBLE = 2 ^ 53
+-- Added to an exponent to make its key in `terms`, so that no key is an integer: LuaJIT does not compile the access to a table
+-- that has integer keys both in its array part and below it.
 local KEY_OFFSET = 0.5
-local bytes_type = ffi.typeof('const uint8_t *')
+-- Captures the sign, the whole part, the fraction and the exponent of a number such as -12.5e3.
+local NUMBER_PATTERN = '^(%-?)(%d*)%.?(%d*)[eE]?([+-]?%d*)'
+
+-- The first bytes of MessagePack values.
+local MAX_POSITIVE_FIXINT = 0x7f
+local UINT_8 = 0xcc
+local UINT_16 = 0xcd
+local UINT_32 = 0xce
+local EXT_8 = 0xc7
+local FIXEXT_LENGTHS = {[0xd5] = 2, [0xd6] = 4, [0xd7] = 8}
+
+-- Tarantool's MessagePack extension for decimals.
+local DECIMAL_EXTENSION = 1
+local MINUS_SIGN = 0x0d
+local ALTERNATE_MINUS_SIGN = 0x0b
+-- One byte for the scale, and eight for 15 digits and the sign. A double holds 15 digits exactly.
+local MAX_DECIMAL_BYTES = 9
+
+local BYTE_POINTER = ffi.typeof('const uint8_t *')
 
 function sums.new()
     return {count = 0, terms = {}}
@@ -25,82 +40,128 @@ local function add_term(sum, exponent, amount)
     sum.terms[key] = (sum.terms[key] or 0) + amount
 end
 
--- For a whole number that a double has exactly.
-local function add_whole(sum, exponent, amount)
-    if amount >= BASE or amount <= -BASE then
-        local rest = math.fmod(amount, BASE)
-        add_term(sum, exponent + DIGITS, (amount - rest) / BASE)
-        amount = rest
+-- Adds the value integer * 10^exponent. A double must hold `integer` exactly.
+local function add_scaled_integer(sum, exponent, integer)
+    local low_digits = integer
+    if integer >= TERM_BASE or integer <= -TERM_BASE then
+        low_digits = math.fmod(integer, TERM_BASE)
+        local high_digits = (integer - low_digits) / TERM_BASE
+        add_term(sum, exponent + TERM_DIGITS, high_digits)
     end
-    add_term(sum, exponent, amount)
+    add_term(sum, exponent, low_digits)
     sum.count = sum.count + 1
 end
 
+-- Adds a printed number of any length, in chunks of TERM_DIGITS digits from the right.
 local function add_text(sum, text)
-    local sign, whole, fraction, power = text:match('^(%-?)(%d*)%.?(%d*)[eE]?([+-]?%d*)')
-    local digits, exponent = whole .. fraction, (tonumber(power) or 0) - #fraction
-    for last = #digits, 1, -DIGITS do
-        add_term(sum, exponent + #digits - last, tonumber(sign .. digits:sub(math.max(1, last - DIGITS + 1), last)))
+    local sign, whole, fraction, power = text:match(NUMBER_PATTERN)
+    local digits = whole .. fraction
+    local exponent = (tonumber(power) or 0) - #fraction
+    for last = #digits, 1, -TERM_DIGITS do
+        local first = math.max(1, last - TERM_DIGITS + 1)
+        local chunk = tonumber(sign .. digits:sub(first, last))
+        local digits_behind = #digits - last
+        add_term(sum, exponent + digits_behind, chunk)
     end
     sum.count = sum.count + 1
 end
 
 -- Adds an integer or a decimal.
 function sums.add(sum, value)
-    if type(value) == 'number' and math.abs(value) <= 2 ^ 53 then
-        return add_whole(sum, 0, value)
+    if type(value) ~= 'number' then
+        add_text(sum, tostring(value))
+    elseif math.abs(value) <= MAX_EXACT_DOUBLE then
+        add_scaled_integer(sum, 0, value)
+    else
+        add_text(sum, ('%.0f'):format(value))
     end
-    return add_text(sum, type(value) == 'number' and ('%.0f'):format(value) or tostring(value))
 end
 
+-- Adds a floating-point number, with the usual rounding.
 function sums.add_float(sum, value)
     add_term(sum, 0, tonumber(value))
     sum.count = sum.count + 1
 end
 
-local function add_short_integer(sum, bytes)
-    local first = bytes[0]
-    local amount = first < 0x80 and first or first == UINT_8 and bytes[1] or first == UINT_16 and 256 * bytes[1] + bytes[2]
-        or first == UINT_32 and 256 * (256 * (256 * bytes[1] + bytes[2]) + bytes[3]) + bytes[4]
-    if amount then
-        add_whole(sum, 0, amount)
-    end
-    return amount ~= false
-end
-
--- Its bytes are the scale, and two digits each; the last half of a byte is the sign.
-local function add_short_decimal(sum, bytes)
-    local length, at = FIXED_LENGTHS[bytes[0]], 1
-    if bytes[0] == EXT_8 then
-        length, at = bytes[1], 2
-    end
-    if length == nil or length > MAX_LENGTH or bytes[at] ~= DECIMAL or bytes[at + 1] > 0x7f then
+-- Adds the MessagePack value at `bytes` if it is an unsigned integer of up to 32 bits. Returns true if it was added.
+local function try_add_encoded_integer(sum, bytes)
+    local marker = bytes[0]
+    local integer
+    if marker <= MAX_POSITIVE_FIXINT then
+        integer = marker
+    elseif marker == UINT_8 then
+        integer = bytes[1]
+    elseif marker == UINT_16 then
+        integer = 0x100 * bytes[1] + bytes[2]
+    elseif marker == UINT_32 then
+        integer = 0x1000000 * bytes[1] + 0x10000 * bytes[2] + 0x100 * bytes[3] + bytes[4]
+    else
         return false
     end
-    local amount, last = 0, bytes[at + length]
-    for i = at + 2, at + length - 1 do
-        amount = 100 * amount + bytes[i] - 6 * bit.rshift(bytes[i], 4)
-    end
-    local sign = bit.band(last, 0x0f)
-    amount = 10 * amount + bit.rshift(last, 4)
-    add_whole(sum, 0 - bytes[at + 1], (sign == 0x0b or sign == 0x0d) and -amount or amount)
+    add_scaled_integer(sum, 0, integer)
     return true
 end
 
-local ADD_SHORT = {unsigned = add_short_integer, integer = add_short_integer, decimal = add_short_decimal}
+-- Returns the integer in bytes[first..last], which are packed BCD: a digit in each half of a byte, and the sign in the last half.
+local function decode_packed_digits(bytes, first, last)
+    local integer = 0
+    for i = first, last - 1 do
+        local tens = bit.rshift(bytes[i], 4)
+        local ones = bit.band(bytes[i], 0x0f)
+        integer = 100 * integer + 10 * tens + ones
+    end
+    integer = 10 * integer + bit.rshift(bytes[last], 4)
 
--- Adds a field of a tuple if it is a natural number of 32 bits or a decimal of 15 digits, and returns true then. Decoding it would
--- take longer than all else that a sum does with a row.
-function sums.add_short(sum, tuple, field)
-    local add, bytes = ADD_SHORT[field.type_name], ffi.cast(bytes_type, ffi.C.box_tuple_field(tuple, field.number - 1))
-    return add ~= nil and bytes ~= nil and add(sum, bytes)
+    local sign = bit.band(bytes[last], 0x0f)
+    if sign == MINUS_SIGN or sign == ALTERNATE_MINUS_SIGN then
+        return -integer
+    end
+    return integer
 end
 
--- {count, exponent, amount, exponent, amount, ...}. The amounts are doubles: Tarantool would send a large whole number as an integer.
+-- Adds the MessagePack value at `bytes` if it is a decimal of up to 15 digits. Returns true if it was added.
+-- The layout is: marker, length (only after EXT_8), extension type, scale, digits. The length counts the scale and the digits.
+local function try_add_encoded_decimal(sum, bytes)
+    local length = FIXEXT_LENGTHS[bytes[0]]
+    local type_position = 1
+    if bytes[0] == EXT_8 then
+        length = bytes[1]
+        type_position = 2
+    end
+    if length == nil or length > MAX_DECIMAL_BYTES or bytes[type_position] ~= DECIMAL_EXTENSION then
+        return false
+    end
+
+    local scale = bytes[type_position + 1]
+    if scale > MAX_POSITIVE_FIXINT then
+        -- The scale is negative, or takes several bytes.
+        return false
+    end
+    local integer = decode_packed_digits(bytes, type_position + 2, type_position + length)
+    add_scaled_integer(sum, 0 - scale, integer)
+    return true
+end
+
+local TRY_ADD_BY_NUMBER_KIND = {integer = try_add_encoded_integer, decimal = try_add_encoded_decimal}
+
+-- The fast path: adds a field straight from the bytes of its tuple, because decoding it would take longer than all other work
+-- on the row. Returns false if nothing was added, and the caller must decode the value.
+function sums.try_add_encoded(sum, tuple, field)
+    local try_add = TRY_ADD_BY_NUMBER_KIND[field.type.number_kind]
+    local bytes = ffi.cast(BYTE_POINTER, ffi.C.box_tuple_field(tuple, field.number - 1))
+    if try_add == nil or bytes == nil then
+        return false
+    end
+    return try_add(sum, bytes)
+end
+
+-- Returns a sum as the gateway gets it: {count, exponent, amount, exponent, amount, ...}.
 function sums.to_wire(sum)
     local list = {sum.count}
     for key, amount in pairs(sum.terms) do
-        list[#list + 1], list[#list + 2] = key - KEY_OFFSET, ffi.cast('double', amount)
+        table.insert(list, key - KEY_OFFSET)
+        -- Without the cast, Tarantool would send a large whole number as an integer.
+        table.insert(list, ffi.cast('double', amount))
     end
     return list
 end

@@ -1,132 +1,227 @@
--- The types `datetime` and `date`, as entries of values/types.lua. They have two more functions, for values/stamps.lua:
+-- The field types `datetime` and `date`. values/types.lua describes the keys of a field type; these two have further functions:
 --
---   at(milliseconds)      the value for a time since 1970
---   milliseconds(value)   its inverse, rounded down; not for a date
+--   at(milliseconds)      returns the stored value for a time since 1970
+--   milliseconds(value)   returns the time since 1970 of a stored value, rounded down. `date` does not have it
 --
--- Tarantool has no type for dates, and before 2.10 none for times. These are stored as texts of one length, which sort as they should.
+-- Tarantool has no type for dates, and before 2.10 none for times. Such values are stored as strings of a fixed length, whose
+-- alphabetical order is chronological.
 local has_datetime, datetime = pcall(require, 'datetime')
 
 local times = {}
 
 local ORDERED = {equality = true, list = true, range = true}
--- The format of src/records/values/date-time.ts. Years beyond 9999 have a sign and six digits there, which datetime.parse() rejects.
+-- A time such as 2026-01-31T12:00:00.5+01:00, as in src/records/values/date-time.ts. Years beyond 9999 have a sign and six digits
+-- there, which datetime.parse() rejects. Captures the sign, the year without this padding, the part up to the zone, and the zone.
 local TIME = '^([+-]?)0*(%d%d%d%d+)(%-%d%d%-%d%dT%d%d:%d%d:%d%d%.?%d*)([Z+-][%d:]*)$'
-local DAY = '^(%d%d%d%d)%-(%d%d)%-(%d%d)$'
+-- Captures the month, day, hour, minute, second and fraction from the part of a time between its year and its zone.
+local MONTH_TO_FRACTION = '^%-(%d+)%-(%d+)T([012]%d):([0-5]%d):([0-5]%d)%.?(%d*)$'
+local ZONE_OFFSET = '^[+-]%d%d:%d%d$'
+local FINER_THAN_NANOSECONDS = '%.%d%d%d%d%d%d%d%d%d%d'
+local DATE = '^(%d%d%d%d)%-(%d%d)%-(%d%d)$'
+-- A time that is stored as a string is in UTC, and has nine digits of fraction.
 local STORED_TIME = '^%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%d%.%d%d%d%d%d%d%d%d%dZ$'
-local FIRST_TIME, LAST_TIME = '0000-01-01T00:00:00.000000000Z', '9999-12-31T23:59:59.999999999Z'
+local FIRST_TIME = '0000-01-01T00:00:00.000000000Z'
+local LAST_TIME = '9999-12-31T23:59:59.999999999Z'
 local DAYS_OF_MONTH = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31}
 local SECONDS_PER_DAY = 86400
+local DAYS_FROM_MARCH_0000_TO_1970 = 719468
 
 local function less(a, b)
     return a < b
 end
 
--- Returns the year, the text from the month to the fraction, and the zone; or nil.
-local function split(value)
-    local sign, year, rest, zone = tostring(value):upper():match(TIME)
-    local is_zone = zone == 'Z' or (zone ~= nil and zone:match('^[+-]%d%d:%d%d$'))
-    if is_zone and not rest:match('%.%d%d%d%d%d%d%d%d%d%d') then
-        return (sign == '-' and sign or '') .. year, rest, zone
+-- Splits a time into three strings, such as '2026', '-01-31T12:00:00.5' and '+01:00'. Returns nil for another format.
+local function split_time(value)
+    local sign, year, month_to_fraction, zone = tostring(value):upper():match(TIME)
+    if year == nil then
+        return nil
     end
+    local is_valid_zone = zone == 'Z' or zone:match(ZONE_OFFSET)
+    if not is_valid_zone or month_to_fraction:match(FINER_THAN_NANOSECONDS) then
+        return nil
+    end
+    if sign == '-' then
+        year = sign .. year
+    end
+    return year, month_to_fraction, zone
 end
 
-local native = {
+local function to_utc(time)
+    return datetime.new({timestamp = time.epoch, nsec = time.nsec})
+end
+
+-- Returns a datetime of Tarantool, or nil if the value is not a valid time.
+local function parse_native_time(value)
+    local year, month_to_fraction, zone = split_time(value)
+    if year == nil then
+        return nil
+    end
+    local is_valid, time = pcall(datetime.parse, year .. month_to_fraction .. zone)
+    if not is_valid then
+        return nil
+    end
+    -- Stored without a zone, as datetime.new() makes it: other programs find a row in vinyl only by the same bytes.
+    return to_utc(time)
+end
+
+-- Prints a datetime in UTC. A year that does not have four digits gets a sign and six digits.
+local function format_native_time(value)
+    local text = to_utc(value):format()
+    local has_four_digit_year = text:match('^%d%d%d%d%-')
+    if has_four_digit_year then
+        return text
+    end
+    local sign, year, rest = text:match('^(%-?)(%d+)(.*)$')
+    return ('%s%06d%s'):format(sign == '' and '+' or sign, year, rest)
+end
+
+times.datetime = {
     scalars = {'DateTime'},
     is_unhashable = true,
     operators = ORDERED,
-    parse = function(value)
-        local year, rest, zone = split(value)
-        local done, time = pcall(datetime.parse, year and year .. rest .. zone)
-        -- Without a zone, as datetime.new() makes it: other programs find a row in vinyl only by the same bytes.
-        return year and done and datetime.new({timestamp = time.epoch, nsec = time.nsec}) or nil
-    end,
+    parse = parse_native_time,
     has = has_datetime and datetime.is_datetime,
     less = less,
     key = function(value) return ('%.0f.%09d'):format(value.epoch, value.nsec) end,
-    -- Always in UTC.
-    text = function(value)
-        local text = datetime.new({timestamp = value.epoch, nsec = value.nsec}):format()
-        if text:match('^%d%d%d%d%-') then
-            return text
-        end
-        local sign, year, rest = text:match('^(%-?)(%d+)(.*)$')
-        return ('%s%06d%s'):format(sign == '' and '+' or sign, year, rest)
-    end,
+    text = format_native_time,
     at = function(ms) return datetime.new({timestamp = math.floor(ms / 1000), nsec = ms % 1000 * 1e6}) end,
     milliseconds = function(value) return value.epoch * 1000 + math.floor(value.nsec / 1e6) end,
     example = '2026-01-31T12:00:00+01:00',
     unavailable = not has_datetime and 'datetime in an existing space needs Tarantool 2.10 or later' or nil,
 }
 
--- The seconds from 1970 to the beginning of a day in UTC; nil if there is no such day. os.time() would use the local zone.
-local function midnight(year, month, day)
-    -- In years that begin with March, the leap day is the last.
-    local years, months = month > 2 and year or year - 1, (month + 9) % 12
-    local leap_days = math.floor(years / 4) - math.floor(years / 100) + math.floor(years / 400)
-    local seconds = (365 * years + leap_days + math.floor((153 * months + 2) / 5) + day - 719469) * SECONDS_PER_DAY
-    local is_leap = year % 4 == 0 and (year % 100 ~= 0 or year % 400 == 0)
-    return day >= 1 and day <= (month == 2 and is_leap and 29 or DAYS_OF_MONTH[month] or 0) and seconds or nil
-end
-
--- Returns the seconds since 1970, and the nine digits behind them; or nil.
-local function instant_of(value)
-    local year, rest, zone = split(value)
-    local month, day, hour, minute, second, digits = (rest or ''):match('^%-(%d+)%-(%d+)T([012]%d):([0-5]%d):([0-5]%d)%.?(%d*)$')
-    local start = month and tonumber(hour) < 24 and midnight(tonumber(year), tonumber(month), tonumber(day))
-    if start then
-        local offset = zone == 'Z' and 0 or (zone:sub(1, 1) .. '60') * (60 * zone:sub(2, 3) + zone:sub(5, 6))
-        return start + 3600 * hour + 60 * minute + second - offset, digits .. ('0'):rep(9 - #digits)
+local function is_valid_date(year, month, day)
+    local is_leap_year = year % 4 == 0 and (year % 100 ~= 0 or year % 400 == 0)
+    local last_day = DAYS_OF_MONTH[month] or 0
+    if month == 2 and is_leap_year then
+        last_day = 29
     end
+    return day >= 1 and day <= last_day
 end
 
--- Nil for a year without four digits.
-local function text_of(seconds, digits)
-    local at = os.date('!*t', seconds)
-    local text = ('%04d-%02d-%02dT%02d:%02d:%02d.%sZ'):format(at.year, at.month, at.day, at.hour, at.min, at.sec, digits)
-    return at.year >= 0 and at.year <= 9999 and text or nil
+-- Returns the seconds from 1970 to the start of a day in UTC, or nil if there is no such day. os.time() would use the local zone.
+local function compute_midnight(year, month, day)
+    if not is_valid_date(year, month, day) then
+        return nil
+    end
+    -- Counts in years that begin with March, so that a leap day is the last day of its year.
+    local years = month > 2 and year or year - 1
+    local months_since_march = (month + 9) % 12
+    local leap_days = math.floor(years / 4) - math.floor(years / 100) + math.floor(years / 400)
+    -- From March on, the lengths of the months repeat as 31, 30, 31, 30, 31: 153 days in 5 months.
+    local days_before_month = math.floor((153 * months_since_march + 2) / 5)
+    local days = 365 * years + leap_days + days_before_month + (day - 1)
+    return (days - DAYS_FROM_MARCH_0000_TO_1970) * SECONDS_PER_DAY
 end
 
-local function parse_as_text(value)
-    local seconds, digits = instant_of(value)
-    return seconds and text_of(seconds, digits)
+-- Returns the seconds by which a zone, 'Z' or such as '+01:00', is ahead of UTC.
+local function parse_zone_offset(zone)
+    if zone == 'Z' then
+        return 0
+    end
+    local hours = tonumber(zone:sub(2, 3))
+    local minutes = tonumber(zone:sub(5, 6))
+    local seconds = 3600 * hours + 60 * minutes
+    return zone:startswith('-') and -seconds or seconds
 end
 
-native.as_text = setmetatable({
+-- Returns the seconds since 1970, and the nanoseconds as a string of nine digits. Returns nil if the value is not a valid time.
+local function parse_instant(value)
+    local year, month_to_fraction, zone = split_time(value)
+    if year == nil then
+        return nil
+    end
+    local month, day, hour, minute, second, fraction = month_to_fraction:match(MONTH_TO_FRACTION)
+    if month == nil or tonumber(hour) >= 24 then
+        return nil
+    end
+    local midnight = compute_midnight(tonumber(year), tonumber(month), tonumber(day))
+    if midnight == nil then
+        return nil
+    end
+
+    local local_seconds = midnight + 3600 * tonumber(hour) + 60 * tonumber(minute) + tonumber(second)
+    local nanoseconds = fraction .. ('0'):rep(9 - #fraction)
+    return local_seconds - parse_zone_offset(zone), nanoseconds
+end
+
+-- Returns a string in the format STORED_TIME, or nil if the year is not between 0 and 9999.
+local function format_stored_time(seconds, nanoseconds)
+    local utc = os.date('!*t', seconds)
+    if utc.year < 0 or utc.year > 9999 then
+        return nil
+    end
+    return ('%04d-%02d-%02dT%02d:%02d:%02d.%sZ'):format(utc.year, utc.month, utc.day, utc.hour, utc.min, utc.sec, nanoseconds)
+end
+
+local function to_stored_time(value)
+    local seconds, nanoseconds = parse_instant(value)
+    return seconds and format_stored_time(seconds, nanoseconds)
+end
+
+-- Returns a message if the value is a valid time that cannot be stored as a string, otherwise nil.
+local function explain_out_of_range(value)
+    if parse_instant(value) and not to_stored_time(value) then
+        return 'this database has times from the year 0 to 9999'
+    end
+    return nil
+end
+
+-- For a time that is out of range: returns the nearest time that can be stored, and true if that is earlier than the value.
+local function find_nearest_stored_time(value)
+    if parse_instant(value) > 0 then
+        return LAST_TIME, true
+    end
+    return FIRST_TIME, false
+end
+
+-- Shortens the fraction of a stored time to 0, 3 or 6 digits if the rest is zeros, as Tarantool prints a datetime.
+local function trim_fraction(value)
+    if value:endswith('.000000000Z') then
+        return value:sub(1, #'YYYY-MM-DDThh:mm:ss') .. 'Z'
+    elseif value:endswith('000000Z') then
+        return value:sub(1, #'YYYY-MM-DDThh:mm:ss.123') .. 'Z'
+    elseif value:endswith('000Z') then
+        return value:sub(1, #'YYYY-MM-DDThh:mm:ss.123456') .. 'Z'
+    end
+    return value
+end
+
+-- The variant of `datetime` that stores strings.
+times.datetime.as_text = setmetatable({
     stored_as = 'string',
-    parse = parse_as_text,
-    lacks = function(value)
-        return instant_of(value) and not parse_as_text(value) and 'this database has times from the year 0 to 9999' or nil
-    end,
-    nearest = function(value)
-        local is_late = instant_of(value) > 0
-        return is_late and LAST_TIME or FIRST_TIME, is_late
-    end,
+    parse = to_stored_time,
+    lacks = explain_out_of_range,
+    nearest = find_nearest_stored_time,
     has = function(value) return type(value) == 'string' and value:match(STORED_TIME) ~= nil end,
     key = tostring,
-    -- As Tarantool prints it.
-    text = function(value)
-        local last = value:endswith('.000000000Z') and 19 or value:endswith('000000Z') and 23 or value:endswith('000Z') and 26
-        return last and value:sub(1, last) .. 'Z' or value
+    text = trim_fraction,
+    at = function(ms)
+        local nanoseconds = ('%03d000000'):format(ms % 1000)
+        return format_stored_time(math.floor(ms / 1000), nanoseconds)
     end,
-    at = function(ms) return text_of(math.floor(ms / 1000), ('%03d000000'):format(ms % 1000)) end,
     milliseconds = function(value)
-        local seconds, digits = instant_of(value)
-        return seconds and 1000 * seconds + digits:sub(1, 3) or 0
+        local seconds, nanoseconds = parse_instant(value)
+        if seconds == nil then
+            return 0
+        end
+        return 1000 * seconds + tonumber(nanoseconds:sub(1, 3))
     end,
     unavailable = false,
-}, {__index = native})
-
-times.datetime = native
+}, {__index = times.datetime})
 
 times.date = {
     scalars = {'Date'},
     stored_as = 'string',
     operators = ORDERED,
     parse = function(value)
-        local year, month, day = tostring(value):match(DAY)
-        return year and midnight(tonumber(year), tonumber(month), tonumber(day)) and value or nil
+        local year, month, day = tostring(value):match(DATE)
+        if year ~= nil and is_valid_date(tonumber(year), tonumber(month), tonumber(day)) then
+            return value
+        end
+        return nil
     end,
-    has = function(value) return type(value) == 'string' and value:match(DAY) ~= nil end,
+    has = function(value) return type(value) == 'string' and value:match(DATE) ~= nil end,
     less = less,
     key = tostring,
     at = function(ms) return os.date('!%Y-%m-%d', math.floor(ms / 1000)) end,

@@ -1,8 +1,17 @@
--- The constraint that accepts the same values as a type of Tarantool 3: catalog/formats.lua. The name of the constraint is the type.
--- Tarantool stores the function with its body, so it also holds on a node without this application.
+-- A field constraint that accepts the same values as a field type of Tarantool 3. catalog/formats.lua puts it on fields of the type
+-- `any`, and names each constraint after the type to check. Tarantool stores the function with its source, so the constraint also
+-- holds on a node without this application.
 local type_constraint = {NAME = 'records.has_type'}
 
--- Looks at the MessagePack, because Lua cannot tell 1.0 from 1. Only the inner function has global variables.
+-- The source of the function. Tarantool calls it with the raw MessagePack of (value, name of the constraint). It looks at the first
+-- byte of the value, the marker, because decoded Lua values cannot tell 1.0 from 1.
+--
+--   kinds             the kind of a value, by its marker
+--   extensions        the kind of a MessagePack extension, by its type byte
+--   extension_places  the position of that type byte for ext 8, ext 16 and ext 32; in a fixext it is 2
+--   unions            the types that accept several kinds
+--
+-- Only the inner function can use global variables, so it calls require() on its first run.
 local BODY = [[(function()
     local kinds = {}
     local function mark(kind, first, last)
@@ -47,7 +56,7 @@ local BODY = [[(function()
     end
 end)()]]
 
---- Idempotent.
+-- Stores the function in the database, unless it exists.
 function type_constraint.create()
     box.schema.func.create(type_constraint.NAME, {body = BODY, is_deterministic = true, takes_raw_args = true, if_not_exists = true})
 end

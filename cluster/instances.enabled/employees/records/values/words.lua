@@ -1,22 +1,29 @@
--- The words of a text, for `search`. The gateway has the same rules (src/records/values/words.ts). They name their characters by
--- ranges, so that the result does not depend on the version of ICU: it is stored (catalog/word_indexes.lua).
+-- Splits strings into words, for full-text search. The gateway has the same rules (src/records/values/words.ts). The words are
+-- stored in an index (catalog/word_indexes.lua), so characters are classified by fixed ranges, and not by the installed ICU.
 --
--- A folded text has neither case nor accents. Its words consist of digits, letters and bytes above 127. A run of characters
--- of a script without spaces is one word, and any part of it can be found.
+--   fold  to remove case and accents. The words of a folded string consist of digits, letters and bytes above 127
+--   run   consecutive characters of a script without spaces, such as Chinese. A run is one word, and any part of it can be found
+--   gram  up to three consecutive characters of a run. The index has the grams instead of the run
 local texts = require('records.values.texts')
 local utf8 = require('utf8')
 
 local words = {}
 
--- Returns the test of a code point for ranges such as '9-d 20'.
-local function among(text)
+---@class SearchTerm One word of a search.
+---@field word string folded
+---@field starts_word boolean true if a match must be at the start of a word
+---@field ends_word boolean true if a match must be at the end of a word
+
+-- Returns a function that tells whether a code point is in a list of hexadecimal ranges and single values, such as '9-d 20'.
+local function new_range_test(range_list)
     local ranges = {}
-    for first, last in text:gmatch('(%x+)%-?(%x*)') do
-        table.insert(ranges, {tonumber(first, 16), tonumber(last == '' and first or last, 16)})
+    for first, last in range_list:gmatch('(%x+)%-?(%x*)') do
+        local is_single_value = last == ''
+        table.insert(ranges, {first = tonumber(first, 16), last = tonumber(is_single_value and first or last, 16)})
     end
     return function(code)
         for _, range in ipairs(ranges) do
-            if code >= range[1] and code <= range[2] then
+            if code >= range.first and code <= range.last then
                 return true
             end
         end
@@ -25,133 +32,176 @@ local function among(text)
 end
 
 -- Accents, the vowel points of Hebrew and Arabic, and invisible characters.
-local is_ignored = among('ad 300-36f 483-489 591-5bd 5bf 5c1-5c2 5c4-5c5 5c7 610-61a 61c 640 64b-65f 670 1ab0-1aff 1dc0-1dff 200c-200f '
-    .. '202a-202e 2060-206f 20d0-20ff 3099-309a fe00-fe0f fe20-fe2f feff e0000-e0fff')
+local is_ignored = new_range_test('ad 300-36f 483-489 591-5bd 5bf 5c1-5c2 5c4-5c5 5c7 610-61a 61c 640 64b-65f 670 1ab0-1aff '
+    .. '1dc0-1dff 200c-200f 202a-202e 2060-206f 20d0-20ff 3099-309a fe00-fe0f fe20-fe2f feff e0000-e0fff')
 -- Spaces, punctuation and symbols.
-local is_separator = among('1-2 80-bf d7 f7 2b9-2ff 374-375 384-385 55a-55f 589-58a 5be 5c0 5c3 5f3-5f4 600-60f 61b-61f 66a-66d 6d4 '
-    .. '964-965 e3f e4f e5a-e5b f04-f14 104a-104b 1360-1368 1680 17d4-17d6 1800-180a 2000-2bff 2e00-2e7f 3000-3004 3008-3020 3030 '
-    .. '30a0 30fb e000-f8ff fe10-fe6f ff5f-ff65 ffe0-ffff 1f000-1faff')
+local is_separator = new_range_test('1-2 80-bf d7 f7 2b9-2ff 374-375 384-385 55a-55f 589-58a 5be 5c0 5c3 5f3-5f4 600-60f 61b-61f '
+    .. '66a-66d 6d4 964-965 e3f e4f e5a-e5b f04-f14 104a-104b 1360-1368 1680 17d4-17d6 1800-180a 2000-2bff 2e00-2e7f 3000-3004 '
+    .. '3008-3020 3030 30a0 30fb e000-f8ff fe10-fe6f ff5f-ff65 ffe0-ffff 1f000-1faff')
 -- Thai, Lao, Myanmar, Khmer, Kana, Han.
-local is_unspaced = among('e00-eff 1000-109f 1780-17ff 3005-3007 3040-312f 31f0-31ff 3400-9fff f900-faff ff66-ff9f 20000-3ffff')
--- Unicode has added cases or decompositions here since version 11.
-local is_recent = among('1c89-1c8a 2c2f 2c5f a7ba-a7f6 10500-1dfff')
+local is_unspaced = new_range_test('e00-eff 1000-109f 1780-17ff 3005-3007 3040-312f 31f0-31ff 3400-9fff f900-faff ff66-ff9f 20000-3ffff')
+-- Characters that have got cases or decompositions after Unicode 11. They are not folded, because versions of ICU disagree.
+local is_recent = new_range_test('1c89-1c8a 2c2f 2c5f a7ba-a7f6 10500-1dfff')
 
--- Letters that have no decomposition.
+-- Replacements for the letters that have no decomposition.
 local PLAIN = {['æ'] = 'ae', ['œ'] = 'oe', ['ø'] = 'o', ['ł'] = 'l', ['đ'] = 'd', ['ð'] = 'd', ['ħ'] = 'h', ['ς'] = 'σ'}
--- \1 and \2 enclose each character of a script without spaces, and are removed between neighbors. A text must not bring its own.
-local SPECIAL, WORD = '[\1\2\128-\255][\128-\191]*', '[%w\128-\255]+'
-local FIRST_WIDE, LAST_WIDE, WIDE_OFFSET = 0xFF01, 0xFF5E, 0xFEE0
--- The characters of a run that one entry of an index has.
-local GRAM = 3
--- An index has no more of a word. It only finds candidates, so a character may be cut.
-local MAX_BYTES = 32
--- Characters. More than a language has.
-local MAX_CACHED = 20000
+-- Folding encloses each run in these bytes, which separate it from the neighboring words.
+local RUN_START = '\1'
+local RUN_END = '\2'
+local BETWEEN_RUNS = RUN_END .. RUN_START
+-- Matches a non-ASCII character of UTF-8; also RUN_START and RUN_END, so that folding removes them from the input.
+local SPECIAL_CHAR = '[\1\2\128-\255][\128-\191]*'
+local WORD = '[%w\128-\255]+'
+-- The fullwidth forms of the ASCII characters, and their distance from ASCII.
+local FIRST_FULLWIDTH = 0xFF01
+local LAST_FULLWIDTH = 0xFF5E
+local FULLWIDTH_OFFSET = 0xFEE0
+-- The lowest first byte of a UTF-8 character with three or more bytes, which all scripts without spaces have.
+local MIN_RUN_BYTE = 0xE0
+local MAX_CHAR_BYTES = 4
+local GRAM_LENGTH = 3
+-- The index has only this many bytes of a word. It only finds candidates, so the cut may be inside a character.
+local MAX_KEY_BYTES = 32
+-- More characters than a language has.
+local MAX_CACHED_CHARS = 20000
 
-local function code_of(char)
-    return (select(2, utf8.next(char, 1)))
+local function read_first_code_point(text)
+    local _, code = utf8.next(text, 1)
+    return code
 end
 
+-- Folds one part of a decomposed character: a base character or an accent.
 local function fold_part(char)
-    local code = code_of(char)
+    local code = read_first_code_point(char)
     if is_ignored(code) then
         return ''
     elseif is_separator(code) then
         return ' '
     elseif is_unspaced(code) then
-        return '\1' .. char .. '\2'
-    elseif code >= FIRST_WIDE and code <= LAST_WIDE then
-        return string.char(code - WIDE_OFFSET):lower()
+        return RUN_START .. char .. RUN_END
+    elseif code >= FIRST_FULLWIDTH and code <= LAST_FULLWIDTH then
+        return string.char(code - FULLWIDTH_OFFSET):lower()
+    elseif is_recent(code) then
+        return char
     end
-    -- By way of the upper case, ß is ss, and ı is i.
-    return is_recent(code) and char or (utf8.lower(utf8.upper(utf8.lower(char))):gsub(SPECIAL, PLAIN))
+    -- The detour through the upper case turns ß into ss, and ı into i.
+    local lower = utf8.lower(utf8.upper(utf8.lower(char)))
+    return (lower:gsub(SPECIAL_CHAR, PLAIN))
 end
 
+-- Folds one match of SPECIAL_CHAR. Invalid UTF-8 becomes a space.
 local function fold_char(char)
     if utf8.len(char) ~= 1 then
         return ' '
     end
-    local parts = is_recent(code_of(char)) and {char} or texts.decompose(char)
+    local code = read_first_code_point(char)
+    local parts = is_recent(code) and {char} or texts.decompose(char)
     for i, part in ipairs(parts) do
         parts[i] = fold_part(part)
     end
     return table.concat(parts)
 end
 
-local cached = 0
-local folded_chars = setmetatable({}, {__index = function(known, char)
+local cached_count = 0
+
+local function fold_and_cache(cache, char)
     local folded = fold_char(char)
-    if cached < MAX_CACHED and #char <= 4 then
-        known[char], cached = folded, cached + 1
+    if cached_count < MAX_CACHED_CHARS and #char <= MAX_CHAR_BYTES then
+        cache[char] = folded
+        cached_count = cached_count + 1
     end
     return folded
-end})
-
-function words.fold(text)
-    if utf8.len(text) == #text then
-        return text:lower()
-    end
-    local folded = text:lower():gsub(SPECIAL, folded_chars)
-    return folded:find('\2\1', 1, true) and folded:gsub('\2\1', '') or folded
 end
 
--- A stored text also has its words without their apostrophes, as people type them.
-local function searchable_of(text)
-    if text:find("'", 1, true) or text:find('’', 1, true) then
-        text = text .. ' ' .. text:gsub("'", ''):gsub('’', '')
+-- {character -> its folded form}, computed on first use.
+local folded_chars = setmetatable({}, {__index = fold_and_cache})
+
+local function contains(text, part)
+    return text:find(part, 1, true) ~= nil
+end
+
+-- Returns a string without case and accents, with each run between RUN_START and RUN_END.
+function words.fold(text)
+    local is_ascii = utf8.len(text) == #text
+    if is_ascii then
+        return text:lower()
+    end
+    local folded = text:lower():gsub(SPECIAL_CHAR, folded_chars)
+    -- Each character of a run was enclosed by itself, so neighbors must be joined.
+    if contains(folded, BETWEEN_RUNS) then
+        folded = folded:gsub(BETWEEN_RUNS, '')
+    end
+    return folded
+end
+
+-- Folds a stored string. Appends a copy without apostrophes, so that a search for "obrien" finds "O'Brien".
+local function fold_stored_text(text)
+    if contains(text, "'") or contains(text, '’') then
+        local without_apostrophes = text:gsub("'", ''):gsub('’', '')
+        text = text .. ' ' .. without_apostrophes
     end
     return words.fold(text)
 end
 
--- The searched texts of a row, as one. `fields` is a list of {number, default}.
+-- Returns the strings in the searched fields of a row, joined by spaces. `fields` is a list of {number, default}.
 function words.text_of(fields, row)
-    local all = ''
+    local joined = ''
     for _, field in ipairs(fields) do
-        local text = row[field.number]
-        text = text == nil and field.default or text
-        all = type(text) == 'string' and all .. ' ' .. text or all
+        local value = row[field.number]
+        if value == nil then
+            value = field.default
+        end
+        if type(value) == 'string' then
+            joined = joined .. ' ' .. value
+        end
     end
-    return all
+    return joined
 end
 
 local function is_run(word)
-    return word:byte() >= 0xE0 and is_unspaced(code_of(word))
+    return word:byte() >= MIN_RUN_BYTE and is_unspaced(read_first_code_point(word))
 end
 
--- The first characters from each character of a run on.
-local function grams_of(run)
-    local chars, grams = {}, {}
-    for char in run:gmatch(SPECIAL) do
+-- Returns the gram that starts at each character of a run: ABCD gives ABC, BCD, CD and D.
+local function split_into_grams(run)
+    local chars = {}
+    for char in run:gmatch(SPECIAL_CHAR) do
         table.insert(chars, char)
     end
-    for i = 1, #chars do
-        grams[i] = table.concat(chars, '', i, math.min(#chars, i + GRAM - 1))
+
+    local grams = {}
+    for first = 1, #chars do
+        local last = math.min(#chars, first + GRAM_LENGTH - 1)
+        grams[first] = table.concat(chars, '', first, last)
     end
     return grams
 end
 
--- The set of what an index has for a text.
+-- Returns the set of the index keys for a stored string.
 function words.keys_of(text)
     local keys = {}
-    for word in searchable_of(text):gmatch(WORD) do
+    for word in fold_stored_text(text):gmatch(WORD) do
         if is_run(word) then
-            for _, gram in ipairs(grams_of(word)) do
+            for _, gram in ipairs(split_into_grams(word)) do
                 keys[gram] = true
             end
         else
-            keys[word:sub(1, MAX_BYTES)] = true
+            keys[word:sub(1, MAX_KEY_BYTES)] = true
         end
     end
     return keys
 end
 
--- The terms of a search: a list of {word, starts_word, ends_word}.
+-- Splits the input of a search into its terms.
+---@return SearchTerm[]
 function words.terms_of(text)
     local terms = {}
     local folded = words.fold(text)
     for word in folded:gmatch(WORD) do
-        table.insert(terms, {word = word, starts_word = not is_run(word), ends_word = not is_run(word)})
+        local is_whole_word = not is_run(word)
+        table.insert(terms, {word = word, starts_word = is_whole_word, ends_word = is_whole_word})
     end
+
     -- The user can still be typing the last word, unless a symbol has ended it.
     local last = terms[#terms]
     if last ~= nil and folded:endswith(last.word) then
@@ -160,28 +210,45 @@ function words.terms_of(text)
     return terms
 end
 
--- A list of {key, is_prefix}. A text with the terms has each among its keys, or as the beginning of one.
+-- Returns the index lookups for a search, as a list of {key, is_prefix}. A matching string has each `key` among its index keys;
+-- with `is_prefix`, it has an index key that begins with `key`.
+---@param terms SearchTerm[]
 function words.lookups_of(terms)
     local lookups = {}
     for _, term in ipairs(terms) do
-        local keys = term.starts_word and {term.word:sub(1, MAX_BYTES)} or grams_of(term.word)
-        for i = 1, math.max(1, #keys - GRAM + 1) do
-            table.insert(lookups, {key = keys[i], is_prefix = not term.ends_word and #keys < GRAM})
+        if term.starts_word then
+            table.insert(lookups, {key = term.word:sub(1, MAX_KEY_BYTES), is_prefix = not term.ends_word})
+        else
+            -- A run is found by its grams of full length. A run that is too short for one is the prefix of a gram.
+            local grams = split_into_grams(term.word)
+            local full_gram_count = #grams - GRAM_LENGTH + 1
+            for i = 1, math.max(1, full_gram_count) do
+                table.insert(lookups, {key = grams[i], is_prefix = full_gram_count < 1})
+            end
         end
     end
     return lookups
 end
 
-local IS_IN_WORD = {}
+local IS_WORD_BYTE = {}
 for byte = 0, 255 do
-    IS_IN_WORD[byte] = string.char(byte):find(WORD) ~= nil
+    IS_WORD_BYTE[byte] = string.char(byte):find(WORD) ~= nil
+end
+
+-- True if the occurrence of a term at folded[first..last] has the word boundaries that the term requires.
+local function has_required_boundaries(folded, term, first, last)
+    if term.starts_word and first > 1 and IS_WORD_BYTE[folded:byte(first - 1)] then
+        return false
+    elseif term.ends_word and last < #folded and IS_WORD_BYTE[folded:byte(last + 1)] then
+        return false
+    end
+    return true
 end
 
 local function has_term(folded, term)
     local first, last = folded:find(term.word, 1, true)
     while first ~= nil do
-        local is_inside = term.starts_word and first > 1 and IS_IN_WORD[folded:byte(first - 1)]
-        if not is_inside and not (term.ends_word and IS_IN_WORD[folded:byte(last + 1) or 0]) then
+        if has_required_boundaries(folded, term, first, last) then
             return true
         end
         first, last = folded:find(term.word, first + 1, true)
@@ -189,9 +256,9 @@ local function has_term(folded, term)
     return false
 end
 
--- True if a text has all terms. Without any, nothing matches.
+-- True if a stored string has all terms. A search without terms matches nothing.
 function words.match(terms, text)
-    local folded = searchable_of(text)
+    local folded = fold_stored_text(text)
     for _, term in ipairs(terms) do
         if not has_term(folded, term) then
             return false

@@ -4,7 +4,7 @@ local clock = require('clock')
 local fiber = require('fiber')
 
 local yield_points = {
-    -- The CPU time between two calls of a handler.
+    -- The length of a slice: the CPU time between two calls of a handler.
     SLICE_SECONDS = 0.01,
 }
 
@@ -13,16 +13,16 @@ local CHECK_INTERVAL = 0.001
 
 ---@class HandledCall
 ---@field handler fun(slice_count: integer)
----@field slice_count integer The slices that have ended.
----@field slice_ends_at number? On the CPU clock of the thread.
+---@field slice_count integer The number of slices that have ended.
+---@field slice_ends_at number? On the CPU clock of the thread; nil before the first check.
 ---@field paused_seconds number The CPU time that other fibers have used while the handler yielded.
 
----@type table<integer, HandledCall> By the id of a fiber.
+---@type table<integer, HandledCall> The running calls of yield_points.pcall(), by the id of their fiber.
 local calls = {}
 local next_check_at = 0
 
 ---@param call HandledCall
-local function check_slice(call)
+local function call_handler_if_due(call)
     local now = clock.thread()
     if call.slice_ends_at == nil then
         call.slice_ends_at = now + yield_points.SLICE_SECONDS
@@ -35,7 +35,7 @@ local function check_slice(call)
     end
 end
 
---- Calls the handler of this fiber if a slice has ended. The handler can yield, or raise an error.
+-- Calls the handler of this fiber if a slice has ended. The handler can yield, or raise an error.
 function yield_points.pass()
     local now = clock.monotonic()
     if now < next_check_at then
@@ -44,11 +44,11 @@ function yield_points.pass()
     next_check_at = now + CHECK_INTERVAL
     local call = calls[fiber.id()]
     if call ~= nil then
-        check_slice(call)
+        call_handler_if_due(call)
     end
 end
 
---- The CPU clock of the thread, in seconds. It stands still while this fiber waits at a yield point.
+-- The CPU clock of the thread, in seconds. It stands still while this fiber waits at a yield point.
 ---@return number
 function yield_points.cpu_time()
     local call = calls[fiber.id()]
@@ -58,7 +58,7 @@ function yield_points.cpu_time()
     return clock.thread() - call.paused_seconds
 end
 
---- Ends the yields of this call.
+-- Stops calling the handler of this fiber, for the rest of the current yield_points.pcall().
 function yield_points.disable()
     local call = calls[fiber.id()]
     if call ~= nil then
@@ -66,12 +66,13 @@ function yield_points.disable()
     end
 end
 
+-- Removes the handler of this fiber, and returns its arguments: all results of pcall().
 local function remove_handler(...)
     calls[fiber.id()] = nil
     return ...
 end
 
---- Like pcall(fn, ...), with a handler for the yield points that `fn` passes.
+-- Like pcall(fn, ...), with a handler for the yield points that `fn` passes.
 ---@param handler fun(slice_count: integer)
 ---@param fn function
 function yield_points.pcall(handler, fn, ...)
