@@ -1,9 +1,13 @@
--- Counts and offsets without a scan. From Tarantool 3.3 on, a tree index of memtx knows the rank of a key: the number of rows before
--- it. That serves a filter whose matches are exactly the rows of a plan (read/plans.lua). A span is {from, to}: the ranks of
--- its first row, and of the one behind its last.
+-- Counts and skips rows without reading them. From Tarantool 3.3 on, a tree index of memtx knows the rank of a key: the number of
+-- rows before it. If the matches of a filter are exactly some ranges of an index, their number is a difference of ranks.
 --
--- A rank is slow after a large transaction (storage/row_versions.lua), so all loops end with the `slice` of the scan. A scan for which
--- ranks have been too slow gets `is_slowed`.
+--   scan  the state of one read: its `filter`, its `order`, and the key `after` which it continues (read/iterators.lua)
+--   plan  the parts of an `index` to read (read/plans.lua): each of its `prefixes` has values for the first `length` columns, and
+--         its `ranges` restrict the next column
+--   span  {from, to}: the rows with from <= rank < to
+--
+-- Computing a rank is slow while the old row versions of a large transaction remain (storage/row_versions.lua). So all loops stop
+-- when the time in `scan.slice` is over, and set `scan.is_slowed`.
 local binary = require('records.values.binary')
 local conditions = require('records.read.conditions')
 local filter = require('records.read.filter')
@@ -15,181 +19,311 @@ local wire = require('records.values.wire')
 
 local ranks = {}
 
--- Of one call. Each normally takes about 10 microseconds.
+-- The most spans, or groups, that one call counts. Each normally takes about 10 microseconds.
 local MAX_SPANS = 500
 
-local function row_at(index, rank)
+local function get_row_at(index, rank)
     return index.handle:select({}, {iterator = 'GE', offset = rank, limit = 1, fullscan = true})[1]
 end
 
-local function matches_at(scan, index, rank)
-    return filter.matches(scan.filter, row_at(index, rank))
-end
-
--- With GE, the rank of the first row that has a key; with GT, of the first behind those.
-local function rank_of(index, key, iterator)
+-- Returns the rank of the first row that is at least (GE) or greater than (GT) the key. An empty key is equal to all rows.
+local function find_rank(index, key, iterator)
     if #key == 0 then
         return iterator == 'GE' and 0 or index.handle:len()
     end
     return tonumber(index.handle:offset_of(binary.pack(key), {iterator = iterator}))
 end
 
-local function rank_at(index, prefix, bound, inclusive, exclusive)
+-- Returns the index key for one end of a range. `bound` is nil if that end is open.
+local function build_bound_key(prefix, bound)
     local key = table.copy(prefix)
-    key[#key + 1] = bound and bound.value
-    return rank_of(index, key, bound and bound.is_exclusive and exclusive or inclusive)
+    if bound then
+        key[#key + 1] = bound.value
+    end
+    return key
 end
 
--- True if the conditions on the column at a position select only whole ranges of it.
-local function is_exact(plan, one, position)
-    local field, part = one.field, plan.index.handle.parts[position]
-    for name in pairs(one.operands) do
-        if not conditions.OPERATORS[name].is_interval then
+-- Returns `from` and `to` of the span of the rows that have the prefix and are in the range.
+local function find_range_ranks(index, prefix, range)
+    local excludes_low = range.low and range.low.is_exclusive
+    local excludes_high = range.high and range.high.is_exclusive
+    local from = find_rank(index, build_bound_key(prefix, range.low), excludes_low and 'GT' or 'GE')
+    local to = find_rank(index, build_bound_key(prefix, range.high), excludes_high and 'GE' or 'GT')
+    return from, to
+end
+
+-- True if rows that do not match can stand anywhere in a range: other spellings of a string, or values of another type.
+local function can_range_have_mismatches(field_filter, index_part)
+    if field_filter.field.collation ~= nil then
+        return true
+    elseif not field_filter.is_untyped then
+        -- All stored values have the declared type.
+        return false
+    end
+    -- These index types accept more than a declared type does, such as strings that are no dates, or decimals among floats.
+    local is_broad_type = index_part.type == 'string' or index_part.type == 'number'
+    return is_broad_type or index_part.type ~= indexes.stored_type(field_filter.field)
+end
+
+-- True if all rows of a plan match `field_filter`: the conditions on the index column at `position`.
+local function enforces_conditions(plan, field_filter, position)
+    for operator in pairs(field_filter.operands) do
+        if not conditions.OPERATORS[operator].is_interval then
             return false
         end
     end
-    -- Values of another type, and other spellings, can stand anywhere in a range.
-    local can_have_others = field.collation ~= nil
-        or (one.is_untyped and (part.type ~= indexes.stored_type(field) or part.type == 'string' or part.type == 'number'))
-    return part.collation == field.collation and (position <= plan.length or plan.ranges.are_values or not can_have_others)
+
+    local index_part = plan.index.handle.parts[position]
+    if index_part.collation ~= field_filter.field.collation then
+        return false
+    end
+    local selects_single_values = position <= plan.length or plan.ranges.are_values
+    return selects_single_values or not can_range_have_mismatches(field_filter, index_part)
 end
 
--- True if a plan has all conditions of a filter.
-local function covers(plan, compiled)
-    local positions = {}
+-- True if all rows of a plan match the filter, so that they need not be tested one by one.
+local function enforces_filter(plan, compiled_filter)
+    local position_by_field = {}
     for position = 1, math.min(plan.length + 1, plan.index.width) do
-        positions[plan.index.columns[position].field] = position
+        position_by_field[plan.index.columns[position].field] = position
     end
-    for _, one in ipairs(compiled.fields) do
-        if #one.conditions > 0 and not (positions[one.field] and is_exact(plan, one, positions[one.field])) then
-            return false
+
+    for _, field_filter in ipairs(compiled_filter.fields) do
+        if #field_filter.conditions > 0 then
+            local position = position_by_field[field_filter.field]
+            if position == nil or not enforces_conditions(plan, field_filter, position) then
+                return false
+            end
         end
     end
-    return compiled.clauses == nil
+    -- A plan never enforces a clause, such as $or or $not.
+    return compiled_filter.clauses == nil
 end
 
--- True if all rows of a range are covered, or none.
-local function is_covered_alike(scan)
-    for _, field in ipairs(scan.coverage and not scan.coverage.is_whole and scan.space.sharding_key or {}) do
-        local one = scan.filter.by_number[field.number]
-        if one == nil or one.operands.eq == nil then
-            return false
+-- True if the read is for only some buckets of this shard, and the matching rows can be in several. Ranks cannot tell them apart.
+local function needs_bucket_check(scan)
+    if not scan.coverage or scan.coverage.is_whole then
+        return false
+    end
+    for _, field in ipairs(scan.space.sharding_key or {}) do
+        local field_filter = scan.filter.by_number[field.number]
+        if field_filter == nil or field_filter.operands.eq == nil then
+            return true
         end
     end
-    return true
+    return false
 end
 
--- The ascending spans that have exactly the rows of a scan, or nil. The plan must cover its filter.
-local function spans_of(scan, plan)
-    local index, spans = plan.index, {}
-    local has_ranks = index.handle.offset_of ~= nil and not index.is_vinyl and not index.has_time_hints
-    if not has_ranks or #plan.prefixes * #plan.ranges > MAX_SPANS or not is_covered_alike(scan) then
+-- An index with time hints can have its rows in a wrong order (catalog/time_hints.lua).
+local function supports_ranks(index)
+    return index.handle.offset_of ~= nil and not index.is_vinyl and not index.has_time_hints
+end
+
+local function matches_at(scan, index, rank)
+    return filter.matches(scan.filter, get_row_at(index, rank))
+end
+
+-- Returns the ascending spans that have exactly the matching rows, or nil if the rows must be read instead.
+-- The plan must enforce the filter of the scan.
+local function find_spans(scan, plan)
+    local index = plan.index
+    local span_count = #plan.prefixes * #plan.ranges
+    if not supports_ranks(index) or span_count > MAX_SPANS or needs_bucket_check(scan) then
         return nil
     end
+
+    local spans = {}
     for _, prefix in ipairs(plan.prefixes) do
         for _, range in ipairs(plan.ranges) do
             if scan.slice:is_over() or row_versions.are_many(index.handle) then
                 scan.is_slowed = true
                 return nil
             end
-            local from, to = rank_at(index, prefix, range.low, 'GE', 'GT'), rank_at(index, prefix, range.high, 'GT', 'GE')
-            -- A range can be wider than its conditions, or begin with NaN.
-            if from < to and not (matches_at(scan, index, from) and matches_at(scan, index, to - 1)) then
-                return nil
+            local from, to = find_range_ranks(index, prefix, range)
+            if from < to then
+                -- A range can be wider than its conditions, or begin with NaN.
+                local both_ends_match = matches_at(scan, index, from) and matches_at(scan, index, to - 1)
+                if not both_ends_match then
+                    return nil
+                end
+                table.insert(spans, {from = from, to = to})
             end
-            spans[#spans + 1] = from < to and {from = from, to = to} or nil
         end
     end
     return spans
 end
 
--- The number of columns by which the rows of a plan are in groups with equal `fields`. Nil if others split these groups.
-local function depth_of(plan, fields)
-    local is_wanted, missing, depth = {}, #fields, 0
-    for _, field in ipairs(fields) do
-        is_wanted[field] = true
+-- Returns how many leading columns of the index are needed to include all `group_fields`. Returns nil if the index does not keep
+-- the rows of a group together: it lacks a field, compares it differently, or first sorts by a column that no prefix fixes.
+local function count_group_columns(plan, group_fields)
+    local is_group_field = {}
+    for _, field in ipairs(group_fields) do
+        is_group_field[field] = true
     end
-    while missing > 0 do
-        depth = depth + 1
-        local column = depth <= plan.index.width and plan.index.columns[depth]
-        if not column or column.collation ~= column.field.collation or (not is_wanted[column.field] and depth > plan.length) then
+
+    local fields_left = #group_fields
+    local position = 0
+    while fields_left > 0 do
+        position = position + 1
+        local column = position <= plan.index.width and plan.index.columns[position]
+        if not column or column.collation ~= column.field.collation then
+            return nil
+        elseif is_group_field[column.field] then
+            fields_left = fields_left - 1
+        elseif position > plan.length then
             return nil
         end
-        missing = missing - (is_wanted[column.field] and 1 or 0)
     end
-    return depth
+    return position
 end
 
--- The plan by which ranks count the matches of a filter for each value of `fields`, or nil. It has the `depth` of these groups.
-function ranks.plan(compiled, fields)
-    for _, index in ipairs(compiled.clauses == nil and compiled.space.indexes or {}) do
-        local plan = index.is_tree and index.is_complete and plans.narrowest(compiled, index, math.min(index.width, #index.columns) - 1)
-        if plan and covers(plan, compiled) then
-            plan.depth = depth_of(plan, fields)
-            if plan.depth ~= nil then
-                return plan
+-- Returns a plan with which ranks can count the matches of a filter for each value of `group_fields`, or nil if no index fits.
+-- The `depth` of the plan is the number of leading index columns that identify a group.
+function ranks.find_plan(compiled_filter, group_fields)
+    if compiled_filter.clauses ~= nil then
+        return nil
+    end
+    for _, index in ipairs(compiled_filter.space.indexes) do
+        if index.is_tree and index.is_complete then
+            -- The last column is left for the ranges.
+            local max_prefix_length = math.min(index.width, #index.columns) - 1
+            local plan = plans.narrowest(compiled_filter, index, max_prefix_length)
+            if enforces_filter(plan, compiled_filter) then
+                plan.depth = count_group_columns(plan, group_fields)
+                if plan.depth ~= nil then
+                    return plan
+                end
             end
         end
     end
     return nil
 end
 
--- The number of the rows of a scan, or nil if that needs the scan.
+-- Returns the number of the matching rows, or nil if the rows must be read to count them.
 function ranks.count(scan)
-    local plan = scan.after == nil and ranks.plan(scan.filter, {})
-    local spans, count = plan and spans_of(scan, plan), 0
-    for _, span in ipairs(spans or {}) do
+    if scan.after ~= nil then
+        return nil
+    end
+    local plan = ranks.find_plan(scan.filter, {})
+    local spans = plan and find_spans(scan, plan)
+    if spans == nil then
+        return nil
+    end
+
+    local count = 0
+    for _, span in ipairs(spans) do
         count = count + span.to - span.from
     end
-    return spans and count or nil
+    return count
 end
 
--- The values of fields in a row, as an index takes them.
-local function key_in(fields, row)
+-- Returns the values of `fields` in a row. The round trip through the wire format gives them the types that an index takes.
+local function extract_key(fields, row)
     return wire.parse_key(fields, wire.key(fields, row))
 end
 
--- Calls visit(row, count) with the first row of each group of ranks.plan(), which has the order of the scan. Returns false if that
--- needs the scan; otherwise true, and the row at which it has stopped if groups remain.
-function ranks.each_group(scan, plan, visit)
-    local index, spans, fields, last = plan.index, spans_of(scan, plan), {}, {}
-    for i = 1, plan.depth do
-        fields[i] = index.columns[i].field
-        last[i] = scan.after and scan.after[scan.order.slots[fields[i].number]]
+-- Returns the rank of the first group that earlier calls have not counted, or nil if the last call has stopped inside a group.
+local function find_resume_rank(scan, index, group_fields)
+    if not scan.after then
+        return 0
     end
-    local rank, left = spans and scan.after and rank_of(index, last, 'GT') or 0, MAX_SPANS
-    -- A scan can have stopped inside a group.
-    if spans == nil or (rank > 0 and iterators.has_begun(scan, row_at(index, rank - 1))) then
+
+    local last_group_key = {}
+    for i, field in ipairs(group_fields) do
+        local position_in_order = scan.order.slots[field.number]
+        last_group_key[i] = scan.after[position_in_order]
+    end
+    local rank = find_rank(index, last_group_key, 'GT')
+
+    -- has_begun() is true for a row behind `scan.after`.
+    local last_group_has_more_rows = rank > 0 and iterators.has_begun(scan, get_row_at(index, rank - 1))
+    if last_group_has_more_rows then
+        return nil
+    end
+    return rank
+end
+
+-- Calls visit(first_row, row_count) for each group. `plan` is from find_plan(), and the scan must have the order of its index.
+---@return boolean is_counted false if the rows must be read instead
+---@return table? last_row the last row that was counted, if groups remain for another call
+function ranks.visit_groups(scan, plan, visit)
+    local index = plan.index
+    local spans = find_spans(scan, plan)
+    if spans == nil then
         return false
     end
+
+    local group_fields = {}
+    for i = 1, plan.depth do
+        group_fields[i] = index.columns[i].field
+    end
+    local rank = find_resume_rank(scan, index, group_fields)
+    if rank == nil then
+        return false
+    end
+
+    local group_count = 0
     for _, span in ipairs(spans) do
         rank = math.max(rank, span.from)
         while rank < span.to do
-            local row = row_at(index, rank)
-            local behind = math.min(span.to, rank_of(index, key_in(fields, row), 'GT'))
-            visit(row, behind - rank)
-            rank, left = behind, left - 1
+            local first_row = get_row_at(index, rank)
+            local next_group_rank = find_rank(index, extract_key(group_fields, first_row), 'GT')
+            local group_end = math.min(span.to, next_group_rank)
+            visit(first_row, group_end - rank)
+            rank = group_end
+            group_count = group_count + 1
+
             scan.is_slowed = scan.slice:is_over()
-            if (left <= 0 or scan.is_slowed) and rank < spans[#spans].to then
-                return true, row_at(index, rank - 1)
+            local must_stop = group_count >= MAX_SPANS or scan.is_slowed
+            local has_more_groups = rank < spans[#spans].to
+            if must_stop and has_more_groups then
+                return true, get_row_at(index, rank - 1)
             end
         end
     end
     return true, nil
 end
 
--- Lets a page begin behind its first `offset` rows. Returns false if that needs a scan.
-function ranks.skip(scan, offset)
-    local plan, last = scan.plan, nil
-    local is_in_order = #plan.prefixes == 1 and plan.depth == nil and plan.index.is_tree and not plan.is_lookup
-    local spans = is_in_order and covers(plan, scan.filter) and spans_of(scan, plan)
-    for i = 1, spans and #spans or 0 do
-        local span = spans[scan.descending and #spans + 1 - i or i]
-        local taken = math.min(offset, span.to - span.from)
-        last, offset = taken > 0 and (scan.descending and span.to - taken or span.from + taken - 1) or last, offset - taken
+-- Returns the rank of the last of the first `offset` rows, in the direction of the scan. Returns nil if no row is skipped.
+local function find_last_skipped_rank(scan, spans, offset)
+    local last_rank
+    local rows_left = offset
+    for i = 1, #spans do
+        local span = scan.descending and spans[#spans + 1 - i] or spans[i]
+        local skipped = math.min(rows_left, span.to - span.from)
+        if skipped > 0 and scan.descending then
+            last_rank = span.to - skipped
+        elseif skipped > 0 then
+            last_rank = span.from + skipped - 1
+        end
+        rows_left = rows_left - skipped
     end
-    scan.after = last and key_in(scan.order, row_at(plan.index, last))
-    return spans and true or false
+    return last_rank
+end
+
+-- True if a page has its rows in the order of their ranks: they are neither merged from several prefixes, nor sorted afterwards.
+local function reads_in_rank_order(plan)
+    local walks_tree = plan.index.is_tree and not plan.is_lookup
+    return walks_tree and #plan.prefixes == 1 and plan.depth == nil
+end
+
+-- Replaces `scan.after`, so that a page begins behind its first `offset` rows. Returns false if these rows must be read instead.
+function ranks.skip(scan, offset)
+    local plan = scan.plan
+    scan.after = nil
+    if not reads_in_rank_order(plan) or not enforces_filter(plan, scan.filter) then
+        return false
+    end
+    local spans = find_spans(scan, plan)
+    if spans == nil then
+        return false
+    end
+
+    local last_rank = find_last_skipped_rank(scan, spans, offset)
+    if last_rank ~= nil then
+        scan.after = extract_key(scan.order, get_row_at(plan.index, last_rank))
+    end
+    return true
 end
 
 return ranks

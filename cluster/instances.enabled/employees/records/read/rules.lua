@@ -1,60 +1,71 @@
--- Rules by row. The gateway fills the claims of a caller into the rules of config.yaml, and sends the resulting filter as `access`.
--- This file tests such a filter on single rows, without a yield in memtx. read/filter.lua adds it to the filter of a list.
+-- Evaluates row-level rules on single rows, without a yield in memtx. The gateway fills the claims of a caller into the rules of
+-- config.yaml, and sends the resulting filter as `access`. For a list, read/filter.lua adds that filter to the client's instead.
+--
+-- A relation is a clause of a filter that a related row in another space must match; `filters[1]` is the filter for that row.
+-- A meter (read/meters.lua) counts the rows that an evaluation reads, and caches the result of each relation by the joined value.
 local candidates = require('records.read.candidates')
 local filter = require('records.read.filter')
 local meters = require('records.read.meters')
 
 local rules = {
-    -- The related rows that the tests of one meter may read: about 20 ms.
+    -- The number of related rows that may be read with one meter: about 20 ms.
     MAX_ROWS = 20000,
 }
 
--- If no more rows can match the filter of a relation, reading these is cheaper than reading all that refer to a row.
+-- If at most this many rows can match the filter of a relation, reading them once is cheaper than a lookup for each tested row.
 local FEW_ROWS = 500
-local NO_OTHERS = {__index = function() return false end}
+-- The metatable of a cache that has all matches of its relation: any other value does not match.
+local COMPLETE_CACHE = {__index = function() return false end}
 
--- It keeps the results of relations, and raises {exceeded} at its limit.
+-- Returns a meter that raises {exceeded} after MAX_ROWS rows.
 function rules.new_meter()
     return meters.new({advice = {}}, {rows = rules.MAX_ROWS, seconds = math.huge})
 end
 
--- Calls visit(relation) for those of a compiled filter, but not for the relations inside them.
-function rules.each_relation(compiled, visit)
-    for _, clause in ipairs(compiled.clauses or {}) do
+-- Calls visit(relation) for each relation of a filter, also inside $or and $not, but not inside another relation.
+function rules.visit_relations(compiled_filter, visit)
+    for _, clause in ipairs(compiled_filter.clauses or {}) do
         if clause.kind == 'related' then
             visit(clause)
-        end
-        for _, branch in ipairs(clause.kind ~= 'related' and clause.filters or {}) do
-            rules.each_relation(branch, visit)
+        else
+            for _, branch in ipairs(clause.filters or {}) do
+                rules.visit_relations(branch, visit)
+            end
         end
     end
 end
 
--- True if a compiled filter has a relation to vinyl, or else to memtx.
-function rules.reads_engine(compiled, is_vinyl)
-    local found = false
-    rules.each_relation(compiled, function(relation)
-        found = found or relation.space.is_vinyl == is_vinyl or rules.reads_engine(relation.filters[1], is_vinyl)
+-- True if a filter has a relation, at any depth, to a space of the given engine: vinyl if `is_vinyl`, otherwise memtx.
+function rules.reads_engine(compiled_filter, is_vinyl)
+    local is_found = false
+    rules.visit_relations(compiled_filter, function(relation)
+        if not is_found then
+            is_found = relation.space.is_vinyl == is_vinyl or rules.reads_engine(relation.filters[1], is_vinyl)
+        end
     end)
-    return found
+    return is_found
 end
 
--- Solves the relations to lists for all rows at once, where few rows match: "a department that has this employee".
-function rules.prepare(compiled, meter)
-    rules.each_relation(compiled, function(relation)
+-- Caches in the meter all matches of each one-to-many relation that few rows match, such as "a department that has this employee".
+function rules.prepare(compiled_filter, meter)
+    rules.visit_relations(compiled_filter, function(relation)
         rules.prepare(relation.filters[1], meter)
-        if relation.is_list and candidates.related_values(relation, FEW_ROWS, meter) ~= nil then
-            setmetatable(meter:cache(relation), NO_OTHERS)
+        if relation.is_list then
+            -- related_values() caches each match, or returns nil if there are too many candidates.
+            local has_all_matches = candidates.related_values(relation, FEW_ROWS, meter) ~= nil
+            if has_all_matches then
+                setmetatable(meter:cache(relation), COMPLETE_CACHE)
+            end
         end
     end)
 end
 
--- True if all rows match now.
-function rules.hold(compiled, rows)
+-- True if all rows match the filter now. Raises {exceeded} if that needs more than MAX_ROWS related rows.
+function rules.hold(compiled_filter, rows)
     local meter = rules.new_meter()
-    rules.prepare(compiled, meter)
+    rules.prepare(compiled_filter, meter)
     for _, row in ipairs(rows) do
-        if not filter.matches(compiled, row, meter) then
+        if not filter.matches(compiled_filter, row, meter) then
             return false
         end
     end

@@ -1,27 +1,35 @@
--- The spellings of a text that a filter finds (values/collation.lua), and an index keeps apart. Each "i" can double
--- their number, so only those are followed that the index has. src/select-only/spellings.ts does the same without the role.
---
--- A place is {index, column, prefixes}. The prefixes (read/iterators.lua) are nil if they are not known.
+-- A case-insensitive filter treats some characters as equal that an index sorts apart, such as i and ı, or ' and ’
+-- (values/collation.lua). This file expands the strings of a filter into all spellings that must be looked up in the index. Each
+-- such character can double their number, so a spelling is dropped as soon as no row begins with it.
+-- src/select-only/spellings.ts does the same in the gateway.
 local binary = require('records.values.binary')
 local collation = require('records.values.collation')
 local utf8 = require('utf8')
 
 local spellings = {}
 
--- Of one text. Only a hash index, which has no order to follow, gets that far.
-local MAX_SPELLINGS = 256
--- Characters. A prefix can have dozens of continuations to sort, and the range of its beginning has all of their rows.
-local MAX_CONTINUED = 50
+---@class SpellingLookup Where the spellings are looked up.
+---@field index table
+---@field column table the column of the index that has the strings
+---@field prefixes table[]? the possible values of the columns before `column`; nil if they are not known
 
-local function can_start(place, start)
-    if place.prefixes == nil or not place.index.is_tree then
+-- The most spellings of one string. Only a hash index, in which no spelling can be ruled out early, gets that far.
+local MAX_SPELLINGS = 256
+-- A prefix with continuations is cut to this many characters, because there can be dozens of them to sort. The range of the
+-- shorter prefix has all of their rows.
+local MAX_CONTINUED_LENGTH = 50
+
+-- False only if the index shows that no stored string begins with `start`.
+---@param lookup SpellingLookup
+local function can_any_row_start_with(lookup, start)
+    if lookup.prefixes == nil or not lookup.index.is_tree then
         return true
     end
-    for _, prefix in ipairs(place.prefixes) do
-        local key = {unpack(prefix)}
+    for _, leading_values in ipairs(lookup.prefixes) do
+        local key = {unpack(leading_values)}
         key[#key + 1] = start
-        local row = place.index.handle:select(binary.pack(key), {iterator = 'GE', limit = 1})[1]
-        local text = row and row[place.column.number]
+        local row = lookup.index.handle:select(binary.pack(key), {iterator = 'GE', limit = 1})[1]
+        local text = row and row[lookup.column.number]
         if type(text) == 'string' and collation.has_prefix(text, start) then
             return true
         end
@@ -29,41 +37,59 @@ local function can_start(place, start)
     return false
 end
 
-local function extend(starts, endings, place)
+local function append_to_each(starts, ending)
+    local extended = {}
+    for i, start in ipairs(starts) do
+        extended[i] = start .. ending
+    end
+    return extended
+end
+
+-- Returns each of `starts` with each variant of the next character. Of several variants, keeps only those that a row can have.
+local function append_variants(starts, variants, lookup)
     local extended = {}
     for _, start in ipairs(starts) do
-        for _, ending in ipairs(endings) do
-            if #endings == 1 or can_start(place, start .. ending) then
-                table.insert(extended, start .. ending)
+        for _, variant in ipairs(variants) do
+            if #variants == 1 or can_any_row_start_with(lookup, start .. variant) then
+                table.insert(extended, start .. variant)
             end
         end
     end
     return extended
 end
 
--- Nil if there are too many.
-local function spellings_of(text, place)
-    local upper, found, done = utf8.upper(text), {''}, 0
-    for at, char, variants in collation.variants(upper) do
-        found, done = extend(extend(found, {upper:sub(done + 1, at - 1)}), variants, place), at + #char - 1
-        if #found == 0 or #found > MAX_SPELLINGS then
-            return #found == 0 and found or nil
-        end
-    end
-    return extend(found, {upper:sub(done + 1)})
-end
-
--- The sorted spellings of all texts, also with each of `endings_of(text)`; or nil if there are too many.
-local function of_values(texts, place, endings_of)
-    local sorted = {}
-    for _, text in ipairs(texts) do
-        local found = spellings_of(text, place)
-        if found == nil then
+-- Returns the spellings of a string that the index can have, or nil if there are too many. Builds them from left to right.
+local function find_spellings(text, lookup)
+    local upper = utf8.upper(text)
+    local starts = {''}
+    local next_byte = 1
+    for position, char, variants in collation.variants(upper) do
+        local unambiguous_part = upper:sub(next_byte, position - 1)
+        starts = append_to_each(starts, unambiguous_part)
+        starts = append_variants(starts, variants, lookup)
+        next_byte = position + #char
+        if #starts == 0 then
+            return starts
+        elseif #starts > MAX_SPELLINGS then
             return nil
         end
-        for _, spelling in ipairs(found) do
+    end
+    return append_to_each(starts, upper:sub(next_byte))
+end
+
+-- Returns the sorted spellings of all strings, or nil if one has too many.
+-- With the optional `list_endings(text)`, each spelling is also listed with each of these endings.
+local function expand_values(texts, lookup, list_endings)
+    local sorted = {}
+    for _, text in ipairs(texts) do
+        local text_spellings = find_spellings(text, lookup)
+        if text_spellings == nil then
+            return nil
+        end
+        for _, spelling in ipairs(text_spellings) do
             collation.add(sorted, spelling)
-            for _, ending in ipairs(endings_of and endings_of(text) or {}) do
+            local endings = list_endings and list_endings(text) or {}
+            for _, ending in ipairs(endings) do
                 collation.add(sorted, spelling .. ending)
             end
         end
@@ -71,27 +97,41 @@ local function of_values(texts, place, endings_of)
     return sorted
 end
 
--- The same for prefixes. Their ranges do not overlap.
-local function of_prefixes(prefixes, place)
-    local starts = {}
-    for i, prefix in ipairs(prefixes) do
-        starts[i] = #collation.continuations(prefix) > 0 and utf8.sub(prefix, 1, MAX_CONTINUED) or prefix
-    end
-    local sorted, disjoint = of_values(starts, place, collation.continuations), {}
-    for _, prefix in ipairs(sorted or {}) do
+-- Returns the prefixes without those that begin with another one, so that their ranges do not overlap.
+local function drop_nested_prefixes(sorted_prefixes)
+    local disjoint = {}
+    for _, prefix in ipairs(sorted_prefixes) do
         if #disjoint == 0 or not collation.has_prefix(prefix, disjoint[#disjoint]) then
             table.insert(disjoint, prefix)
         end
     end
-    return sorted and disjoint
+    return disjoint
 end
 
--- Converts the `values` or `prefixes` of read/conditions.lua. With too many spellings, there are no bounds.
-function spellings.of_bounds(bounds, place)
-    if bounds.values ~= nil then
-        return {values = of_values(bounds.values, place)}
+-- Returns the sorted spellings of string prefixes, or nil if one has too many. Also lists each prefix with its continuations:
+-- characters that the index joins with the end of the prefix and sorts elsewhere, as и with a breve is й.
+local function expand_prefixes(prefixes, lookup)
+    local shortened = {}
+    for i, prefix in ipairs(prefixes) do
+        local has_continuations = #collation.continuations(prefix) > 0
+        shortened[i] = has_continuations and utf8.sub(prefix, 1, MAX_CONTINUED_LENGTH) or prefix
     end
-    return {prefixes = of_prefixes(bounds.prefixes, place)}
+
+    local sorted = expand_values(shortened, lookup, collation.continuations)
+    if sorted == nil then
+        return nil
+    end
+    return drop_nested_prefixes(sorted)
+end
+
+-- Returns the bounds of a condition (read/conditions.lua), {values} or {prefixes}, with all spellings of their strings.
+-- With too many spellings, the result is an empty table, which does not restrict the column.
+---@param lookup SpellingLookup
+function spellings.of_bounds(bounds, lookup)
+    if bounds.values ~= nil then
+        return {values = expand_values(bounds.values, lookup)}
+    end
+    return {prefixes = expand_prefixes(bounds.prefixes, lookup)}
 end
 
 return spellings
