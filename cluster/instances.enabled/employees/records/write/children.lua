@@ -1,5 +1,8 @@
--- A step with a `parent`, {place, field}, has the children of an earlier row of the same write: they refer to it by that field.
--- New children get its id, which it can have got just now. Stored ones count as missing unless they have it.
+-- Nested writes. A step of a write can have `parent = {place, field}`: its rows are then children of the earlier row at position
+-- `place` of the same write, and refer to it by `field`. A new child gets the id of the parent, which may just have been generated.
+-- A stored child counts as not found unless it already refers to the parent.
+--
+-- A target (write/targets.lua) is one row of a step: {space, values, is_new, write}, where `write` is the step's state for that row.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local rejections = require('records.write.rejections')
@@ -7,11 +10,11 @@ local validation = require('records.values.validation')
 
 local children = {}
 
-local PARENT = validation.set({'place', 'field'})
+local PARENT_KEYS = validation.set({'place', 'field'})
 
--- Returns {place, field}, with the field of the served space.
+-- Validates the `parent` of a step. Returns {place, field}, with the field itself instead of its name.
 function children.parse_parent(space, given)
-    validation.check_keys(given, PARENT, 'a write')
+    validation.check_keys(given, PARENT_KEYS, 'a write')
     local field = space.by_name[given.field]
     if field == nil or field.references == nil then
         validation.refuse('children by %s.%s', space.name, given.field)
@@ -19,38 +22,53 @@ function children.parse_parent(space, given)
     return {place = given.place, field = field}
 end
 
--- The bucket of a child can depend on the id of its parent.
-local function check_bucket(target)
-    local bucket = target.write.hold and buckets.of_values(target.space, target.values)
-    if bucket == nil or target.write.hold(bucket) then
+-- With sharding, keeps the bucket of a new child on this shard until the write ends. That cannot happen earlier, because the
+-- bucket can depend on the id of the parent. Returns a rejection if the bucket is on another shard, otherwise nil.
+local function hold_bucket(target)
+    local try_hold = target.write.hold
+    if try_hold == nil then
         return nil
     end
-    -- Retryable: the bucket is moving.
-    return buckets.readable().has[bucket] and box.error(box.error.TRANSACTION_CONFLICT) or {status = 'rejected', code = 'SEVERAL_SHARDS'}
+    local bucket = buckets.of_values(target.space, target.values)
+    if bucket == nil or try_hold(bucket) then
+        return nil
+    end
+
+    if buckets.readable().has[bucket] then
+        -- The bucket is here, but it is moving. The gateway retries after this error.
+        box.error(box.error.TRANSACTION_CONFLICT)
+    end
+    return {status = 'rejected', code = 'SEVERAL_SHARDS'}
 end
 
--- Completes the targets (write/targets.lua) of a step with the id of the parent, as the gateway gets it. Returns a rejection or nil.
-function children.attach(targets, field, id)
-    local value, rejection = field.type.parse(id), nil
+-- Links the targets of a step to their parent. `wire_id` is its id in the format of a reply. Returns a rejection or nil.
+function children.attach(targets, field, wire_id)
+    local parent_id = field.type.parse(wire_id)
+    local rejection
     for _, target in ipairs(targets) do
         if target.is_new then
-            target.values[field.number] = value
-            rejection = rejection or check_bucket(target)
+            target.values[field.number] = parent_id
+            rejection = rejection or hold_bucket(target)
         else
-            target.write.owner = {{field = field, key = field.type.key(value)}}
+            -- write/stored_rows.lua finds the row only if it has the values in `owner`.
+            target.write.owner = {{field = field, key = field.type.key(parent_id)}}
         end
     end
     return rejection
 end
 
--- For the children of a rejected row: returns a rejection for their references to other missing rows, or nil.
-function children.check_orphans(targets, field)
+-- Checks the other references of the new children of a rejected parent, so that the client learns all errors at once.
+-- Returns one rejection for all references to missing rows, or nil.
+function children.check_orphans(targets, parent_field)
     local rejection
     for i, target in ipairs(targets) do
-        local known = table.copy(target.write.known or {})
-        known[field] = true
-        local missing = target.is_new and constraints.check_references(target.space, target.values, nil, known, target.write.guard) or nil
-        rejection = rejections.join(rejection, missing, i - 1)
+        if target.is_new then
+            -- {field -> whether the referenced row exists}, for the references that need no lookup.
+            local known_references = table.copy(target.write.known or {})
+            known_references[parent_field] = true
+            local row_rejection = constraints.check_references(target.space, target.values, nil, known_references, target.write.guard)
+            rejection = rejections.join(rejection, row_rejection, i - 1)
+        end
     end
     return rejection
 end

@@ -1,4 +1,7 @@
--- `on_remove`: the rows that a removal takes with it, and those whose reference it clears. No rule by row applies to them.
+-- Implements `on_remove`, like ON DELETE in SQL. The dependents of a removed row are the rows that refer to it: `cascade` removes
+-- them too, and `set_null` clears their reference. Row-level rules do not apply to dependents.
+--
+-- A referrer (catalog/referrers.lua) is a reference to a space: the `served` space that has it, its `field`, and its index `handle`.
 local binary = require('records.values.binary')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
@@ -10,60 +13,90 @@ local yield_points = require('records.values.yield_points')
 
 local dependents = {}
 
--- Limits of one write. A node sends no heartbeats while it commits or applies the write, and after two missed ones the leader steps down.
-local MAX_ROWS, MAX_BYTES = 12000, 4 * 2 ^ 20
--- The WAL has a removed row once, in the log of changes; a changed row as it was, and twice as it is.
-local COPIES = {cascade = 1, set_null = 3}
+---@class AffectedRow
+---@field space table
+---@field row table
+---@field field table? the reference by which the row was found
+---@field place integer the position in the request, from 0, of the row whose removal has led to this row
 
-local function key_of(space, row)
-    return binary.pack({values.for_index(space.key[1], row[space.key[1].number])})
+---@class RemovalPlan
+---@field cascade AffectedRow[] the rows to remove, level by level, beginning with the requested rows
+---@field set_null AffectedRow[] the rows whose reference is cleared
+---@field removed_keys table<string, table> by the name of a space: the set of the keys of the rows in `cascade`
+
+-- Limits of one write. A node sends no heartbeats while it commits or applies the write, and after two missed ones the leader steps down.
+local MAX_ROWS = 12000
+local MAX_BYTES = 4 * 2 ^ 20
+-- How often the WAL has a dependent. The change log adds a removed row once, and a changed row before and after; the update
+-- itself is the third copy.
+local WAL_COPIES = {cascade = 1, set_null = 3}
+
+-- Returns the id of a row as a key for the index of a referrer.
+local function build_reference_key(space, row)
+    local id_field = space.key[1]
+    return binary.pack({values.for_index(id_field, row[id_field.number])})
 end
 
--- Returns true the first time for a row.
-local function mark(plan, space, row)
-    local seen = plan.seen[space.name] or {}
+-- Notes that the plan removes a row. Returns false if that was already noted, as in a cycle of references.
+local function mark_removed(plan, space, row)
+    local keys = plan.removed_keys[space.name] or {}
+    plan.removed_keys[space.name] = keys
     local key = values.key_of(space.key, row) or tostring(row)
-    local is_new = not seen[key]
-    plan.seen[space.name], seen[key] = seen, true
+    local is_new = not keys[key]
+    keys[key] = true
     return is_new
 end
 
--- Adds the rows that refer to a removed one. Returns false at a limit.
-local function follow(plan, removal, referrer, spent)
-    local space, action = referrer.served, referrer.on_remove
-    local options = {iterator = indexes.equal_of(referrer.handle), limit = MAX_ROWS + 1}
-    for _, row in ipairs(referrer.handle:select(key_of(removal.space, removal.row), options)) do
-        yield_points.pass()
-        if action == 'set_null' or mark(plan, space, row) then
-            table.insert(plan[action], {space = space, row = row, field = referrer.field, place = removal.place})
-            spent.rows, spent.bytes = spent.rows + 1, spent.bytes + COPIES[action] * row:bsize()
-        end
-    end
-    return spent.rows <= MAX_ROWS and spent.bytes <= MAX_BYTES
+local function is_marked_removed(plan, space, row)
+    local keys = plan.removed_keys[space.name] or {}
+    return keys[values.key_of(space.key, row)] == true
 end
 
--- Returns {cascade, set_null}: lists of {space, row, field, place}, level by level. The first begins with `rows`. Nil at a limit.
-local function find_all(space, rows, spent)
-    local plan = {cascade = {}, set_null = {}, seen = {}}
+-- Adds to the plan the rows that refer to a removed row by one referrer, and counts them in `spent`.
+local function add_referring_rows(plan, removal, referrer, spent)
+    local space = referrer.served
+    local action = referrer.on_remove
+    local options = {iterator = indexes.equal_of(referrer.handle), limit = MAX_ROWS + 1}
+    local key = build_reference_key(removal.space, removal.row)
+    for _, row in ipairs(referrer.handle:select(key, options)) do
+        yield_points.pass()
+        if action == 'set_null' or mark_removed(plan, space, row) then
+            table.insert(plan[action], {space = space, row = row, field = referrer.field, place = removal.place})
+            spent.rows = spent.rows + 1
+            spent.bytes = spent.bytes + WAL_COPIES[action] * row:bsize()
+        end
+    end
+end
+
+-- Finds all dependents of `rows`, breadth first, and counts them in `spent`.
+---@return RemovalPlan? plan nil if a limit is exceeded
+local function plan_removal(space, rows, spent)
+    local plan = {cascade = {}, set_null = {}, removed_keys = {}}
     for i, row in ipairs(rows) do
-        mark(plan, space, row)
+        mark_removed(plan, space, row)
         plan.cascade[i] = {space = space, row = row, place = i - 1}
     end
+
+    -- `plan.cascade` is also the queue: it grows during this loop.
     for _, removal in ipairs(plan.cascade) do
         yield_points.pass()
         for _, referrer in ipairs(removal.space.referrers) do
-            if referrer.on_remove ~= nil and referrer.handle ~= nil and not follow(plan, removal, referrer, spent) then
-                return nil
+            if referrer.on_remove ~= nil and referrer.handle ~= nil then
+                add_referring_rows(plan, removal, referrer, spent)
+                if spent.rows > MAX_ROWS or spent.bytes > MAX_BYTES then
+                    return nil
+                end
             end
         end
     end
     return plan
 end
 
-local function clear(space, found, field)
-    -- Again, because it can have lost another reference.
-    local row = indexes.get(space.name, space.key_definition:extract_key(found))
-    box.space[space.name]:replace(spaces.change(row, stamps.advance(space, row, {[field.number] = box.NULL})))
+local function clear_reference(space, planned_row, field)
+    -- The row is read again, because another of its references can have been cleared since it was planned.
+    local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
+    local changes = stamps.advance(space, row, {[field.number] = box.NULL})
+    box.space[space.name]:replace(spaces.change(row, changes))
 end
 
 local function delete_row(space, row)
@@ -79,7 +112,8 @@ function dependents.delete(space, row)
     end
 end
 
--- Like dependents.delete() for a list of {space, row}. The ids are retired last, because that can end the yields.
+-- Like dependents.delete() for a list of {space, row}. The ids are retired last: that can write to a system space, after which
+-- the transaction must not yield.
 local function delete_all(removals)
     local ids_by_space = {}
     for _, removal in ipairs(removals) do
@@ -96,23 +130,26 @@ local function delete_all(removals)
     end
 end
 
--- Changes all that depends on these rows, but not the rows themselves. Returns the removed ones for find_used(), or nil and a
--- rejection. `progress` is that of write/steps.lua. Raises the errors of triggers.
+-- Removes or updates all dependents of `rows`, but does not remove `rows` themselves. Returns the removed dependents for
+-- find_used(), or nil and a rejection. `progress.spent` adds up the dependents of all steps of a write. Raises the errors of
+-- triggers.
 function dependents.release(space, rows, progress)
     progress.spent = progress.spent or {rows = 0, bytes = 0}
-    local plan = find_all(space, rows, progress.spent)
+    local plan = plan_removal(space, rows, progress.spent)
     if progress.spent.rows > MAX_ROWS then
         return nil, {status = 'rejected', code = 'TOO_MANY_DEPENDENTS', max = MAX_ROWS}
     elseif plan == nil then
         return nil, {status = 'rejected', code = 'DEPENDENTS_TOO_LARGE', max = MAX_BYTES}
     end
+
     for _, change in ipairs(plan.set_null) do
         yield_points.pass()
-        if not (plan.seen[change.space.name] or {})[values.key_of(change.space.key, change.row)] then
-            clear(change.space, change.row, change.field)
+        if not is_marked_removed(plan, change.space, change.row) then
+            clear_reference(change.space, change.row, change.field)
         end
     end
-    -- The last level first, as a `foreign_key` of Tarantool needs it.
+
+    -- The deepest level is removed first, because a `foreign_key` of Tarantool forbids removing a row that is still referenced.
     local removed = {}
     for i = #plan.cascade, #rows + 1, -1 do
         table.insert(removed, plan.cascade[i])
@@ -121,16 +158,19 @@ function dependents.release(space, rows, progress)
     return removed
 end
 
--- Returns {place, from 0 -> name of a space} for the rows whose cascade has removed a row that this space still refers to.
+-- Finds the removed dependents that a remaining row still refers to. Returns {place -> the name of the referring space, or false}.
+---@param removed AffectedRow[]
 function dependents.find_used(removed)
-    local is_used = {}
+    local referrer_by_place = {}
     for _, removal in ipairs(removed) do
         yield_points.pass()
-        local space = removal.space
-        is_used[removal.place] = is_used[removal.place]
-            or #space.referrers > 0 and constraints.is_referenced(space, key_of(space, removal.row), space.is_vinyl)
+        if not referrer_by_place[removal.place] then
+            local space = removal.space
+            referrer_by_place[removal.place] = #space.referrers > 0
+                and constraints.is_referenced(space, build_reference_key(space, removal.row), space.is_vinyl)
+        end
     end
-    return is_used
+    return referrer_by_place
 end
 
 return dependents

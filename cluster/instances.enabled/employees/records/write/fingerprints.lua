@@ -1,5 +1,6 @@
--- A fingerprint is a hash that is equal for retries of one request. It is stored, and the next leader can have another version,
--- so those of released requests never change. Any other operation or argument is hashed whole.
+-- A fingerprint is a hash of a write request that is equal for its retries. It tells a retry from another request with the same
+-- idempotency key. It is stored, and the next leader can run another version, so a request that version 0.4 supports must keep the
+-- fingerprint that it had there. Any other request is hashed with all of its arguments.
 local digest = require('digest')
 local json = require('json')
 local msgpack = require('msgpack')
@@ -7,76 +8,107 @@ local spaces = require('records.catalog.spaces')
 local translation = require('records.write.translation')
 local validation = require('records.values.validation')
 
--- Of version 0.4. Do not extend them.
+-- The operations and arguments of version 0.4. Do not extend these sets.
 local RELEASED_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
 local RELEASED_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
 
-local fingerprint_of
+-- Declared here because it is recursive: the hash of a request includes the hashes of its nested writes.
+local hash_request
 
--- Sorts the entries of maps, which have no fixed order. Unlike JSON, it keeps all digits of a number.
-local function encode(value)
+-- Encodes equal values as equal bytes, by sorting the entries of each table. Unlike JSON, it keeps all digits of a number.
+local function encode_canonically(value)
     if type(value) ~= 'table' then
         return msgpack.encode(value)
     end
     local entries = {}
     for key, item in pairs(value) do
-        table.insert(entries, encode(key) .. encode(item))
+        table.insert(entries, encode_canonically(key) .. encode_canonically(item))
     end
     table.sort(entries)
     return msgpack.encode(entries)
 end
 
-local function was_required(field)
-    local entry = field.entry or {is_nullable = field.is_nullable or field.has_default}
-    return entry.was_required or (entry.was_required == nil and not entry.is_nullable)
+-- True if the field was required when it was created. `field.entry` is its entry in the stored format of the space, which has
+-- `was_required` only if that has changed since.
+local function was_required_at_first(field)
+    local entry = field.entry
+    if not entry then
+        return not field.is_nullable and not field.has_default
+    elseif entry.was_required ~= nil then
+        return entry.was_required
+    end
+    return not entry.is_nullable
 end
 
--- Fields that were required at first are positional, the others are named if given: no change of a field changes a fingerprint.
-local function released_parts(request, args, catalog)
-    local parts, optional = {request.operation, args.rows or box.NULL, args.id or box.NULL}, {}
-    local space = catalog.served[request.space]
-    for _, values in ipairs(space and {args.changes or {}, args.expected or {}} or {}) do
+-- Appends the values of `changes` and `expected` to `parts`. A field that was required at first has a fixed position; any other
+-- is listed by name, and only if it is given. So adding or changing a field does not change a fingerprint.
+local function append_field_values(parts, space, arguments)
+    local named_values = {}
+    for _, argument_name in ipairs({'changes', 'expected'}) do
+        local values = arguments[argument_name] or {}
+        local is_expected = argument_name == 'expected'
         for _, field in ipairs(space.fields) do
             local value = values[field.stored_name]
-            if not field.is_key and was_required(field) then
+            -- An explicit null is given, although box.NULL == nil.
+            local is_given = type(value) ~= 'nil'
+            if not field.is_key and was_required_at_first(field) then
                 table.insert(parts, value == nil and box.NULL or value)
-            elseif type(value) ~= 'nil' then
-                table.insert(optional, {field.stored_name, value, values == args.expected})
+            elseif is_given then
+                table.insert(named_values, {field.stored_name, value, is_expected})
             end
         end
     end
-    parts[#parts + 1] = optional[1] and optional
-    if args.writes ~= nil then
+    if #named_values > 0 then
+        table.insert(parts, named_values)
+    end
+end
+
+-- Returns the list of the values to hash, exactly as version 0.4 builds it.
+local function list_released_parts(request, catalog)
+    local arguments = request.arguments
+    local parts = {request.operation, arguments.rows or box.NULL, arguments.id or box.NULL}
+    local space = catalog.served[request.space]
+    if space then
+        append_field_values(parts, space, arguments)
+    end
+
+    if arguments.writes ~= nil then
         local writes = {}
-        for i, write in ipairs(args.writes) do
-            writes[i] = {write.space, fingerprint_of(write, catalog)}
+        for i, write in ipairs(arguments.writes) do
+            writes[i] = {write.space, hash_request(write, catalog)}
         end
         table.insert(parts, writes)
-    elseif args.items ~= nil then
-        for _, item in ipairs(args.items) do
-            table.insert(parts, fingerprint_of({space = request.space, operation = request.operation, arguments = item}, catalog))
+    elseif arguments.items ~= nil then
+        for _, item in ipairs(arguments.items) do
+            local item_request = {space = request.space, operation = request.operation, arguments = item}
+            table.insert(parts, hash_request(item_request, catalog))
         end
     end
     return parts
 end
 
-local function parts_of(request, catalog)
+local function is_released_request(request)
+    for name in pairs(request.arguments) do
+        if not RELEASED_ARGUMENTS[name] then
+            return false
+        end
+    end
+    return RELEASED_OPERATIONS[request.operation] == true
+end
+
+-- Returns the list of the values to hash for the operation and the arguments of a request.
+local function list_parts(request, catalog)
     if request.identity ~= nil then
         -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
         return {request.operation, request.identity}
+    elseif is_released_request(request) then
+        return list_released_parts(request, catalog)
     end
-    local is_released = RELEASED_OPERATIONS[request.operation]
-    for name in pairs(request.arguments) do
-        is_released = is_released and RELEASED_ARGUMENTS[name]
-    end
-    if is_released then
-        return released_parts(request, request.arguments, catalog)
-    end
-    return {request.operation, digest.sha1_hex(encode(request.arguments))}
+    return {request.operation, digest.sha1_hex(encode_canonically(request.arguments))}
 end
 
-function fingerprint_of(request, catalog)
-    local parts = parts_of(request, catalog)
+function hash_request(request, catalog)
+    local parts = list_parts(request, catalog)
     -- Version 0.2 had one space, and did not name it.
     if request.space ~= nil and request.space ~= spaces.FIRST then
         table.insert(parts, {'space', request.space})
@@ -88,9 +120,16 @@ function fingerprint_of(request, catalog)
     return digest.base64_encode(digest.sha1(json.encode(parts)), {nowrap = true})
 end
 
--- If the gateway has filled in claims, which can differ in a retry, `given` is the write without them.
-return function(request, catalog)
-    local step = request.given or request
-    step.repeatable_by = request.repeatable_by
-    return fingerprint_of(catalog.is_translated and translation.as_stored(step, catalog) or step, catalog)
+-- Returns the fingerprint of a request of records.write. `catalog` has the spaces as the calling gateway declares them.
+local function compute_fingerprint(request, catalog)
+    -- If the gateway has filled in claims of a token, which can differ in a retry, `given` is the write without them.
+    local write = request.given or request
+    write.repeatable_by = request.repeatable_by
+    if catalog.is_translated then
+        -- Renaming a space or a field must not change the fingerprint.
+        write = translation.as_stored(write, catalog)
+    end
+    return hash_request(write, catalog)
 end
+
+return compute_fingerprint

@@ -1,18 +1,17 @@
--- The ids that a write gives for its new rows. Generated ids of the same write avoid them, and an import by an operator
--- moves the sequence past them.
+-- Tracks the integer ids that a client has chosen for the new rows of a write. The ids that the same write generates avoid them,
+-- and an import by an operator moves the sequence of the space past them.
 local ids = require('records.write.ids')
 
 local given_ids = {}
 
----@alias GivenIds table<table, table<number, true>> the set of ids, by served space
+---@alias GivenIds table<table, table<number, true>> the set of ids, by space
 
 local function has_integer_id(space)
-    local type_name = space.key[1].type_name
-    return #space.key == 1 and (type_name == 'unsigned' or type_name == 'integer')
+    return #space.key == 1 and space.key[1].type.number_kind == 'integer'
 end
 
--- Collects the ids, and gives each new row the set of its space as `write.given_ids`.
----@param targets table[] as write/targets.lua describes them
+-- Returns the given ids. Also sets `write.given_ids` of each new row to the set of its space, for the generator of ids.
+---@param targets table[] the rows of the write, as write/targets.lua describes them
 ---@return GivenIds
 function given_ids.collect(targets)
     local by_space = {}
@@ -22,7 +21,7 @@ function given_ids.collect(targets)
             by_space[space] = by_space[space] or {}
             target.write.given_ids = by_space[space]
             local id = target.values[space.key[1].number]
-            -- Tarantool decodes integers above 10^14 as cdata, which is no key of a table.
+            -- Tarantool decodes integers above 10^14 as cdata, which a table would compare by identity.
             if id ~= nil then
                 by_space[space][tonumber(id)] = true
             end

@@ -1,9 +1,14 @@
--- The rules by row of a write (read/rules.lua). Its `access` is {read, write, rows}: `read` has, by space, the filter of the rows
--- that exist for the caller; `rows` has, for each target (write/targets.lua), the number of the filter in `write` that its row must
--- match before and after; for an upsert, one for an update and one for a new row.
--- Each target gets a guard, which its step asks in the transaction.
+-- Enforces row-level rules on a write. A rule is a filter (read/rules.lua), and the gateway sends them as `access`:
 --
--- All relations are solved before the first change, so no row of a list permits the next. See solve_again() for other steps.
+--   read   by space: the filter for the rows that the caller can see
+--   write  a list of filters
+--   rows   for each target: the position in `write` of the filter that its row must match before and after the change. An upsert
+--          has a pair of positions: for an update, and for a new row
+--
+-- A target (write/targets.lua) is one row of the write. Each target gets a Guard, which its step asks inside the transaction.
+--
+-- A rule can have relations: conditions on related rows. Their results are cached in a meter (read/meters.lua) before the first
+-- change, so that writing one row of a list cannot permit the next one. The meter also limits the number of rows that are read.
 local buckets = require('records.catalog.buckets')
 local constraints = require('records.write.constraints')
 local filter = require('records.read.filter')
@@ -15,174 +20,279 @@ local validation = require('records.values.validation')
 
 local guards = {}
 
-local ACCESS = validation.set({'read', 'write', 'rows'})
+local ACCESS_KEYS = validation.set({'read', 'write', 'rows'})
 local TOO_EXPENSIVE = {status = 'rejected', code = 'TOO_MANY_EXAMINED', max = rules.MAX_ROWS}
 
+---@class WriteRules The state that all guards of one write share.
+---@field targets table[]
+---@field read_rules table<string, table> by the stored name of a space
+---@field write_rules table<string, table> by the position in `access.write`, joined with the name of a space
+---@field rules_with_relations table[]
+---@field reads_other_engine boolean? true if a rule reads vinyl while the write is to memtx, or the reverse: no transaction can do both
+---@field meter table? has the results of the relations from before the first change
+
+---@class Guard
+---@field shared WriteRules
+---@field rule table the write rule
+---@field new_row_rule table? replaces `rule` if an upsert adds its row
+---@field meter table? replaces the shared meter after solve_again()
 local Guard = {}
 Guard.__index = Guard
 
--- False if the row does not exist for the caller.
-function Guard:shows(name, row)
-    local rule = self.all.read[name]
-    return rule == nil or filter.matches(rule, row, self.meter or self.all.meter)
+-- True if the caller can see a row that the write changes or refers to.
+function Guard:shows(space_name, row)
+    local rule = self.shared.read_rules[space_name]
+    return rule == nil or filter.matches(rule, row, self.meter or self.shared.meter)
 end
 
--- For a row that was not known before the first change. False also if that cannot be told in this transaction.
-function Guard:shows_other(name, row)
-    local rule = self.all.read[name]
-    if rule == nil or (self.all.is_mixed and rule.has_relations) then
-        return rule == nil
+-- True if the caller can see a row whose relations are not cached, such as a duplicate in a unique index.
+-- False also if the rule cannot be evaluated in this transaction.
+function Guard:shows_other(space_name, row)
+    local rule = self.shared.read_rules[space_name]
+    if rule == nil then
+        return true
+    elseif self.shared.reads_other_engine and rule.has_relations then
+        return false
     end
-    local done, is_shown = pcall(rules.hold, rule, {row})
-    return done and is_shown
+    local is_evaluated, is_visible = pcall(rules.hold, rule, {row})
+    return is_evaluated and is_visible
 end
 
--- Returns a rejection unless the caller may write this row: a stored one, or what it is to become. A new row has no `id`.
+-- Returns nil if the caller may write a row, otherwise a rejection. `row` is the state before or after the change.
+-- `id` is nil for a new row.
 function Guard:check(space, row, id)
-    local rule = id == nil and self.rule_of_new or self.rule
-    local is_allowed = self:shows(space.name, row) and filter.matches(rule, row, self.meter or self.all.meter)
-    return not is_allowed and rejections.of_row(space, '_FORBIDDEN', {id = id}) or nil
+    local rule = self.rule
+    if id == nil and self.new_row_rule then
+        rule = self.new_row_rule
+    end
+    local meter = self.meter or self.shared.meter
+    if self:shows(space.name, row) and filter.matches(rule, row, meter) then
+        return nil
+    end
+    return rejections.of_row(space, '_FORBIDDEN', {id = id})
 end
 
--- The references that a target sets.
-local function references_of(target)
+-- Returns the reference fields to which a target gives a value.
+local function list_given_references(target)
     local fields = {}
     for _, field in ipairs(target.space.fields) do
-        fields[#fields + 1] = field.references ~= nil and target.values[field.number] ~= nil and field or nil
+        if field.references ~= nil and target.values[field.number] ~= nil then
+            table.insert(fields, field)
+        end
     end
     return fields
 end
 
--- The rows that the steps can test, by the names of their spaces. The new values of an update stand for its new row.
-local function rows_of(all, targets)
-    local found = {}
-    local function add(name, row)
-        found[name] = found[name] or {}
-        table.insert(found[name], row)
+-- Returns the stored row that a target changes, or nil. An upsert has no key, but a function `find`.
+local function find_stored_row(target)
+    local row = target.key and indexes.get(target.space.name, target.key)
+    if row then
+        return row
     end
+    local find = target.write.find
+    return find and find(target.values)
+end
+
+-- Returns {name of a space -> rows} with all rows that the guards of these targets can be asked about: the new values, the stored
+-- rows, and the referenced rows.
+local function collect_guarded_rows(shared, targets)
+    local rows_by_space = {}
+    local function add_row(space_name, row)
+        if row ~= nil then
+            rows_by_space[space_name] = rows_by_space[space_name] or {}
+            table.insert(rows_by_space[space_name], row)
+        end
+    end
+
     for _, target in ipairs(targets) do
-        add(target.space.name, target.values)
-        local find = target.write.find
-        add(target.space.name, target.key and indexes.get(target.space.name, target.key) or find and find(target.values))
-        for _, field in ipairs(references_of(target)) do
-            if all.read[field.references] ~= nil and (target.write.known or {})[field] == nil then
-                add(field.references, constraints.find_target(field, target.values))
+        add_row(target.space.name, target.values)
+        add_row(target.space.name, find_stored_row(target))
+        for _, field in ipairs(list_given_references(target)) do
+            local is_already_checked = target.write.known and target.write.known[field] ~= nil
+            if shared.read_rules[field.references] ~= nil and not is_already_checked then
+                add_row(field.references, constraints.find_target(field, target.values))
             end
         end
     end
-    return found
+    return rows_by_space
 end
 
--- A value that was not solved is a generated id, to which nothing refers yet; or its row has changed since is_mixed was solved.
-local function freeze(relation, meter)
-    local known = meter:cache(relation)
-    if getmetatable(known) == nil then
-        setmetatable(known, {__index = function() return not relation.near.is_key and box.error(box.error.TRANSACTION_CONFLICT) end})
+-- Keeps a relation from being evaluated for further values, which would see the changes of this write.
+local function freeze_cache(relation, meter)
+    local cache = meter:cache(relation)
+    if getmetatable(cache) ~= nil then
+        -- rules.prepare() has already given the cache a result for every value.
+        return
     end
+
+    local function handle_cache_miss()
+        if relation.near.is_key then
+            -- The value is an id that this write has generated, so no row refers to it yet.
+            return false
+        end
+        -- The cache was filled before the transaction, and the row has changed since. The gateway retries after this error.
+        box.error(box.error.TRANSACTION_CONFLICT)
+    end
+    setmetatable(cache, {__index = handle_cache_miss})
 end
 
-local function solve_for(all, targets, meter)
-    local rows = #all.related > 0 and rows_of(all, targets)
-    for _, rule in ipairs(all.related) do
+-- Evaluates the relations of all rules for the rows of these targets, and caches the results in the meter.
+local function cache_relations(shared, targets, meter)
+    if #shared.rules_with_relations == 0 then
+        return
+    end
+    local rows_by_space = collect_guarded_rows(shared, targets)
+    for _, rule in ipairs(shared.rules_with_relations) do
         rules.prepare(rule, meter)
-        rules.each_relation(rule, function(relation)
-            for _, row in ipairs(rows[rule.space.name] or {}) do
+        rules.visit_relations(rule, function(relation)
+            for _, row in ipairs(rows_by_space[rule.space.name] or {}) do
                 relations.has_match(relation, row, meter, filter.examine)
             end
-            freeze(relation, meter)
+            freeze_cache(relation, meter)
         end)
     end
 end
 
-local function solve(all)
-    all.meter = rules.new_meter()
-    solve_for(all, all.targets, all.meter)
+local function cache_all_relations(shared)
+    shared.meter = rules.new_meter()
+    cache_relations(shared, shared.targets, shared.meter)
 end
 
--- Calls solve_some(all, ...). Returns a rejection if it has read too many rows.
-local function within_limit(solve_some, ...)
-    local done, err = pcall(solve_some, ...)
-    if not done and not (type(err) == 'table' and err.exceeded) then
-        error(err, 0)
-    end
-    return not done and table.copy(TOO_EXPENSIVE) or nil
-end
-
--- Lets the rules of a step see the earlier steps, as if each were a write of its own: the rule of a child can ask for its new
--- parent. Returns a rejection or nil.
-function guards.solve_again(targets)
-    local all = targets[1].write.guard and targets[1].write.guard.all
-    if all == nil or #all.related == 0 then
+-- Calls evaluate(...). Returns a rejection if that has read too many rows, otherwise nil. Raises any other error.
+local function catch_row_limit(evaluate, ...)
+    local has_succeeded, err = pcall(evaluate, ...)
+    if has_succeeded then
         return nil
-    elseif all.is_mixed then
-        return targets[1].write.reference and validation.not_available('new children cannot have rules that read both memtx and vinyl')
+    elseif type(err) == 'table' and err.exceeded then
+        return table.copy(TOO_EXPENSIVE)
     end
+    error(err, 0)
+end
+
+-- Evaluates the relations again for the targets of one step, so that its rules see the earlier steps of the write: the rule of a
+-- child can depend on its new parent. Returns a rejection or nil.
+function guards.solve_again(targets)
+    local first_write = targets[1].write
+    local shared = first_write.guard and first_write.guard.shared
+    if shared == nil or #shared.rules_with_relations == 0 then
+        return nil
+    end
+    if shared.reads_other_engine then
+        -- The open transaction cannot evaluate these rules. Only a new child, which has a `reference` to its parent, needs that.
+        if first_write.reference then
+            return validation.not_available('new children cannot have rules that read both memtx and vinyl')
+        end
+        return nil
+    end
+
+    -- The new meter has an empty cache, but continues `steps`, the count of the rows that the whole write has read.
     local meter = rules.new_meter()
-    meter.steps = all.meter.steps
+    meter.steps = shared.meter.steps
     for _, target in ipairs(targets) do
         target.write.guard.meter = meter
     end
-    local rejection = within_limit(solve_for, all, targets, meter)
-    all.meter.steps = meter.steps
+    local rejection = catch_row_limit(cache_relations, shared, targets, meter)
+    shared.meter.steps = meter.steps
     return rejection
 end
 
--- A transaction cannot read both memtx and vinyl, so what needs the other engine is tested before it.
-local function look_ahead(all)
-    for _, target in ipairs(all.targets) do
-        for field, exists in pairs(target.write.known or {}) do
-            local rule = exists and all.read[field.references]
-            local row = rule and constraints.find_target(field, target.values)
-            target.write.known[field] = exists and (rule == nil or (row ~= nil and rules.hold(rule, {row})))
+-- Marks a referenced row of the other engine as missing if the caller cannot see it. `write.known` has these references, as
+-- {field -> whether the row exists}.
+local function hide_invisible_references(shared, target)
+    for field, exists in pairs(target.write.known or {}) do
+        local rule = shared.read_rules[field.references]
+        if exists and rule ~= nil then
+            local row = constraints.find_target(field, target.values)
+            target.write.known[field] = row ~= nil and rules.hold(rule, {row})
         end
-    end
-    if all.is_mixed then
-        solve(all)
     end
 end
 
-local function compile(all, space, given)
-    local rule = filter.compile_rule(space, given)
+-- Evaluates all that needs the other engine, because a transaction cannot read both memtx and vinyl.
+local function evaluate_before_transaction(shared)
+    for _, target in ipairs(shared.targets) do
+        hide_invisible_references(shared, target)
+    end
+    if shared.reads_other_engine then
+        cache_all_relations(shared)
+    end
+end
+
+-- Returns the compiled filter, and notes in `shared` whether it has relations, and to which engine.
+local function register_rule(shared, space, given_filter)
+    local rule = filter.compile_rule(space, given_filter)
     if rule.has_relations then
-        table.insert(all.related, rule)
-        all.is_mixed = all.is_mixed or rules.reads_engine(rule, not all.targets[1].space.is_vinyl)
+        table.insert(shared.rules_with_relations, rule)
+        local is_other_engine_vinyl = not shared.targets[1].space.is_vinyl
+        shared.reads_other_engine = shared.reads_other_engine or rules.reads_engine(rule, is_other_engine_vinyl)
     end
     return rule
 end
 
-local function compile_read(all, catalog, name, access)
-    local declared = catalog.declared[name] or {}
-    local given = access.read[declared.declared_name] or access.read[declared.renamed_from]
-    filter.require_access(declared, given)
-    -- The gateway has tested a reference to a space of another shard.
-    if given ~= nil and all.read[name] == nil and (declared.sharding_key ~= nil or buckets.is_home()) then
-        all.read[name] = compile(all, catalog:find_stored(name), given)
+-- Adds the read rule of a space to `shared`, once. Refuses the request if the space has rules, but `read_filters` lacks it.
+local function register_read_rule(shared, catalog, space_name, read_filters)
+    local declared = catalog.declared[space_name] or {}
+    local given_filter = read_filters[declared.declared_name] or read_filters[declared.renamed_from]
+    filter.require_access(declared, given_filter)
+    if given_filter == nil or shared.read_rules[space_name] ~= nil then
+        return
+    end
+
+    -- A space without sharding is only on the home shard. On the other shards, the gateway has checked the references to it.
+    local is_on_this_shard = declared.sharding_key ~= nil or buckets.is_home()
+    if is_on_this_shard then
+        shared.read_rules[space_name] = register_rule(shared, catalog:find_stored(space_name), given_filter)
     end
 end
 
--- Before the transaction: gives each target its guard. Returns the function to call before the first change, which returns a
--- rejection or nil. Refuses the request if a space has rules, and it says nothing about them.
-function guards.parse(access, targets)
-    validation.check_keys(access, ACCESS, 'the access of a write')
-    local all, writable = {targets = targets, read = {}, related = {}}, {}
-    local function rule_at(number, space)
-        local key = number .. space.name
-        writable[key] = writable[key] or compile(all, space, access.write[number])
-        return writable[key]
+-- Returns the rule at a position of `write_filters`, which is compiled once for each space.
+local function register_write_rule(shared, space, write_filters, position)
+    local key = position .. space.name
+    if shared.write_rules[key] == nil then
+        shared.write_rules[key] = register_rule(shared, space, write_filters[position])
     end
+    return shared.write_rules[key]
+end
+
+---@param rows_entry integer|integer[] the entry of `access.rows` for the target
+---@return Guard
+local function new_guard(shared, space, write_filters, rows_entry)
+    local positions = type(rows_entry) == 'table' and rows_entry or {rows_entry}
+    local new_row_rule = positions[2] and register_write_rule(shared, space, write_filters, positions[2])
+    local rule = register_write_rule(shared, space, write_filters, positions[1])
+    return setmetatable({shared = shared, rule = rule, new_row_rule = new_row_rule}, Guard)
+end
+
+-- Sets `write.guard` of each target; must be called before the transaction. `access` may be nil only if none of the spaces has rules.
+-- Returns the function to call in the transaction before the first change, which returns a rejection or nil.
+function guards.parse(access, targets)
+    validation.check_keys(access, ACCESS_KEYS, 'the access of a write')
+    local shared = {targets = targets, read_rules = {}, write_rules = {}, rules_with_relations = {}}
+    local access_or_empty = access or {read = {}}
     for i, target in ipairs(targets) do
-        compile_read(all, target.space.catalog, target.space.name, access or {read = {}})
-        for _, field in ipairs(references_of(target)) do
-            compile_read(all, target.space.catalog, field.references, access or {read = {}})
+        local space = target.space
+        register_read_rule(shared, space.catalog, space.name, access_or_empty.read)
+        for _, field in ipairs(list_given_references(target)) do
+            register_read_rule(shared, space.catalog, field.references, access_or_empty.read)
         end
         if access ~= nil then
-            local numbers = type(access.rows[i]) == 'table' and access.rows[i] or {access.rows[i]}
-            local rule_of_new = numbers[2] and rule_at(numbers[2], target.space)
-            target.write.guard = setmetatable({all = all, rule = rule_at(numbers[1], target.space), rule_of_new = rule_of_new}, Guard)
+            target.write.guard = new_guard(shared, space, access.write, access.rows[i])
         end
     end
-    local rejection = access ~= nil and within_limit(look_ahead, all) or nil
-    return function() return rejection or (access ~= nil and not all.is_mixed and within_limit(solve, all)) or nil end
+    if access == nil then
+        return function() return nil end
+    end
+
+    local early_rejection = catch_row_limit(evaluate_before_transaction, shared)
+    return function()
+        if early_rejection ~= nil then
+            return early_rejection
+        elseif shared.reads_other_engine then
+            -- The relations are already cached.
+            return nil
+        end
+        return catch_row_limit(cache_all_relations, shared)
+    end
 end
 
 return guards

@@ -1,11 +1,12 @@
--- The presets of a write are the values that the gateway has filled in from the claims of a token. They are stored in the
--- outcome, not in its fingerprint, so the outcomes of versions that do not know them still replay.
+-- The presets of a write are the values that the gateway has filled in from the claims of a token. A retry must have the same presets.
+-- They are kept in the stored reply, and not in the hash of the request (write/fingerprints.lua), so that a retry still matches a
+-- reply that a version without presets has stored.
 local presets = {}
 
 ---@alias Presets table<string, string> a hash of the value, by the name of its claim
 
 -- True if a retry has another value for a claim than the first attempt had. The attempts of a custom mutation can use
--- different claims, so only those of both are compared.
+-- different claims, so only the claims that both attempts have are compared.
 ---@param stored Presets|nil
 ---@param given Presets|nil
 ---@return boolean

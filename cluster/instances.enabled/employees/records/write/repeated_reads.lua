@@ -1,31 +1,35 @@
--- The `reads` of a serializable write, which its transaction repeats before the first change. Each is {kind, request, result, bucket}:
--- a request for read/query.lua, and the count or the digests that the gateway has got for it. So the write is applied only
--- if its function would compute the same now.
+-- Optimistic concurrency control for serializable writes. The gateway sends the reads from which it has computed a write, and the
+-- transaction repeats them before its first change. The write is applied only if all results are still the same.
+--
+-- A read is {kind, request, result, bucket}: `request` is for read/query.lua, and `result` is the count, or the joined digests of the
+-- rows, that the gateway has got.
 local query = require('records.read.query')
 local validation = require('records.values.validation')
 
 local repeated_reads = {}
 
-local READ = validation.set({'kind', 'request', 'result', 'bucket'})
+local READ_KEYS = validation.set({'kind', 'request', 'result', 'bucket'})
 local KINDS = validation.set({'row', 'page', 'count'})
--- Examined by all reads of a write: about 10 ms, in which no other write runs.
+-- The number of rows that all reads of a write may examine: about 10 ms, in which no other write runs.
 local MAX_ROWS = 10000
 
+-- Refuses the request if a read has an unknown key or kind.
 function repeated_reads.check_keys(reads)
     for _, read in ipairs(reads) do
-        validation.check_keys(read, READ, 'a repeated read')
+        validation.check_keys(read, READ_KEYS, 'a repeated read')
         validation.check_keys({[read.kind] = true}, KINDS, 'the kinds of reads')
     end
 end
 
--- A write without rows runs in the engine of its reads.
+-- True if the first read is from a vinyl space. That decides the engine of a write that changes no rows.
 function repeated_reads.are_in_vinyl(reads)
-    local existing = reads[1] and box.space[reads[1].request.space]
-    return existing ~= nil and existing.engine == 'vinyl'
+    local space = reads[1] and box.space[reads[1].request.space]
+    return space ~= nil and space.engine == 'vinyl'
 end
 
--- Returns nil if all results are the same, or a rejection if a read cannot be repeated here. Raises a reply that must not be stored:
--- after READS_CHANGED, the gateway computes the write again, and sends it with the same id.
+-- Repeats the reads. Returns nil if all results are the same, or a rejection if a read cannot be repeated in this transaction.
+-- READS_CHANGED is raised instead, because a returned rejection is stored for retries, and the gateway will compute the write
+-- again and send it with the same request id.
 function repeated_reads.verify(reads, catalog, is_vinyl)
     local rows_left = MAX_ROWS
     for i, read in ipairs(reads) do

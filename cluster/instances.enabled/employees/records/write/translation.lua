@@ -1,107 +1,188 @@
--- Translates a write whose declaration has other names, positions or types than are stored (catalog/catalog.lua).
+-- A space keeps its first names and field positions in Tarantool when a later config.yaml renames, reorders or retypes its fields.
+-- This file translates a write from what the gateway declares to what is stored. The `catalog` (catalog/catalog.lua) has the mapping:
+-- `space.columns` has the stored position of each declared field, or 0 if it is not stored yet; it is nil if the orders are equal.
+--
+-- A step is {space, operation, arguments}. A request is a step, and `arguments.writes` can have nested steps.
 local json = require('json')
+local types = require('records.values.types')
 local validation = require('records.values.validation')
 
 local translation = {}
 
-local BY_NAME = {'changes', 'expected', 'increment'}
-local IS_SENT_AS_NUMBER = validation.set({'unsigned', 'integer', 'number', 'double'})
+-- The arguments that are maps from field names to values.
+local FIELD_MAP_ARGUMENTS = {'changes', 'expected', 'increment'}
 
--- The `identity` of an own operation ends in the names of its spaces.
+-- The write of a custom operation has an `identity`: a JSON string that identifies its retries, and ends in the names of its spaces,
+-- as in `...["tasks","notes"]]]`. The pattern captures that list, and the two closing brackets.
 local NAMES_IN_IDENTITY = '(%[[^%[%]]*%])(%]%])$'
 
-local function in_stored_order(space, given)
+-- Returns the values of a new row in their stored order. Refuses the request if a field that is not stored has a value.
+local function to_stored_order(space, declared_row)
     local row = {}
-    for place, value in ipairs(given) do
-        local number = space.columns[place] or 0
-        if value ~= nil and number == 0 then
-            validation.refuse('%s in a write', (space.listed[place] or {}).name or place)
+    for declared_position, value in ipairs(declared_row) do
+        local stored_position = space.columns[declared_position] or 0
+        if value == nil then
+            row[stored_position] = row[stored_position] or box.NULL
+        elseif stored_position == 0 then
+            local field = space.listed[declared_position]
+            validation.refuse('%s in a write', field and field.name or declared_position)
+        else
+            for gap = #row + 1, stored_position do
+                row[gap] = box.NULL
+            end
+            row[stored_position] = value
         end
-        for gap = #row + 1, value ~= nil and number or 0 do
-            row[gap] = box.NULL
-        end
-        row[number] = value == nil and row[number] or value
     end
     return row
 end
 
-local function reorder(step, catalog, columns)
-    local space, given = catalog:find(step.space), step.arguments
-    for _, write in ipairs(given.writes or {}) do
-        reorder(write, catalog, columns)
+-- Reorders the new rows of a step and of its nested steps in place, and adds their spaces to `columns_by_space`.
+local function reorder_step(step, catalog, columns_by_space)
+    local space = catalog:find(step.space)
+    local arguments = step.arguments
+    for _, nested_step in ipairs(arguments.writes or {}) do
+        reorder_step(nested_step, catalog, columns_by_space)
     end
+
     if space ~= nil and space.columns ~= nil then
-        columns[step.space] = space.columns
-        for i, row in ipairs(given.rows or {}) do
-            given.rows[i] = in_stored_order(space, row)
+        columns_by_space[step.space] = space.columns
+        for i, row in ipairs(arguments.rows or {}) do
+            arguments.rows[i] = to_stored_order(space, row)
         end
     end
 end
 
--- Puts the new rows of a request into their stored order. Returns {name -> columns} for the rows of its reply, or nil.
+local function list_identity_spaces(identity)
+    local names_json = identity ~= nil and identity:match(NAMES_IN_IDENTITY)
+    if not names_json then
+        return {}
+    end
+    return json.decode(names_json)
+end
+
+-- Puts the new rows of a request into their stored order, in place. Returns {name of a space -> columns}, with which the gateway
+-- reads the rows of the reply; nil if no space is reordered.
 function translation.reorder(request, catalog)
-    local columns = {}
-    for _, step in ipairs({request, request.given}) do
-        reorder(step, catalog, columns)
+    local columns_by_space = {}
+    reorder_step(request, catalog, columns_by_space)
+    -- `given` is the same write without the values that the gateway has filled in.
+    if request.given then
+        reorder_step(request.given, catalog, columns_by_space)
     end
-    -- A retry of an own operation can lack the steps whose rows it gets.
-    local names = request.identity ~= nil and request.identity:match(NAMES_IN_IDENTITY)
-    for _, name in ipairs(names and json.decode(names) or {}) do
-        columns[name] = (catalog:find(name) or {}).columns
+
+    -- A retry of a custom operation gets the stored rows of the first attempt, even if it has no steps for their spaces itself.
+    for _, name in ipairs(list_identity_spaces(request.identity)) do
+        local space = catalog:find(name)
+        columns_by_space[name] = space and space.columns or nil
     end
-    return next(columns) and columns
+
+    if next(columns_by_space) == nil then
+        return nil
+    end
+    return columns_by_space
 end
 
--- A value as a gateway with the first type of the field would send it.
-local function first_form(field, value)
-    return IS_SENT_AS_NUMBER[(field.entry or {}).first_type] and type(value) == 'string' and tonumber(value) or value
+-- True if the field has changed its type, and the gateway sent its first type as a number. Decimals are sent as strings.
+local function was_sent_as_number(field)
+    local first_type = field.entry and types[field.entry.first_type]
+    local number_kind = first_type and first_type.number_kind
+    return number_kind == 'integer' or number_kind == 'float'
 end
 
-local function with_stored_names(space, given)
-    local copy = table.copy(given)
-    for _, key in ipairs(BY_NAME) do
-        copy[key] = given[key] ~= nil and {} or given[key]
-        for name, value in pairs(given[key] ~= nil and given[key] or {}) do
-            local field = space.by_name[name] or {stored_name = name}
-            copy[key][field.stored_name] = first_form(field, value)
+-- Returns a value as a gateway that declares the first type of the field would send it. `field` is nil if it is unknown.
+local function to_first_type(field, value)
+    if field and type(value) == 'string' and was_sent_as_number(field) then
+        return tonumber(value) or value
+    end
+    return value
+end
+
+local function get_stored_field_name(space, name)
+    local field = space.by_name[name]
+    if not field then
+        return name
+    end
+    return field.stored_name
+end
+
+-- Returns a copy of the arguments of an update or a removal, with stored names and first types in its FIELD_MAP_ARGUMENTS.
+local function translate_field_maps(space, arguments)
+    local copy = table.copy(arguments)
+    for _, argument_name in ipairs(FIELD_MAP_ARGUMENTS) do
+        if arguments[argument_name] ~= nil then
+            local translated = {}
+            for name, value in pairs(arguments[argument_name]) do
+                translated[get_stored_field_name(space, name)] = to_first_type(space.by_name[name], value)
+            end
+            copy[argument_name] = translated
         end
     end
     return copy
 end
 
-local function map(list, change)
-    local changed = list and {}
-    for i, item in ipairs(list or {}) do
-        changed[i] = change(item, i)
+-- Returns the list of transform(item, position). A missing list stays missing.
+local function map_optional(list, transform)
+    if not list then
+        return list
     end
-    return changed
+    local results = {}
+    for i, item in ipairs(list) do
+        results[i] = transform(item, i)
+    end
+    return results
 end
 
-local function stored_arguments(space, given)
-    local function row_of(row)
-        return map(row, function(value, place)
-            return first_form(space.fields[place >= (space.bucket_number or math.huge) and place + 1 or place] or {}, value)
-        end)
-    end
-    local copy = with_stored_names(space, given)
-    copy.rows = map(given.rows, row_of)
-    copy.by = map(given.by, function(name) return (space.by_name[name] or {stored_name = name}).stored_name end)
-    copy.items = map(given.items, function(item) return with_stored_names(space, item) end)
+local function translate_row(space, row)
+    return map_optional(row, function(value, position)
+        -- The rows of the gateway lack the hidden bucket field of a sharded space.
+        local is_behind_bucket = space.bucket_number and position >= space.bucket_number
+        local field_number = is_behind_bucket and position + 1 or position
+        return to_first_type(space.fields[field_number], value)
+    end)
+end
+
+local function translate_arguments(space, arguments)
+    local copy = translate_field_maps(space, arguments)
+    copy.rows = map_optional(arguments.rows, function(row) return translate_row(space, row) end)
+    copy.by = map_optional(arguments.by, function(name) return get_stored_field_name(space, name) end)
+    copy.items = map_optional(arguments.items, function(item) return translate_field_maps(space, item) end)
     return copy
 end
 
--- Returns a copy of a request or a step with the stored names, so that its fingerprint is the same in every release.
+-- Returns an identity with the stored names of its spaces, or nil if there is no identity.
+local function translate_identity(identity, catalog)
+    if identity == nil then
+        return nil
+    end
+    local function quote_stored_name(name)
+        return ('"%s"'):format(catalog.stored_names[name] or name)
+    end
+    local translated = identity:gsub(NAMES_IN_IDENTITY, function(names_json, closing_brackets)
+        local stored_names_json = names_json:gsub('"([^"]+)"', quote_stored_name)
+        return stored_names_json .. closing_brackets
+    end)
+    return translated
+end
+
+-- Returns a copy of a step with the stored names and the first types, so that its hash (write/fingerprints.lua) is the same with
+-- every version of config.yaml.
 function translation.as_stored(step, catalog)
-    local copy, space = table.copy(step), catalog:find(step.space)
-    copy.space = space and space.name or step.space
-    -- An identity stands for them.
+    local copy = table.copy(step)
+    local space = catalog:find(step.space)
+    -- If there is an identity, it is hashed instead of the arguments.
     local arguments = step.identity == nil and step.arguments or {}
-    copy.arguments = space and stored_arguments(space, arguments) or table.copy(arguments)
-    copy.arguments.writes = map(arguments.writes, function(write) return translation.as_stored(write, catalog) end)
-    copy.parent = step.parent and {place = step.parent.place, field = space.by_name[step.parent.field].stored_name}
-    copy.identity = step.identity ~= nil and step.identity:gsub(NAMES_IN_IDENTITY, function(names, rest)
-        return names:gsub('"([^"]+)"', function(name) return ('"%s"'):format(catalog.stored_names[name] or name) end) .. rest
-    end) or nil
+    if space then
+        copy.space = space.name
+        copy.arguments = translate_arguments(space, arguments)
+    else
+        copy.arguments = table.copy(arguments)
+    end
+    copy.arguments.writes = map_optional(arguments.writes, function(nested_step) return translation.as_stored(nested_step, catalog) end)
+
+    if step.parent then
+        copy.parent = {place = step.parent.place, field = space.by_name[step.parent.field].stored_name}
+    end
+    copy.identity = translate_identity(step.identity, catalog)
     return copy
 end
 

@@ -1,6 +1,10 @@
--- The step `upsert` (write/steps.lua). `by` names the fields of a unique key. Each of its `rows` is added, unless a stored one has the
--- same values in that key. Each of its `items`, {count, changes}, tells for the next `count` rows what the stored one gets then:
--- {name of a field -> true for the value of the row, false for null}.
+-- The write operation `upsert`: adds each row, or updates the stored row with the same unique key. write/steps.lua describes the
+-- interface of an operation (parse, targets, apply). The arguments are:
+--
+--   by     the names of the fields of the unique key
+--   rows   the rows to add
+--   items  a list of {count, changes}, each for the next `count` rows. `changes` says what an update sets:
+--          {name of a field -> true for the value in the given row, false for null}
 local constraints = require('records.write.constraints')
 local indexes = require('records.catalog.indexes')
 local new_rows = require('records.write.new_rows')
@@ -11,11 +15,14 @@ local wire = require('records.values.wire')
 
 local upsert = {arguments = validation.set({'by', 'rows', 'items'})}
 
-local ITEM = validation.set({'count', 'changes'})
-local ANY_VALUES = {}
+local ITEM_KEYS = validation.set({'count', 'changes'})
+-- An upsert has no optimistic locking.
+local NO_EXPECTED_VALUES = {}
 
--- Returns the function that finds the stored row for a new one.
-local function finder_of(space, names)
+-- Returns a function that finds the stored row with the same values in these fields as a given row. Refuses the request unless
+-- the fields are the primary key or a declared unique key.
+local function new_row_finder(space, field_names)
+    local names = table.concat(field_names, ', ')
     if names == indexes.names_of(space.key, ', ') then
         return function(row) return new_rows.find_same(space, row) end
     end
@@ -27,14 +34,15 @@ local function finder_of(space, names)
     validation.refuse('an upsert of %s by %s', space.name, names)
 end
 
--- Returns the `changes` of an item by field number.
+-- Validates the `changes` of an item. Returns them as {field number -> true to take the given value, false to set null}.
 local function parse_choices(space, item)
-    validation.check_keys(item, ITEM, 'a write')
+    validation.check_keys(item, ITEM_KEYS, 'a write')
     validation.check_keys(item.changes, space.by_name, 'a write')
     local choices = {}
     for name, has_value in pairs(item.changes) do
         local field = space.by_name[name]
-        if stored_rows.is_fixed(space, field) or not (has_value or field.is_nullable) then
+        local clears_required_field = not has_value and not field.is_nullable
+        if stored_rows.is_fixed(space, field) or clears_required_field then
             validation.refuse('this change of %s', name)
         end
         choices[field.number] = has_value
@@ -42,7 +50,8 @@ local function parse_choices(space, item)
     return choices
 end
 
-local function changes_of(row, choices)
+-- Returns {field number -> value} for the update of a stored row.
+local function build_changes(row, choices)
     local changes = table.new(#row, 0)
     for number = 1, #row do
         if choices[number] == true then
@@ -54,44 +63,61 @@ local function changes_of(row, choices)
     return changes
 end
 
-function upsert.parse(space, given, _, _, hash, is_trial)
-    local find, count = finder_of(space, table.concat(given.by, ', ')), 0
-    local writes, problem = new_rows.add.parse(space, given, nil, nil, hash, is_trial)
+-- Parses the rows like an addition, and gives each resulting write what it needs to become an update instead.
+-- Returns the writes, and the problem of the first invalid value, if any. The list then ends early.
+function upsert.parse(space, given, _, _, declaration_hash, is_trial)
+    local find_stored_row = new_row_finder(space, given.by)
+    local writes, problem = new_rows.add.parse(space, given, nil, nil, declaration_hash, is_trial)
+
+    local row_count = 0
     for _, item in ipairs(given.items) do
         local choices = parse_choices(space, item)
-        for i = count + 1, math.min(#writes, count + item.count) do
-            writes[i].expected, writes[i].find, writes[i].changes = ANY_VALUES, find, changes_of(writes[i].row, choices)
+        local last = math.min(#writes, row_count + item.count)
+        for i = row_count + 1, last do
+            local write = writes[i]
+            write.expected = NO_EXPECTED_VALUES
+            write.find = find_stored_row
+            write.changes = build_changes(write.row, choices)
         end
-        count = count + item.count
+        row_count = row_count + item.count
     end
-    if count ~= #given.rows then
-        validation.refuse('an upsert of %d rows with changes for %d', #given.rows, count)
+
+    if row_count ~= #given.rows then
+        validation.refuse('an upsert of %d rows with changes for %d', #given.rows, row_count)
     end
     return writes, problem
 end
 
 upsert.targets = new_rows.add.targets
 
--- A row that the caller cannot see is not updated: adding the new one then fails as a duplicate.
+-- Adds or updates one row. Returns the row, or nil and a rejection. Sets `write.id` to the id of the stored row, or to nil for an
+-- addition. A row that the caller cannot see is not updated: the addition then fails as a duplicate.
 local function upsert_row(space, write)
-    local found = stored_rows.if_visible(space, write, write.find(write.row))
-    write.id = found and wire.id(space.key, found)
+    local stored_row = stored_rows.if_visible(space, write, write.find(write.row))
+    write.id = stored_row and wire.id(space.key, stored_row)
     if write.id == nil then
         return new_rows.add_row(space, write)
     elseif next(write.changes) ~= nil then
-        return stored_rows.update_row(space, write, found)
+        return stored_rows.update_row(space, write, stored_row)
     end
-    local rejection = write.guard and write.guard:check(space, found, write.id)
-    return rejection == nil and found or nil, rejection
+
+    -- Nothing changes, but the row-level rules must still allow the write.
+    local rejection = write.guard and write.guard:check(space, stored_row, write.id)
+    if rejection ~= nil then
+        return nil, rejection
+    end
+    return stored_row, nil
 end
 
--- The reply has the places of the `added` rows, from 0.
+-- Upserts all rows, and returns the reply. Its `added` lists the positions of the rows that were added, from 0.
 function upsert.apply(space, writes, progress)
     local reply = rejections.change_all(upsert_row, space, writes, progress)
     if reply.status == 'ok' then
         reply.added = {}
         for i, write in ipairs(writes) do
-            reply.added[#reply.added + 1] = write.id == nil and i - 1 or nil
+            if write.id == nil then
+                table.insert(reply.added, i - 1)
+            end
         end
     end
     return reply
