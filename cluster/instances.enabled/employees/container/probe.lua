@@ -11,9 +11,11 @@ local yaml = require('yaml')
 
 local TIMEOUT_SECONDS = 1
 local GREETING_BYTES = 128
--- A follower that is further behind still reads the log of its downtime. The clocks of two hosts differ by far less.
+-- A follower that is further behind is still catching up. The clocks of two hosts differ by far less.
 local MAX_LAG_SECONDS = 5
-local QUESTION = '{status = box.info.status, is_read_only = box.info.ro, election = box.info.election,'
+local YAML_DOCUMENT_END = '\n...\n'
+-- A Lua expression, which the console evaluates to a ProbedState.
+local STATE_QUERY = '{status = box.info.status, is_read_only = box.info.ro, election = box.info.election,'
     .. ' leader = box.info.replication[box.info.election.leader]}\n'
 
 ---@class ProbedState
@@ -30,8 +32,8 @@ local function read_state(path)
         return nil
     end
     console:read(GREETING_BYTES, TIMEOUT_SECONDS)
-    console:write(QUESTION, TIMEOUT_SECONDS)
-    local reply = console:read('\n...\n', TIMEOUT_SECONDS)
+    console:write(STATE_QUERY, TIMEOUT_SECONDS)
+    local reply = console:read(YAML_DOCUMENT_END, TIMEOUT_SECONDS)
     console:close()
     if reply == nil or reply == '' then
         return nil
@@ -40,7 +42,7 @@ local function read_state(path)
 end
 
 ---@param state ProbedState?
----@return string? problem
+---@return string? problem nil if the node is ready
 local function find_problem(state)
     if state == nil then
         return 'the node does not reply on its console socket'
@@ -51,6 +53,7 @@ local function find_problem(state)
     elseif state.leader == nil then
         return 'the node knows no leader'
     end
+
     local upstream = state.leader.upstream or {status = 'missing'}
     if upstream.status ~= 'follow' then
         return ('the replication from the leader is %s'):format(upstream.status)

@@ -11,9 +11,10 @@ local TRIGGER_NAME = 'replicaset.asynchronous_writes'
 local in_flight = 0
 -- The LSN of this node after its last asynchronous transaction.
 local last_lsn = 0
--- The term that this node has given up.
+-- The last term in which this node has resigned as the leader; nil if it never has.
 local resigned_term
 
+-- True if a transaction is replicated without waiting for a quorum. One synchronous statement makes all of it synchronous.
 ---@param statements fun(): function the argument of a trigger of `box.before_commit`
 ---@return boolean
 local function is_asynchronous(statements)
@@ -21,6 +22,7 @@ local function is_asynchronous(statements)
     for _, old, new, space_id in statements() do
         local space = box.space[space_id]
         if space == nil then
+            -- The space has been dropped, so assume that it was replicated.
             is_replicated = true
         elseif space.is_sync or (space.state ~= nil and space.state.is_sync) then
             return false
@@ -42,6 +44,7 @@ local function note_rollback()
     in_flight = in_flight - 1
 end
 
+-- Counts an asynchronous transaction of this node, or refuses it after a resignation. An applier only replays the rows of others.
 local function before_commit(statements)
     if box.session.type() == 'applier' or not is_asynchronous(statements) then
         return
@@ -55,8 +58,9 @@ local function before_commit(statements)
     box.on_rollback(note_rollback)
 end
 
--- A follower writes nothing, and the trigger would slow down its replication.
-local function attach_unless_follower()
+-- Sets the commit trigger, or removes it on a follower: a follower writes nothing, and the trigger would slow down its
+-- replication.
+local function update_commit_trigger()
     local trigger = require('trigger')
     local is_follower = box.info.election.state == 'follower'
     local owns_queue = box.info.synchro.queue.owner == box.info.id
@@ -67,7 +71,7 @@ local function attach_unless_follower()
     end
 end
 
--- True if every asynchronous transaction of this node is in the log of a peer that has its rows up to `lsn`.
+-- True if a peer that has the rows of this node up to `lsn` has all of its asynchronous transactions.
 ---@param lsn integer
 ---@return boolean
 function asynchronous_writes.are_replicated_at(lsn)
@@ -80,12 +84,12 @@ function asynchronous_writes.refuse_after(term)
     resigned_term = term
 end
 
--- Returns a function that ends the tracking.
+-- Starts the tracking. Returns a function that stops it.
 ---@return fun()
 function asynchronous_writes.watch()
     local trigger = require('trigger')
-    trigger.set('box.ctl.on_election', TRIGGER_NAME, attach_unless_follower)
-    attach_unless_follower()
+    trigger.set('box.ctl.on_election', TRIGGER_NAME, update_commit_trigger)
+    update_commit_trigger()
     return function()
         trigger.del('box.ctl.on_election', TRIGGER_NAME)
         trigger.del('box.before_commit', TRIGGER_NAME)

@@ -1,8 +1,8 @@
--- Measures how long the thread that writes the log waits for the disk. A probe is a message to that thread, which answers
--- after the writes before it. The probe itself writes nothing.
+-- Measures how long the thread that writes the write-ahead log waits for the disk. A probe is a message to that thread, which
+-- answers after the writes before it. The probe itself writes nothing.
 --
--- The wait is counted in the samples of vitals.lua, and not by the clock: a node that was busy or stopped sees the answer late,
--- although its disk is fast.
+-- The wait is the sum of the intervals that vitals.lua passes to sample(), and is not read from a clock: a node that was busy or
+-- stopped sees the answer late, although its disk is fast.
 local fibers = require('replicaset.fibers')
 local fio = require('fio')
 
@@ -16,12 +16,12 @@ local MIN_SAMPLES = 4
 ---@field seconds number the time that these samples cover
 ---@field busy_before number? the result of read_busy_seconds() at the first of these samples
 
----@type Probe? nil after the answer
+---@type Probe? the probe in flight; nil after its answer
 local pending
 ---@type string? the directory of the thread in /proc
 local thread_directory
 
--- Reads a file of /proc. Not with fio, whose threads can all be waiting for the disk.
+-- Returns the first line of a file in /proc, or nil. Does not use fio, whose threads can all be waiting for the disk.
 ---@param path string
 ---@return string?
 local function read_line(path)
@@ -44,22 +44,25 @@ local function find_thread_directory()
     return nil
 end
 
--- The time for which the thread has run or has waited for a CPU. Compressing a large transaction is no fault of the disk.
+-- Returns the total time for which the thread has run or has waited for a CPU. That time is subtracted from the wait, because work
+-- such as compressing a large transaction is no fault of the disk.
 ---@return number seconds; 0 if the system does not tell
 local function read_busy_seconds()
     thread_directory = thread_directory or find_thread_directory()
     if thread_directory == nil then
         return 0
     end
+
+    -- schedstat begins with the nanoseconds on a CPU, and the nanoseconds in the run queue.
     local line = read_line(thread_directory .. '/schedstat') or ''
-    local running, runnable = line:match('^(%d+) (%d+)')
-    if running == nil then
+    local running_ns, runnable_ns = line:match('^(%d+) (%d+)')
+    if running_ns == nil then
         return 0
     end
-    return (tonumber(running) + tonumber(runnable)) / 1e9
+    return (tonumber(running_ns) + tonumber(runnable_ns)) / 1e9
 end
 
-local function wait_for_answer()
+local function send_probe_and_wait()
     -- An error is an answer too: Tarantool itself deposes a leader whose write has failed.
     pcall(box.ctl.wal_sync)
     pending = nil
@@ -71,9 +74,10 @@ end
 function log_probe.sample(seconds)
     if pending == nil then
         pending = {samples = 0, seconds = 0}
-        fibers.start('log_probe', wait_for_answer)
+        fibers.start('log_probe', send_probe_and_wait)
         return 0
     end
+
     pending.samples = pending.samples + 1
     pending.seconds = pending.seconds + seconds
     pending.busy_before = pending.busy_before or read_busy_seconds()

@@ -1,4 +1,5 @@
--- Adds up the time that a node has lost recently, to one cause. Pure: the caller passes the time, in seconds.
+-- A sliding-window sum of the time that a node has lost to one cause, such as waiting for its disk.
+-- It reads no clock: the caller passes all times, in seconds.
 local lost_time = {}
 
 ---@class LostTime
@@ -21,8 +22,10 @@ function LostTime:total_since(since)
     while #self.periods > 0 and self.periods[1].ended_at <= since do
         table.remove(self.periods, 1)
     end
+
     local total = 0
     for _, period in ipairs(self.periods) do
+        -- A period that began before `since` counts only in part.
         total = total + math.min(period.seconds, period.ended_at - since)
     end
     return total

@@ -1,8 +1,10 @@
--- Makes a sick leader resign (Tarantool 3). Its heartbeats go on, so Tarantool would never replace it: docs/decisions/0032.
+-- Makes a sick leader resign (Tarantool 3). A node is sick if its disk is slow, or it is starved of CPU time (vitals.lua). Its
+-- heartbeats go on, so Tarantool would never replace it: docs/decisions/0032.
 --
--- 1. The leader asks its followers whether they are fit. Those that are must be a majority without it.
--- 2. It names the one with the longest log as its successor; the others back off.
--- 3. It becomes a voter. That needs no write, and the successor starts an ordinary election.
+-- 1. The leader asks its followers whether they are fit: healthy and connected (succession.lua). The fit followers must be a
+--    majority without the leader.
+-- 2. The leader names the follower with the longest log as its successor; the other followers do not run for election.
+-- 3. The leader abstains: it becomes a node that only votes. That needs no write, and the successor starts an ordinary election.
 local asynchronous_writes = require('replicaset.health.asynchronous_writes')
 local candidate_backoff = require('replicaset.candidate_backoff')
 local clock = require('clock')
@@ -21,22 +23,27 @@ local vitals = require('replicaset.health.vitals')
 
 local resignation = {}
 
--- In heartbeats. A starved leader can be stopped for a heartbeat between its question and the answers.
-local CALL_TIMEOUT = 2
--- In heartbeats. Each attempt makes the followers write a file.
-local RETRY_PAUSE = 1
--- In heartbeats. A leader that is starved this soon after its predecessor is starved by the load that came with the role.
-local INHERITED_WITHIN = 16
--- Seconds for which such a leader stays. Otherwise the role would go round for as long as the load lasts.
-local COOLDOWN = 300
+-- A starved leader can be stopped for a heartbeat between its question and the answers.
+local CALL_TIMEOUT_HEARTBEATS = 2
+-- The pause between two attempts to resign. Each attempt makes the followers write a file.
+local RETRY_PAUSE_HEARTBEATS = 1
+-- A leader that is starved this soon after its predecessor is starved by the load that came with the role.
+local INHERITED_WITHIN_HEARTBEATS = 16
+-- How long a leader that has inherited its starvation stays. Otherwise the role would go round for as long as the load lasts.
+local COOLDOWN_SECONDS = 300
+-- How often a node that abstains checks whether it can be a candidate again.
+local POLL_INTERVAL_HEARTBEATS = 0.1
+-- After this many election timeouts without a leader, a sick leader is better than none.
+local MAX_LEADERLESS_ELECTIONS = 2
 
 local is_running = false
 ---@type {obstacle: Obstacle, term: integer, sickness: Sickness}? why the last attempt has failed
 local last_refusal
 -- The last term that this node has led, and after which it has abstained.
-local abstained_after
+local abstained_after_term
 
--- A leader whose PROMOTE is still on its way to the log must stay: logged after that of the next leader, it is a split brain.
+-- True if this node leads, and has logged the PROMOTE record that begins its term. Until then it must not resign: a PROMOTE that
+-- is logged after that of the next leader is a split brain.
 ---@return boolean
 local function is_established_leader()
     local election = box.info.election
@@ -47,15 +54,24 @@ local function is_established_leader()
     return queue.owner == box.info.id and queue.term == election.term
 end
 
+-- True if this leader became starved right after its predecessor resigned for the same reason, and must still stay.
 ---@param sickness Sickness
 ---@return boolean
 local function is_in_cooldown(sickness)
-    local previous = succession.last_resignation()
-    return previous ~= nil
-        and previous.reason == vitals.STARVED
-        and sickness.reason == vitals.STARVED
-        and sickness.since < previous.at + heartbeats(INHERITED_WITHIN)
-        and clock.monotonic() < previous.at + COOLDOWN
+    local previous = succession.get_last_resignation()
+    if previous == nil then
+        return false
+    end
+    local are_both_starved = previous.reason == vitals.STARVED and sickness.reason == vitals.STARVED
+    local is_inherited = are_both_starved and sickness.since < previous.at + heartbeats(INHERITED_WITHIN_HEARTBEATS)
+    return is_inherited and clock.monotonic() < previous.at + COOLDOWN_SECONDS
+end
+
+-- Returns {name -> answer} when all peers have answered, when the optional `is_enough(answers)` is true, or after a timeout.
+---@param request SuccessionRequest
+local function ask_followers(request, is_enough)
+    local timeout = heartbeats(CALL_TIMEOUT_HEARTBEATS)
+    return peers.ask_all(early_election.peers, 'replicaset.can_take_over', {request}, timeout, is_enough)
 end
 
 -- Returns {name -> Fitness} of the fit followers if they are a majority, else nil.
@@ -63,8 +79,10 @@ end
 ---@return table<string, Fitness>?
 local function find_fit_majority(request)
     local quorum = math.max(members.quorum(), box.info.synchro.quorum)
-    local fit, count = {}, 0
-    local answers = peers.ask_all(early_election.peers, 'replicaset.can_take_over', {request}, heartbeats(CALL_TIMEOUT))
+    local answers = ask_followers(request)
+
+    local fit = {}
+    local count = 0
     for name, answer in pairs(answers) do
         if answer.is_fit then
             fit[name] = answer
@@ -87,10 +105,11 @@ local function choose_successor(fit)
     return best
 end
 
--- Any of the fit followers can win the election.
+-- True if each fit follower has all asynchronous writes of this leader. Any of them can win the election, and a winner that lacks
+-- such a write would later reject it as a split brain.
 ---@param fit table<string, Fitness>
 ---@return boolean
-local function have_asynchronous_writes(fit)
+local function have_all_asynchronous_writes(fit)
     for _, answer in pairs(fit) do
         if not asynchronous_writes.are_replicated_at(answer.lsn) then
             return false
@@ -110,34 +129,36 @@ local function announce_successor(request, fit)
         end
         return true
     end
-    peers.ask_all(early_election.peers, 'replicaset.can_take_over', {request}, heartbeats(CALL_TIMEOUT), have_all_fit_answered)
+    ask_followers(request, have_all_fit_answered)
 end
 
 -- Returns when this node can be a candidate again: it is healthy, or the others cannot keep a leader without it.
 local function wait_until_healthy_or_needed()
-    local led_at = clock.monotonic()
+    local leader_seen_at = clock.monotonic()
     local function is_needed()
-        return clock.monotonic() > led_at + 2 * box.cfg.election_timeout
+        return clock.monotonic() > leader_seen_at + MAX_LEADERLESS_ELECTIONS * box.cfg.election_timeout
     end
     repeat
-        fiber.sleep(heartbeats(0.1))
+        fiber.sleep(heartbeats(POLL_INTERVAL_HEARTBEATS))
         local has_leader = box.info.election.leader ~= 0
         if has_leader then
-            led_at = clock.monotonic()
+            leader_seen_at = clock.monotonic()
         end
     until (has_leader and not vitals.has_symptom()) or is_needed()
 end
 
+-- Makes this node a voter, and returns when it can be a candidate again.
 ---@param message string for the log, which can block: it is written after this node has become a voter
 local function abstain(message)
-    abstained_after = box.info.synchro.queue.term
+    abstained_after_term = box.info.synchro.queue.term
     candidate_backoff.abstain_during(function()
         log.warn(message)
         wait_until_healthy_or_needed()
     end)
 end
 
--- True if fencing has ended the term of this node before it could resign. It has the longest log, and would be elected again.
+-- True if Tarantool has deposed this leader for lack of a quorum (fencing) before it could resign, and there is no new leader
+-- yet. This node has the longest log, and would be elected again.
 ---@return boolean
 local function is_fenced_leader()
     local election = box.info.election
@@ -145,13 +166,13 @@ local function is_fenced_leader()
         return false
     end
     local queue = box.info.synchro.queue
-    return queue.owner == box.info.id and queue.term ~= abstained_after
+    return queue.owner == box.info.id and queue.term ~= abstained_after_term
 end
 
 ---@param request SuccessionRequest
 local function resign(request)
     asynchronous_writes.refuse_after(request.term)
-    succession.announce(request)
+    succession.note_announcement(request)
     abstain(('This leader is sick (%s) and has resigned in favor of %s'):format(request.sickness, request.successor))
 end
 
@@ -162,68 +183,84 @@ local function try_to_resign(sickness)
     if is_in_cooldown(sickness) then
         return 'cooldown'
     end
+
     local request = {leader = members.self(), term = box.info.election.term, sickness = sickness.reason}
     local fit = find_fit_majority(request)
     local successor = fit and choose_successor(fit)
     if successor == nil then
         return 'no-healthy-majority'
-    elseif not have_asynchronous_writes(fit) then
+    elseif not have_all_asynchronous_writes(fit) then
         return 'asynchronous-writes'
     end
+
     request.successor = successor
     announce_successor(request, fit)
+
     -- The calls have yielded. Nothing yields from here until this node is a voter.
     if not is_established_leader() or box.info.election.term ~= request.term then
         return nil
-    elseif not have_asynchronous_writes(fit) then
+    elseif not have_all_asynchronous_writes(fit) then
         return 'asynchronous-writes'
     end
     resign(request)
     return nil
 end
 
+-- Returns why the last attempt to resign has failed, or nil if that was in another term or during an earlier sickness.
 ---@param sickness Sickness
 ---@return Obstacle?
-local function current_obstacle(sickness)
+local function find_current_obstacle(sickness)
     local is_current = last_refusal ~= nil
         and last_refusal.sickness == sickness
         and last_refusal.term == box.info.election.term
     return is_current and last_refusal.obstacle or nil
 end
 
+-- Makes one attempt to resign. If the leader must stay, logs a new obstacle, and pauses before the next attempt.
 ---@param sickness Sickness
-local function treat(sickness)
+local function resign_or_note_obstacle(sickness)
     local term = box.info.election.term
     local obstacle = try_to_resign(sickness)
     if obstacle == nil then
         return
     end
-    if obstacle ~= current_obstacle(sickness) then
+    if obstacle ~= find_current_obstacle(sickness) then
         log.warn('This leader is sick (%s), but stays: %s', sickness.reason, obstacle)
     end
     last_refusal = {obstacle = obstacle, term = term, sickness = sickness}
-    fiber.sleep(heartbeats(RETRY_PAUSE))
+    fiber.sleep(heartbeats(RETRY_PAUSE_HEARTBEATS))
 end
 
--- For `replicaset.status`; nil unless this node watches its health.
+-- Returns {delays, sickness?, resignation?} for `replicaset.status`; nil unless this node watches its health.
 function resignation.report()
     if not is_running then
         return nil
     end
     local now = clock.monotonic()
-    local report = {delays = delays.in_last_hour()}
+    local report = {delays = delays.summarize_last_hour()}
     local sickness = vitals.sickness()
     if sickness ~= nil then
-        report.sickness = {reason = sickness.reason, seconds = now - sickness.since, obstacle = current_obstacle(sickness)}
+        report.sickness = {reason = sickness.reason, seconds = now - sickness.since, obstacle = find_current_obstacle(sickness)}
     end
-    local last = succession.last_resignation()
+    local last = succession.get_last_resignation()
     if last ~= nil then
         report.resignation = {leader = last.leader, term = last.term, reason = last.reason, age = now - last.at}
     end
     return report
 end
 
--- Watches the health of this node. Returns a function that ends this.
+local function react_to_symptom()
+    local sickness = vitals.sickness()
+    if sickness == nil then
+        return
+    elseif is_established_leader() then
+        resign_or_note_obstacle(sickness)
+    elseif is_fenced_leader() then
+        abstain(('This former leader is sick (%s): it is no candidate'):format(sickness.reason))
+    end
+end
+
+-- Watches the health of this node. Returns a function that stops watching.
 ---@return fun()
 function resignation.start()
     local found_symptom = fiber.cond()
@@ -234,18 +271,15 @@ function resignation.start()
             found_symptom:signal()
         end
     end)
-    local stop_treating = fibers.loop('resignation', function()
-        local sickness = found_symptom:wait(1) and vitals.sickness()
-        if sickness and is_established_leader() then
-            treat(sickness)
-        elseif sickness and is_fenced_leader() then
-            abstain(('This former leader is sick (%s): it is no candidate'):format(sickness.reason))
+    local stop_resigning = fibers.loop('resignation', function()
+        if found_symptom:wait(1) then
+            react_to_symptom()
         end
     end)
     is_running = true
     return function()
         is_running = false
-        stop_treating()
+        stop_resigning()
         stop_sampling()
         stop_tracking()
     end

@@ -1,4 +1,5 @@
--- The side of a follower when a sick leader wants to resign: see resignation.lua.
+-- What a follower does when its leader wants to resign because it is sick: it has a slow disk, or too little CPU time.
+-- The leader (resignation.lua) calls twice: first to ask whether the follower is fit, and then to announce its successor.
 local candidate_backoff = require('replicaset.candidate_backoff')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -16,9 +17,9 @@ local vitals = require('replicaset.health.vitals')
 
 ---@class Fitness
 ---@field is_fit boolean true if the node can be part of the next leader's majority
----@field is_candidate boolean
----@field log_length integer
----@field lsn integer of the last row of the leader that the node has
+---@field is_candidate boolean true if the node can run for election
+---@field log_length integer the number of rows in the log of the node
+---@field lsn integer the LSN of the last row of the leader that the node has
 
 ---@class Resignation
 ---@field leader string
@@ -28,17 +29,20 @@ local vitals = require('replicaset.health.vitals')
 
 local succession = {}
 
--- In heartbeats. A disk that needs longer for the probe is not clearly better than that of the leader.
-local DISK_PROBE_TIMEOUT = 0.5
--- In heartbeats. A leader whose term lasts longer than this after its announcement has not resigned.
-local ANNOUNCEMENT_VALIDITY = 8
+-- A disk that needs longer for the probe is not clearly better than that of the leader.
+local DISK_PROBE_TIMEOUT_HEARTBEATS = 0.5
+-- A leader whose term lasts longer than this after its announcement has not resigned.
+local ANNOUNCEMENT_VALIDITY_HEARTBEATS = 8
 
----@type Resignation?, Resignation?
-local announced, last_resignation
--- True while a probe waits for the disk. More of them would occupy all threads that Tarantool has for files.
+---@type Resignation? a resignation that was announced, and has not happened yet
+local announced
+---@type Resignation? the last resignation that has happened
+local last_resignation
+-- True while a probe waits for the disk. More probes would occupy all threads that Tarantool has for files.
 local is_probing = false
 
--- The log of a follower is idle while the disk of the leader hangs, so only a write shows whether its own disk hangs too.
+-- True if a test write to the disk succeeds in time. The log of a follower is idle while the disk of the leader hangs, so only a
+-- write shows whether its own disk hangs too.
 ---@return boolean
 local function can_write_quickly()
     if is_probing then
@@ -46,22 +50,32 @@ local function can_write_quickly()
     end
     is_probing = true
     local result = fiber.channel(1)
-    fibers.start('disk_probe', fibers.finally, function() is_probing = false end, function()
-        result:put(pcall(box.ctl.wal_sync) and files.can_write_log())
-    end)
-    return result:get(heartbeats(DISK_PROBE_TIMEOUT)) == true
+
+    local function probe_disk()
+        local is_synced = pcall(box.ctl.wal_sync)
+        result:put(is_synced and files.can_write_log())
+    end
+    local function end_probe()
+        is_probing = false
+    end
+    fibers.start('disk_probe', function() fibers.finally(end_probe, probe_disk) end)
+
+    return result:get(heartbeats(DISK_PROBE_TIMEOUT_HEARTBEATS)) == true
 end
 
+-- True if this node is up to date, is connected to a majority without the leader, and is healthier than the leader.
 ---@param request SuccessionRequest
 ---@return boolean
 local function is_fit(request)
-    -- The queue is in the leader's term once its PROMOTE has arrived. A PROMOTE that arrives later is a split brain.
+    -- The synchronous queue has the leader's term once the PROMOTE record of that term has arrived. A PROMOTE that arrives after
+    -- the next election is a split brain.
     local follows_leader = box.info.election.term == request.term and box.info.synchro.queue.term == request.term
-    return follows_leader
-        and not candidate_backoff.is_orphan()
-        and candidate_backoff.has_voters(request.leader)
-        and vitals.is_calm(request.sickness)
-        and can_write_quickly()
+    if not follows_leader or candidate_backoff.is_orphan() then
+        return false
+    elseif not candidate_backoff.has_voters(request.leader) then
+        return false
+    end
+    return vitals.is_free_of(request.sickness) and can_write_quickly()
 end
 
 ---@param request SuccessionRequest
@@ -77,17 +91,19 @@ local function report_fitness(request)
     }
 end
 
--- Every candidate starts an election when the leader resigns, and two candidates split the vote.
+-- Keeps this node from running for election, unless it is the successor. Every candidate starts an election when the leader
+-- resigns, and two candidates split the vote.
 ---@param request SuccessionRequest
 local function prepare_election(request)
-    succession.announce(request)
+    succession.note_announcement(request)
     if request.successor ~= members.self() then
+        -- A node yields only to a log that is at least as long as its own; math.huge skips that check.
         candidate_backoff.yield_candidacy({candidate = request.successor, term = request.term, log_length = math.huge})
     end
     return {status = 'ok'}
 end
 
--- Called by a sick leader.
+-- Returns the reply to either call of a sick leader.
 ---@param request SuccessionRequest
 function succession.answer(request)
     if request.successor == nil then
@@ -98,11 +114,12 @@ end
 
 -- Notes that a leader is about to resign.
 ---@param request SuccessionRequest
-function succession.announce(request)
+function succession.note_announcement(request)
     announced = {leader = request.leader, term = request.term, reason = request.sickness, at = clock.monotonic()}
 end
 
--- Decides whether an announced resignation has happened. Must be called several times per heartbeat.
+-- Records the announced resignation once its leader is gone, or drops it when it expires. Must be called several times per
+-- heartbeat.
 function succession.settle_announcement()
     if announced == nil then
         return
@@ -111,14 +128,14 @@ function succession.settle_announcement()
     if election.term > announced.term or election.leader == 0 then
         last_resignation = announced
         announced = nil
-    elseif clock.monotonic() > announced.at + heartbeats(ANNOUNCEMENT_VALIDITY) then
+    elseif clock.monotonic() > announced.at + heartbeats(ANNOUNCEMENT_VALIDITY_HEARTBEATS) then
         announced = nil
     end
 end
 
--- The last resignation of any leader that this node knows of.
+-- Returns the last resignation of any leader that this node knows of, or nil.
 ---@return Resignation?
-function succession.last_resignation()
+function succession.get_last_resignation()
     succession.settle_announcement()
     return last_resignation
 end

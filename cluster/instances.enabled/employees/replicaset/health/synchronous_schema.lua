@@ -2,8 +2,10 @@
 -- If only a deposed leader has an asynchronous row in its log, the other nodes reject that log as a split brain. They skip a
 -- synchronous row instead, and the node rejoins.
 --
--- The compat option box_consider_system_spaces_synchronous does not fit. Each reload resets it before it stores the users. A
--- follower with it waits for the confirmation of an older leader's asynchronous rows. And it covers the registration of nodes.
+-- The compat option box_consider_system_spaces_synchronous cannot replace this file:
+-- - each reload of the configuration resets the option before it stores the users;
+-- - a follower with the option waits for the confirmation of an older leader's asynchronous rows;
+-- - the option also makes the registration of new nodes synchronous.
 local ffi = require('ffi')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
@@ -11,27 +13,30 @@ local readiness = require('replicaset.readiness')
 
 local synchronous_schema = {}
 
--- Tarantool 2.6 has no synchronous queue here: tarantool2/commitment.lua treats all rows alike.
-local IS_NATIVE = not _TARANTOOL:startswith('2.')
+-- On Tarantool 2.6, this application does not use the synchronous queue: tarantool2/commitment.lua treats all rows alike.
+local IS_SUPPORTED = not _TARANTOOL:startswith('2.')
 local TRIGGER_NAME = 'replicaset.synchronous_schema'
+-- The replica id of the node that has created the replica set.
 local FOUNDER_ID = 1
 
--- The ids of src/box/schema_def.h. `_sequence_data` is left out, because other programs take ids for their asynchronous spaces.
-local SPACE = 280
-local INDEX = 288
-local CLUSTER = 320
-local TRUNCATE = 330
+-- The ids of the system spaces, from Tarantool's src/box/schema_def.h.
+local SPACE_ID = 280
+local INDEX_ID = 288
+local CLUSTER_ID = 320
+local TRUNCATE_ID = 330
+-- The system spaces whose changes become synchronous. `_sequence_data` is left out, because other programs take ids from
+-- sequences for their asynchronous spaces.
 local SCHEMA_SPACES = {
     [272] = '_schema',
     [276] = '_collation',
-    [SPACE] = '_space',
+    [SPACE_ID] = '_space',
     [284] = '_sequence',
-    [INDEX] = '_index',
+    [INDEX_ID] = '_index',
     [296] = '_func',
     [304] = '_user',
     [312] = '_priv',
     [328] = '_trigger',
-    [TRUNCATE] = '_truncate',
+    [TRUNCATE_ID] = '_truncate',
     [340] = '_space_sequence',
     [356] = '_fk_constraint',
     [364] = '_ck_constraint',
@@ -44,8 +49,10 @@ local SPACE_OPTIONS = 6
 ---@type integer?
 local expected_members
 
+-- True if changes are made synchronous now: an elected leader owns the synchronous queue, and the replica set is not being
+-- founded.
 local function is_active()
-    if not IS_NATIVE or box.info.status ~= 'running' or not readiness.has_elections() then
+    if not IS_SUPPORTED or box.info.status ~= 'running' or not readiness.has_elections() then
         return false
     end
     local is_founding = expected_members ~= nil and box.info.id == FOUNDER_ID
@@ -56,33 +63,38 @@ local function has_replicated_rows(space)
     return not space.is_local and not space.temporary
 end
 
--- Tarantool refuses a synchronous transaction that has only local rows.
+-- True if a statement is sent to the other nodes. Tarantool refuses a synchronous transaction that has only local rows.
 ---@param space_id integer
 ---@param row table a tuple that a statement has written or deleted there
 local function is_replicated(space_id, row)
-    if space_id == SPACE then
+    if space_id == SPACE_ID then
         return row[SPACE_OPTIONS].type ~= 'temporary'
-    elseif space_id == INDEX or space_id == TRUNCATE then
-        -- A space that is gone has also written to `_space`.
-        local subject = box.space[row[1]]
-        if subject == nil then
+    elseif space_id == INDEX_ID or space_id == TRUNCATE_ID then
+        -- The rows of these system spaces begin with the id of the space that they describe.
+        local affected_space = box.space[row[1]]
+        if affected_space == nil then
+            -- The space was dropped. That has also written to `_space`, and that statement decides.
             return false
-        elseif space_id == TRUNCATE then
-            return has_replicated_rows(subject)
+        elseif space_id == TRUNCATE_ID then
+            return has_replicated_rows(affected_space)
         end
-        return subject.type ~= 'temporary'
+        return affected_space.type ~= 'temporary'
     end
     local space = box.space[space_id]
     return space ~= nil and has_replicated_rows(space)
 end
 
--- The commit of the open transaction waits for a quorum. The flag is logged with it, so followers of any version obey it.
+-- Makes the commit of the open transaction wait for a quorum. The flag is logged with it, so followers of any version obey it.
 function synchronous_schema.make_transaction_synchronous()
     ffi.C.box_txn_make_sync()
 end
 
-local function note_statement(space_id, row)
-    if row ~= nil and box.session.type() ~= 'applier' and is_active() and is_replicated(space_id, row) then
+local function make_synchronous_if_replicated(space_id, row)
+    -- An applier only replays the rows of another node.
+    if row == nil or box.session.type() == 'applier' then
+        return
+    end
+    if is_active() and is_replicated(space_id, row) then
         synchronous_schema.make_transaction_synchronous()
     end
 end
@@ -91,34 +103,36 @@ end
 ---@param space_id integer
 ---@param row table? the tuple that the statement has written or deleted
 function synchronous_schema.covers(space_id, row)
-    return SCHEMA_SPACES[space_id] ~= nil and row ~= nil and is_active() and is_replicated(space_id, row)
+    local changes_schema = SCHEMA_SPACES[space_id] ~= nil and row ~= nil
+    return changes_schema and is_active() and is_replicated(space_id, row)
 end
 
 local function set_trigger(space_id, handler)
     require('trigger').set(('box.space[%d].on_replace'):format(space_id), TRIGGER_NAME, handler)
 end
 
--- Idempotent. Can be called before the first box.cfg().
+-- Sets the triggers on the system spaces. Idempotent, and can be called before the first box.cfg().
 function synchronous_schema.start()
-    if not IS_NATIVE then
+    if not IS_SUPPORTED then
         return
     end
     for space_id in pairs(SCHEMA_SPACES) do
-        set_trigger(space_id, function(old, new) note_statement(space_id, new or old) end)
+        set_trigger(space_id, function(old, new) make_synchronous_if_replicated(space_id, new or old) end)
     end
 end
 
--- Ends the exception of begin_founding().
+-- Makes the changes of the first leader synchronous from now on: see begin_founding().
 function synchronous_schema.end_founding()
     expected_members = nil
 end
 
--- Leaves the changes of the first leader asynchronous until `member_count` nodes are registered. A node hangs if its copy ends
--- between a synchronous row and its confirmation (tarantool/tarantool#11039). The copy ends with the commit of its registration.
+-- Leaves the changes of the first leader asynchronous until `member_count` nodes are registered. A joining node hangs if its copy
+-- of the data ends between a synchronous row and its confirmation (tarantool/tarantool#11039). The copy ends with the commit of
+-- its registration.
 ---@param member_count integer
 function synchronous_schema.begin_founding(member_count)
     expected_members = member_count
-    set_trigger(CLUSTER, function()
+    set_trigger(CLUSTER_ID, function()
         if expected_members ~= nil and box.space._cluster:len() >= expected_members then
             box.on_commit(synchronous_schema.end_founding)
         end
@@ -128,7 +142,7 @@ end
 -- Calls `fn`, and makes all transactions of this fiber synchronous meanwhile: also those on sequences and asynchronous spaces.
 ---@param fn function
 function synchronous_schema.run(fn)
-    if not IS_NATIVE then
+    if not IS_SUPPORTED then
         fn()
         return
     end
@@ -138,7 +152,7 @@ function synchronous_schema.run(fn)
     trigger.set('box.before_commit', name, function(statements)
         if fiber.id() == own_fiber then
             for _, old, new, space_id in statements() do
-                note_statement(space_id, new or old)
+                make_synchronous_if_replicated(space_id, new or old)
             end
         end
     end)

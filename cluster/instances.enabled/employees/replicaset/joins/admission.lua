@@ -1,8 +1,8 @@
--- Lets a node join under load: the side of the leader (Tarantool 3).
+-- Pauses writes on the leader for a moment, so that a new node can join under load (Tarantool 3).
 --
--- The copy that a new node gets ends with its row in `_cluster`. If a later write is in the log by then, and its confirmation is
--- not, the new node waits for that confirmation forever (gh-11039). So new writes wait from the insertion of that row until just
--- after its commit. The writes of other programs do not: see stuck_join.lua.
+-- A new node gets a copy of the data, which ends with its registration: its row in `_cluster`. If a later write is in the log by
+-- then, and its confirmation is not, the new node waits for that confirmation forever (tarantool/tarantool#11039). So new writes
+-- wait from the insertion of that row until just after its commit. The writes of other programs do not wait: see stuck_join.lua.
 local clock = require('clock')
 local fiber = require('fiber')
 local fibers = require('replicaset.fibers')
@@ -12,48 +12,53 @@ local admission = {}
 
 local EVENT = 'box.space._cluster.on_replace'
 local TRIGGER_NAME = 'replicaset.admission'
--- Seconds. Tarantool ends the copy in the same round of its event loop as the commit.
-local SETTLE_TIME = 0.005
--- Seconds. The row commits after the writes before it, which can wait for their quorum for long.
-local LONGEST_HOLD = 1
+-- A short time is enough: Tarantool ends the copy in the same round of its event loop as the commit.
+local PAUSE_AFTER_COMMIT_SECONDS = 0.005
+-- The pause needs a limit: the registration commits after the earlier writes, which can wait long for their quorum.
+local MAX_PAUSE_SECONDS = 1
 
--- The number of rows of `_cluster` for which writes wait, and the time at which they go on in any case.
-local registrations = 0
-local holds_until = 0
-local released = fiber.cond()
+-- The number of registrations for which writes are waiting.
+local pending_registrations = 0
+-- The monotonic time at which writes continue in any case.
+local pause_deadline = 0
+local registration_ended = fiber.cond()
 ---@type table<string, integer> by the name of a node: its attempts to join that a write has disturbed
 local disturbed_attempts = {}
 
 local function end_registration()
-    registrations = registrations - 1
-    released:broadcast()
+    pending_registrations = pending_registrations - 1
+    registration_ended:broadcast()
 end
 
+-- Runs after the commit of a registration. Counts the attempt as disturbed if a write is unconfirmed despite the pause.
 ---@param name string
-local function settle(name)
+local function wait_for_end_of_copy(name)
     if box.info.synchro.queue.len > 0 then
         disturbed_attempts[name] = (disturbed_attempts[name] or 0) + 1
     end
-    fiber.sleep(SETTLE_TIME)
+    fiber.sleep(PAUSE_AFTER_COMMIT_SECONDS)
 end
 
+-- The trigger on `_cluster`: begins a pause. Ignores deletions, and rows that arrive by replication.
 local function on_registration(_, row)
     if row == nil or box.session.type() == 'applier' then
         return
     end
     local name = row.name or row.uuid
-    registrations = registrations + 1
-    holds_until = clock.monotonic() + LONGEST_HOLD
+    pending_registrations = pending_registrations + 1
+    pause_deadline = clock.monotonic() + MAX_PAUSE_SECONDS
     box.on_commit(function()
-        fibers.start('admission', fibers.finally, end_registration, settle, name)
+        fibers.start('admission', function()
+            fibers.finally(end_registration, wait_for_end_of_copy, name)
+        end)
     end)
     box.on_rollback(end_registration)
 end
 
 -- Returns when a write can begin without disturbing a join. Must not be called in a transaction.
 function admission.wait()
-    while registrations > 0 and clock.monotonic() < holds_until do
-        released:wait(holds_until - clock.monotonic())
+    while pending_registrations > 0 and clock.monotonic() < pause_deadline do
+        registration_ended:wait(pause_deadline - clock.monotonic())
     end
 end
 
@@ -64,7 +69,8 @@ local function has_joined(name)
     return replica ~= nil and replica.downstream ~= nil and replica.downstream.status == 'follow'
 end
 
--- The nodes that have not joined yet because a write was in flight at the end of their copy; nil if there are none.
+-- Returns the nodes that have not joined yet because a write was in flight at the end of their copy; nil if there are none.
+-- Forgets the nodes that have joined or were removed since.
 ---@return {node: string, attempts: integer}[]?
 function admission.disturbed_joins()
     local list = {}
@@ -78,7 +84,7 @@ function admission.disturbed_joins()
     return #list > 0 and list or nil
 end
 
--- Returns a function that ends the holding of writes.
+-- Starts pausing writes at each registration. Returns a function that stops doing so.
 ---@return fun()
 function admission.watch()
     local trigger = require('trigger')
