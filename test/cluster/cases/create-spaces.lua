@@ -1,6 +1,20 @@
--- Creates and fills declared spaces as another program would. With `buckets`, the node is one of two storages of vshard.
+-- Creates and fills spaces as another program would. The argument is {spaces, engine, buckets}: `spaces` are declared as in
+-- config.yaml, with their `rows`. With `buckets`, the node is one of two storages of vshard, and gets only the rows of these buckets.
 local given = ...
-local digest, ffi, json, msgpack = require('digest'), require('ffi'), require('json'), require('msgpack')
+local digest = require('digest')
+local ffi = require('ffi')
+local fiber = require('fiber')
+local json = require('json')
+local msgpack = require('msgpack')
+
+local SHARD_COUNT = 2
+-- The bucket that decides which shard gets the rows of the spaces without a sharding key.
+local HOME_BUCKET = 1
+-- Tarantool 3 ends a fiber that does not yield for a second.
+local ROWS_PER_YIELD = 500
+-- Markers of MessagePack, which are followed by a length of one byte and of two bytes.
+local BIN_8 = 0xc4
+local ARRAY_16 = 0xdc
 
 -- Tarantool 2.6 has no Lua value for bytes, so tuples are made from MessagePack.
 ffi.cdef([[
@@ -8,100 +22,131 @@ ffi.cdef([[
     box_tuple_t *box_tuple_new(void *format, const char *data, const char *data_end);
 ]])
 
-local function encoded(parse)
+local function new_encoder(parse)
     return function(value) return msgpack.encode(parse(value)) end
 end
 
+-- By field type: converts a value from JSON to the MessagePack that is stored.
 local encoders = {
-    unsigned = encoded(tonumber64),
-    integer = encoded(tonumber64),
-    double = encoded(function(number) return ffi.cast('double', number) end),
-    decimal = encoded(require('decimal').new),
-    uuid = encoded(require('uuid').fromstr),
-    datetime = encoded(function(text) return (require('datetime').parse(text)) end),
-    map = encoded(json.decode),
-    array = encoded(json.decode),
-    any = encoded(json.decode),
+    unsigned = new_encoder(tonumber64),
+    integer = new_encoder(tonumber64),
+    double = new_encoder(function(number) return ffi.cast('double', number) end),
+    decimal = new_encoder(require('decimal').new),
+    uuid = new_encoder(require('uuid').fromstr),
+    datetime = new_encoder(function(text) return (require('datetime').parse(text)) end),
+    map = new_encoder(json.decode),
+    array = new_encoder(json.decode),
+    any = new_encoder(json.decode),
     varbinary = function(text)
         local bytes = digest.base64_decode(text)
-        return string.char(0xc4, #bytes) .. bytes
+        return string.char(BIN_8, #bytes) .. bytes
     end,
 }
 
-local function tuple_of(fields, row)
-    local data = string.char(0xdc, 0, #fields)
-    for i, field in ipairs(fields) do
-        data = data .. (row[i] == nil and msgpack.encode(box.NULL) or (encoders[field.type] or msgpack.encode)(row[i]))
+local function encode_value(field, value)
+    if value == nil then
+        return msgpack.encode(box.NULL)
     end
-    local tuple = ffi.C.box_tuple_new(ffi.C.box_tuple_format_default(), data, ffi.cast('const char *', data) + #data)
+    local encode = encoders[field.type] or msgpack.encode
+    return encode(value)
+end
+
+local function build_tuple(fields, row)
+    local data = string.char(ARRAY_16, 0, #fields)
+    for i, field in ipairs(fields) do
+        data = data .. encode_value(field, row[i])
+    end
+    local data_end = ffi.cast('const char *', data) + #data
+    local tuple = ffi.C.box_tuple_new(ffi.C.box_tuple_format_default(), data, data_end)
     return ffi.cast('box_tuple_t &', tuple)
 end
 
-local function create(name, declared)
-    local format, fields = {}, {}
+local function create_indexes(space, declared)
+    local collations = {}
+    for _, field in ipairs(declared.fields) do
+        collations[field.name] = field.collation
+    end
+    local function create_index(field_names, options)
+        options.parts = {}
+        for i, name in ipairs(field_names) do
+            options.parts[i] = {field = name, collation = collations[name]}
+        end
+        space:create_index(table.concat(field_names, '_'), options)
+    end
+
+    local first_field = declared.fields[1]
+    local has_serial_ids = declared.key == nil and first_field.type == 'unsigned'
+    create_index(declared.key or {first_field.name}, {sequence = has_serial_ids or nil})
+
+    for _, field in ipairs(declared.fields) do
+        local declares_index = field.index or field.unique or field.references
+        if declares_index or field.name == 'bucket_id' then
+            create_index({field.name}, {unique = field.unique == true})
+        end
+    end
+    for _, field_names in ipairs(declared.indexes or {}) do
+        create_index(field_names, {unique = false})
+    end
+    for _, field_names in ipairs(declared.unique or {}) do
+        create_index(field_names, {unique = true})
+    end
+end
+
+local function create_space(name, declared)
+    local format = {}
     for i, field in ipairs(declared.fields) do
-        format[i] = {name = field.name, type = field.type == 'date' and 'string' or field.type, is_nullable = field.is_nullable}
-        fields[field.name] = field
+        local stored_type = field.type == 'date' and 'string' or field.type
+        format[i] = {name = field.name, type = stored_type, is_nullable = field.is_nullable}
     end
     local space = box.schema.space.create(name, {engine = given.engine, format = format})
-
-    local function index(names, options)
-        options.parts = {}
-        for i, each in ipairs(names) do
-            options.parts[i] = {field = each, collation = fields[each].collation}
-        end
-        space:create_index(table.concat(names, '_'), options)
-    end
-    local first = declared.fields[1]
-    index(declared.key or {first.name}, {sequence = declared.key == nil and first.type == 'unsigned' or nil})
-    for _, field in ipairs(declared.fields) do
-        if field.index or field.unique or field.references or field.name == 'bucket_id' then
-            index({field.name}, {unique = field.unique == true})
-        end
-    end
-    for _, names in ipairs(declared.indexes or {}) do
-        index(names, {unique = false})
-    end
-    for _, names in ipairs(declared.unique or {}) do
-        index(names, {unique = true})
-    end
+    create_indexes(space, declared)
     return space
 end
 
--- As vshard.router.bucket_id_strcrc32.
-local function bucket_of(space, key, row)
-    local text = ''
-    for _, name in ipairs(key) do
+-- Returns the bucket of a row, as vshard.router.bucket_id_strcrc32 computes it.
+local function compute_bucket(space, sharding_key, row)
+    local key_text = ''
+    for _, name in ipairs(sharding_key) do
         for i, field in ipairs(space:format()) do
-            text = text .. (field.name == name and tostring(row[i]) or '')
+            if field.name == name then
+                key_text = key_text .. tostring(row[i])
+            end
         end
     end
-    return digest.crc32(text) % (2 * #given.buckets) + 1
+    local bucket_count = SHARD_COUNT * #given.buckets
+    return digest.crc32(key_text) % bucket_count + 1
+end
+
+local function fill_space(space, declared)
+    for i, row in ipairs(declared.rows or {}) do
+        if i % ROWS_PER_YIELD == 1 then
+            fiber.yield()
+        end
+
+        local bucket = HOME_BUCKET
+        if declared.sharding_key ~= nil then
+            bucket = compute_bucket(space, declared.sharding_key, row)
+            -- The last field is `bucket_id`.
+            row[#declared.fields] = bucket
+        end
+
+        if given.buckets == nil or box.space._bucket:get(bucket) ~= nil then
+            -- Written twice, so that a count that relies on len() fails: in vinyl, len() counts writes, not rows.
+            space:replace(build_tuple(declared.fields, row))
+            space:replace(build_tuple(declared.fields, row))
+        end
+    end
 end
 
 if given.buckets ~= nil then
-    box.schema.space.create('_bucket', {format = {{'id', 'unsigned'}, {'status', 'string'}}}):create_index('pk')
+    local bucket_space = box.schema.space.create('_bucket', {format = {{'id', 'unsigned'}, {'status', 'string'}}})
+    bucket_space:create_index('pk')
     for _, bucket in ipairs(given.buckets) do
-        box.space._bucket:insert({bucket, 'active'})
+        bucket_space:insert({bucket, 'active'})
     end
 end
 
 for name, declared in pairs(given.spaces) do
-    local space = create(name, declared)
-    for place, row in ipairs(declared.rows or {}) do
-        -- Tarantool 3 ends a fiber that does not yield for a second.
-        if place % 500 == 1 then
-            require('fiber').yield()
-        end
-        local bucket = 1
-        if declared.sharding_key ~= nil then
-            bucket = bucket_of(space, declared.sharding_key, row)
-            row[#declared.fields] = bucket
-        end
-        if given.buckets == nil or box.space._bucket:get(bucket) ~= nil then
-            -- Twice: len() of vinyl counts writes, which a count must not take for rows.
-            space:replace(tuple_of(declared.fields, row))
-            space:replace(tuple_of(declared.fields, row))
-        end
-    end
+    local space = create_space(name, declared)
+    fill_space(space, declared)
 end

@@ -1,10 +1,12 @@
--- Reads the logs of a node of Tarantool 3. The module `xlog` hides the flags of a row, so this decodes the files (src/box/xlog.c).
+-- Lists the asynchronous transactions in the write-ahead logs of a node of Tarantool 3. The module `xlog` hides the flags of a row,
+-- so this script decodes the files itself (Tarantool's src/box/xlog.c has the format).
 local ffi = require('ffi')
 local fio = require('fio')
 local msgpack = require('msgpack')
 
 local BLOCK_HEADER_SIZE = 19
-local COMPRESSED = '\xd5\xba\x0b\xba'
+local MARKER_SIZE = 4
+local COMPRESSED_MARKER = '\xd5\xba\x0b\xba'
 local MAX_BLOCK_SIZE = 4 * 1024 * 1024
 local COMMIT_FLAG = 1
 local WAIT_SYNC_FLAG = 2
@@ -25,64 +27,82 @@ local function decompress(block)
     return ffi.string(buffer, size)
 end
 
+-- Returns the uncompressed data of each complete block of a log file. The blocks follow a text header, which ends with an empty
+-- line. The header of a block begins with a marker and the size of its data.
 local function read_blocks(path)
     local file = assert(fio.open(path))
     local text = file:read()
     file:close()
+
     local blocks = {}
-    local at = text:find('\n\n', 1, true) + 2
-    while at + BLOCK_HEADER_SIZE <= #text do
-        local size = msgpack.decode(text, at + #COMPRESSED)
-        local first = at + BLOCK_HEADER_SIZE
-        local block = text:sub(first, first + size - 1)
+    local position = text:find('\n\n', 1, true) + 2
+    while position + BLOCK_HEADER_SIZE <= #text do
+        local size = msgpack.decode(text, position + MARKER_SIZE)
+        local data_start = position + BLOCK_HEADER_SIZE
+        local block = text:sub(data_start, data_start + size - 1)
         if #block < size then
             -- The node is writing this block.
             break
-        elseif text:sub(at, at + #COMPRESSED - 1) == COMPRESSED then
+        elseif text:sub(position, position + MARKER_SIZE - 1) == COMPRESSED_MARKER then
             block = decompress(block)
         end
         table.insert(blocks, block)
-        at = first + size
+        position = data_start + size
     end
     return blocks
 end
 
-local function describe(header, body)
+local function describe_change(header, body)
     local space = box.space[body[KEY.SPACE_ID]] or {name = 'a dropped space'}
     local kind = header[KEY.REQUEST_TYPE] == box.iproto.type.DELETE and 'delete from' or 'write to'
     return ('%s %s'):format(kind, space.name)
 end
 
----@return string[] rows the first replicated row of each transaction without the flag WAIT_SYNC, in the order of the log
-local function find_asynchronous()
-    local found = setmetatable({}, {__serialize = 'seq'})
-    local first_row
-    local function note(header, body)
-        if IS_CHANGE[header[KEY.REQUEST_TYPE]] and header[KEY.GROUP_ID] == nil then
-            first_row = first_row or describe(header, body)
+-- Calls visit(header, body) for each row of a block. A NOP has no body.
+local function visit_rows(block, visit)
+    local position = 1
+    while position <= #block do
+        local header, body
+        header, position = msgpack.decode(block, position)
+        if header[KEY.REQUEST_TYPE] ~= box.iproto.type.NOP then
+            body, position = msgpack.decode(block, position)
         end
-        local flags = header[KEY.FLAGS] or 0
-        if header[KEY.TSN] == nil or bit.band(flags, COMMIT_FLAG) ~= 0 then
-            if bit.band(flags, WAIT_SYNC_FLAG) == 0 then
-                found[#found + 1] = first_row
-            end
-            first_row = nil
-        end
+        visit(header, body)
     end
-    for _, path in ipairs(fio.glob(fio.pathjoin(box.cfg.wal_dir, '*.xlog'))) do
-        for _, block in ipairs(read_blocks(path)) do
-            local at = 1
-            while at <= #block do
-                local header, body
-                header, at = msgpack.decode(block, at)
-                if header[KEY.REQUEST_TYPE] ~= box.iproto.type.NOP then
-                    body, at = msgpack.decode(block, at)
-                end
-                note(header, body)
-            end
-        end
-    end
-    return found
 end
 
-return find_asynchronous()
+local function has_flag(header, flag)
+    return bit.band(header[KEY.FLAGS] or 0, flag) ~= 0
+end
+
+---@return string[] descriptions the first replicated change of each transaction without WAIT_SYNC, in the order of the log
+local function find_asynchronous_transactions()
+    local descriptions = setmetatable({}, {__serialize = 'seq'})
+    local first_change
+
+    local function note_row(header, body)
+        -- Only the rows of local spaces have a group id.
+        local is_replicated_change = IS_CHANGE[header[KEY.REQUEST_TYPE]] and header[KEY.GROUP_ID] == nil
+        if is_replicated_change and first_change == nil then
+            first_change = describe_change(header, body)
+        end
+
+        -- A transaction of a single row has no transaction id (TSN).
+        local ends_transaction = header[KEY.TSN] == nil or has_flag(header, COMMIT_FLAG)
+        if ends_transaction then
+            if first_change ~= nil and not has_flag(header, WAIT_SYNC_FLAG) then
+                table.insert(descriptions, first_change)
+            end
+            first_change = nil
+        end
+    end
+
+    for _, path in ipairs(fio.glob(fio.pathjoin(box.cfg.wal_dir, '*.xlog'))) do
+        for _, block in ipairs(read_blocks(path)) do
+            visit_rows(block, note_row)
+        end
+    end
+    return descriptions
+end
+
+return find_asynchronous_transactions()

@@ -1,7 +1,8 @@
--- Preloaded on a node of Tarantool 3: freezes the process just before it logs a write, at which no node has been frozen before.
+-- Preloaded on a node of Tarantool 3: freezes the leader just before it logs a write, to force a failover at that point.
 --
--- STALL_MARKS is a folder that all nodes share. While it exists, each stall leaves a link there, to the name of the node.
--- A node stalls once for each system space; with STALL_AT_EVERY_WRITE, once for each key of any space that a transaction begins with.
+-- A replica set freezes once for each system space; with STALL_AT_EVERY_WRITE, once for each key of any space that a transaction
+-- begins with. STALL_MARKS is a folder that all nodes share. Each freeze leaves a symbolic link there, which is named after the write
+-- and points to the name of the node. Without that folder, no node freezes.
 local digest = require('digest')
 local ffi = require('ffi')
 local fio = require('fio')
@@ -9,33 +10,35 @@ local json = require('json')
 local trigger = require('trigger')
 
 local SIGSTOP = 19
+-- The term of the first leader of a replica set.
 local FIRST_TERM = 2
-local MARKS = os.getenv('STALL_MARKS')
-local IS_EVERY_WRITE = os.getenv('STALL_AT_EVERY_WRITE') ~= nil
+local MARKS_FOLDER = os.getenv('STALL_MARKS')
+local STALLS_AT_EVERY_WRITE = os.getenv('STALL_AT_EVERY_WRITE') ~= nil
 
--- The module fio would yield.
+-- fio.symlink() would yield, which a commit trigger must not do.
 ffi.cdef([[
     int raise(int signal);
     int symlink(const char *target, const char *path);
 ]])
 
--- False until two other nodes have joined. A successor need not wait for its frozen predecessor, which the test thaws then.
+-- True if the other nodes can elect a new leader. The first leader needs two followers for that. A later leader can always be
+-- replaced, because the test then resumes its frozen predecessor.
 local function can_be_replaced()
     if box.info.synchro.queue.term > FIRST_TERM then
         return true
     end
-    local count = 0
+    local follower_count = 0
     for _, replica in pairs(box.info.replication) do
         if replica.downstream ~= nil and replica.downstream.status == 'follow' then
-            count = count + 1
+            follower_count = follower_count + 1
         end
     end
-    return count >= 2
+    return follower_count >= 2
 end
 
-local function name_write(space, row)
+local function build_mark_name(space, row)
     local name = ('%s %s'):format(box.info.replicaset.name, space.name)
-    if not IS_EVERY_WRITE then
+    if not STALLS_AT_EVERY_WRITE then
         return name
     end
     local key = {}
@@ -45,16 +48,29 @@ local function name_write(space, row)
     return ('%s %s'):format(name, digest.md5_hex(json.encode(key)))
 end
 
+local function is_replicated(space)
+    return space ~= nil and not space.temporary and not space.is_local
+end
+
+-- Freezes this process, unless a node has already frozen at the same write: symlink() then fails, because the mark exists.
+local function freeze_once(space, row)
+    local mark_path = fio.pathjoin(MARKS_FOLDER, build_mark_name(space, row))
+    if ffi.C.symlink(box.info.name, mark_path) == 0 then
+        ffi.C.raise(SIGSTOP)
+    end
+end
+
 trigger.set('box.before_commit', 'stall', function(statements)
     if box.info.ro or box.session.type() == 'applier' or not can_be_replaced() then
         return
     end
+    -- Only the first replicated statement of the transaction counts.
     for _, old, new, space_id in statements() do
         local space = box.space[space_id]
-        if space ~= nil and not space.temporary and not space.is_local and (new or old) ~= nil then
-            local is_wanted = IS_EVERY_WRITE or space_id <= box.schema.SYSTEM_ID_MAX
-            if is_wanted and ffi.C.symlink(box.info.name, fio.pathjoin(MARKS, name_write(space, new or old))) == 0 then
-                ffi.C.raise(SIGSTOP)
+        local row = new or old
+        if is_replicated(space) and row ~= nil then
+            if STALLS_AT_EVERY_WRITE or space_id <= box.schema.SYSTEM_ID_MAX then
+                freeze_once(space, row)
             end
             return
         end

@@ -1,52 +1,80 @@
--- Changes one row of this node as another program would, with the values of another row. `draws` are random integers.
-local name, draws = ...
-local space, buckets = box.space[name], box.space._bucket
+-- Makes one random change to a space of this node, as another program would: without the gateway.
+-- The test passes the random integers, so that a run can be repeated.
+local space_name, random_integers = ...
+local space = box.space[space_name]
+
+-- Ids that differ by a multiple of this number have the same bucket.
+local BUCKET_COUNT = 4
+-- The rows of a space without sharding are on the shard that has this bucket.
+local HOME_BUCKET = 1
+local MIN_ROWS_FOR_REMOVAL = 5
+
+-- Returns a random item, and uses up one of the random integers.
 local function pick(list)
-    return list[table.remove(draws) % #list + 1]
+    local random_integer = table.remove(random_integers)
+    return list[random_integer % #list + 1]
 end
 
-local rows = space:pairs():filter(function(row)
-    local bucket = buckets and buckets:get(row.bucket_id or 1)
-    return buckets == nil or (bucket ~= nil and (bucket[2] == 'active' or bucket[2] == 'pinned'))
-end):totable()
+-- False if the bucket of the row is moving, or belongs to another shard.
+local function is_writable_here(row)
+    if box.space._bucket == nil then
+        return true
+    end
+    local bucket = box.space._bucket:get(row.bucket_id or HOME_BUCKET)
+    local status = bucket and bucket[2]
+    return status == 'active' or status == 'pinned'
+end
+
+-- Returns the numbers of all fields but the id and the bucket.
+local function list_changeable_fields()
+    local numbers = {}
+    for number, field in ipairs(space:format()) do
+        if number > 1 and field.name ~= 'bucket_id' then
+            table.insert(numbers, number)
+        end
+    end
+    return numbers
+end
+
+local rows = space:pairs():filter(is_writable_here):totable()
 if #rows == 0 then
     return
 end
-local row, other = pick(rows), pick(rows)
-
-local numbers = {}
-for number, field in ipairs(space:format()) do
-    if number > 1 and field.name ~= 'bucket_id' then
-        table.insert(numbers, number)
-    end
-end
-local number = pick(numbers)
+local row = pick(rows)
+local source_row = pick(rows)
+local field_number = pick(list_changeable_fields())
 
 local function copy_field()
-    space:replace(row:update({{'=', number, other[number] == nil and box.NULL or other[number]}}))
+    local value = source_row[field_number]
+    if value == nil then
+        value = box.NULL
+    end
+    space:replace(row:update({{'=', field_number, value}}))
 end
 
 local function clear_field()
-    if not space:format()[number].is_nullable then
+    if not space:format()[field_number].is_nullable then
         return copy_field()
     end
-    space:replace(row:update({{'=', number, box.NULL}}))
+    space:replace(row:update({{'=', field_number, box.NULL}}))
 end
 
--- Ids that differ by a multiple of 4 have the same bucket.
+-- Inserts a copy of the row with the lowest free id of the same bucket.
 local function copy_row()
-    local id = (row[1] - 1) % 4 + 1
+    local id = (row[1] - 1) % BUCKET_COUNT + 1
     while space:get(id) ~= nil do
-        id = id + 4
+        id = id + BUCKET_COUNT
     end
     space:insert(row:update({{'=', 1, id}}))
 end
 
 local function remove_row()
-    if #rows < 5 then
+    if #rows < MIN_ROWS_FOR_REMOVAL then
         return copy_row()
     end
     space:delete(row[1])
 end
 
-pick({copy_field, copy_field, copy_field, copy_field, copy_field, clear_field, copy_row, remove_row})()
+-- copy_field is repeated to make it the most frequent change.
+local apply_change = pick({copy_field, copy_field, copy_field, copy_field, copy_field, clear_field, copy_row, remove_row})
+apply_change()
