@@ -130,7 +130,7 @@ describe.each(versions)('a node of the %s version', (version) => {
   test('lets commands of both versions repeat a write after a conflict', async () => {
     await replaceFunction(
       'records.changes.history',
-      'key_of_id',
+      isCurrent ? 'encode_id' : 'key_of_id',
       'function() box.error(box.error.TRANSACTION_CONFLICT) end',
     );
     const erasure = run('erasure.erase', {

@@ -50,11 +50,11 @@ const pair = fc
 test('a generated search matches on both sides or on none, and the index has each text that it matches', () => {
   const pairs = fc.sample(pair, 5_000);
   const found = onNode(
-    `local terms, keys = words.terms_of(case.search), words.keys_of(case.text)
+    `local terms, keys = words.terms_of(case.search), words.collect_keys(case.text)
     local function is_found(lookup)
         return keys[lookup.key] or lookup.is_prefix and fun.any(function(key) return key:startswith(lookup.key) end, keys)
     end
-    return words.match(terms, case.text) and (fun.all(is_found, words.lookups_of(terms)) or 'missed')`,
+    return words.match(terms, case.text) and (fun.all(is_found, words.list_lookups(terms)) or 'missed')`,
     pairs,
   );
   expect(pairs.filter((each, at) => found[at] !== searchFor(each.search)(searchableOf(each.text)))).toEqual(

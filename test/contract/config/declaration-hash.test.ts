@@ -26,7 +26,7 @@ const binaries = [...new Set([process.env['TARANTOOL'] ?? 'tarantool', 'tarantoo
 const script = `
 local hash = require('records.declaration.hash')
 for _, text in ipairs(require('json').decode(io.read('*a'))) do
-    print(hash.of((require('yaml').decode(text))))
+    print(hash.compute((require('yaml').decode(text))))
 end
 os.exit(0)
 `;

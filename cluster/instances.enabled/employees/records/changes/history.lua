@@ -27,7 +27,7 @@ local SUBJECT = 8
 local OPERATION = 9
 
 -- Returns the primary key for the id of a request, as a comparable string. Returns nil if no row can have the id.
-function history.key_of_id(space, id)
+function history.encode_id(space, id)
     local key = wire.parse_id(space, id)
     local row = {}
     if key then
@@ -41,7 +41,7 @@ function history.key_of_id(space, id)
 end
 
 -- Returns the primary key of the changed row, as a comparable string. The parts of `change` must be joined.
-function history.key_of_change(space, change)
+function history.encode_changed_key(space, change)
     local row = change[NEW_ROW]
     if row == nil then
         row = change[PREVIOUS_ROW]
@@ -73,9 +73,9 @@ end
 -- Returns a function that tests an entry, given as a tuple, as a decoded table, and by its size. That function returns the change for
 -- the reply, or nil if the entry does not match; and the number of bytes that it has examined.
 local function build_matcher(space, query)
-    local wanted_key = query.id ~= nil and history.key_of_id(space, query.id)
+    local wanted_key = query.id ~= nil and history.encode_id(space, query.id)
     local function matches_id(change)
-        return query.id == nil or history.key_of_change(space, change) == wanted_key
+        return query.id == nil or history.encode_changed_key(space, change) == wanted_key
     end
 
     return function(tuple, entry, entry_bytes)

@@ -50,7 +50,7 @@ jit.off(encode)
 
 -- Returns the part of a declaration that is hashed: a copy without labels, and without the initial rows, which matter only to a
 -- new space.
-function hash.essence_of(declaration)
+function hash.extract_essence(declaration)
     local essence = {}
     for name, space in pairs(entries.table_of(declaration)) do
         local copy = table.copy(entries.table_of(space))
@@ -62,8 +62,8 @@ function hash.essence_of(declaration)
 end
 
 -- Returns the hash of a declaration.
-function hash.of(declaration)
-    local encoded = encode(hash.essence_of(declaration))
+function hash.compute(declaration)
+    local encoded = encode(hash.extract_essence(declaration))
     return digest.sha1_hex(encoded):sub(1, LENGTH)
 end
 

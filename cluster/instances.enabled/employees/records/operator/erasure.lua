@@ -1,6 +1,6 @@
 -- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log and from stored outcomes.
 -- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `is_erased` is the set of the rows
--- to erase, keyed by history.key_of_id().
+-- to erase, keyed by history.encode_id().
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
 local history = require('records.changes.history')
@@ -29,7 +29,7 @@ local function erase_changes(space, is_erased)
         end
         -- A large change is stored in parts. If the log has dropped some parts, the row is unknown, and the rest is erased to be safe.
         local change = log.joined(entry)
-        if change == nil or is_erased[history.key_of_change(space, change)] then
+        if change == nil or is_erased[history.encode_changed_key(space, change)] then
             log.erase(entry)
             return true
         end
@@ -52,7 +52,7 @@ end
 -- True if `list`, or a list at any depth in it, is an erased row. A reply encodes a row as a list of values, and can nest lists of rows.
 local function contains_erased_row(space, list, is_erased)
     local id = extract_id(space, wire.parse_row(space, list))
-    if is_erased[history.key_of_id(space, id)] then
+    if is_erased[history.encode_id(space, id)] then
         return true
     end
     for _, item in ipairs(list) do
@@ -69,7 +69,7 @@ local function erase_outcomes(space, is_erased)
         local reply = outcomes.reply_about(outcome, space.name) or {}
         if reply.rows ~= nil and contains_erased_row(space, reply.rows, is_erased) then
             return outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
-        elseif reply.id ~= nil and is_erased[history.key_of_id(space, reply.id)] then
+        elseif reply.id ~= nil and is_erased[history.encode_id(space, reply.id)] then
             reply.id = nil
             return outcomes.replace_reply(outcome, reply)
         end
@@ -110,7 +110,7 @@ erasure.erase = steps.writing_on_leader(function(request)
 
     local is_erased = {}
     for _, id in ipairs(request.ids) do
-        local key = history.key_of_id(space, id)
+        local key = history.encode_id(space, id)
         if not key then
             error(('no row can have the id %s'):format(id), 0)
         end

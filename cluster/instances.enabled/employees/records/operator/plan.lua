@@ -79,7 +79,7 @@ end
 -- not measured, because the process has no peers, and its host can differ from the hosts of the nodes.
 local function make_plan(given, options)
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
-    local changed_meanings = spaces.find_changed_meanings(parsed, hash.of(given))
+    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given))
     local new_spaces, binding_problems = catalog.bind(parsed, changed_meanings)
     local declaration_problems = problems.sorted(mistakes, binding_problems)
 
@@ -89,7 +89,7 @@ local function make_plan(given, options)
         warnings = as_array({}),
         layouts = as_array({}),
         -- The running declaration, which the command compares with the new one.
-        current = hash.essence_of(own_file.given),
+        current = hash.extract_essence(own_file.given),
         is_measured = options == nil or not options.is_backup,
     }
 

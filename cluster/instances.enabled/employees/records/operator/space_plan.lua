@@ -239,7 +239,7 @@ end
 
 -- Adds all changes of a space to the plan. `catalogs_in_use` has the spaces of each config.yaml that is still served.
 function space_plan.add(plan, space, catalogs_in_use)
-    local changes = alterations.of(space, catalogs_in_use)
+    local changes = alterations.list_steps(space, catalogs_in_use)
     local is_recreated = changes[1] ~= nil and changes[1].is_drop
     if not is_recreated then
         for _, conflict in ipairs(catalog.conflicts(space, IGNORE_TYPES)) do

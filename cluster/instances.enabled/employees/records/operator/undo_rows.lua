@@ -24,7 +24,7 @@ function undo_rows.migrate(space, row)
         if number == space.bucket_number then
             changes[number] = buckets.of_row(space, row)
         elseif row[number] == nil then
-            changes[number] = stamps.default_of(field)
+            changes[number] = stamps.choose_default(field)
         elseif field.entry.is_removed then
             changes[number] = box.NULL
         elseif field.type.convert ~= nil then

@@ -11,7 +11,7 @@ local own_file = {}
 
 -- Sets the declaration, at the start of the node and at each reload of config.yaml.
 function own_file.configure(declaration)
-    local new_hash = hash.of(declaration)
+    local new_hash = hash.compute(declaration)
     if new_hash ~= own_file.hash then
         own_file.hash = new_hash
         own_file.loaded_at = fiber.clock()

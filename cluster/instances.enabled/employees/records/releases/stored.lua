@@ -88,7 +88,7 @@ function stored.add_own()
     local entry = {hash = own_file.hash, names = {}}
 
     box.begin({is_sync = true})
-    for name, space in pairs(hash.essence_of(own_file.given)) do
+    for name, space in pairs(hash.extract_essence(own_file.given)) do
         box.space._schema:replace({build_space_key(entry.hash, name), space})
         table.insert(entry.names, name)
     end

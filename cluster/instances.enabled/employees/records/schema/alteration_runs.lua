@@ -44,7 +44,7 @@ local function run_alterations(declared, stage, found_problems)
     while true do
         -- Each step changes the stored space, so the remaining steps are planned again.
         local space = binding.bind(declared, spaces.parsed)
-        local steps = alterations.of(space, earlier_catalogs)
+        local steps = alterations.list_steps(space, earlier_catalogs)
         for _, step in ipairs(steps) do
             -- A step that has succeeded is not planned again.
             step.has_failed = was_tried[build_step_id(step)]

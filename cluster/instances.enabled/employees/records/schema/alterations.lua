@@ -288,7 +288,7 @@ end
 ---@param space BoundSpace
 ---@param earlier_catalogs Catalog[] The catalogs of the other declarations that are still in use.
 ---@return AlterationStep[]
-function alterations.of(space, earlier_catalogs)
+function alterations.list_steps(space, earlier_catalogs)
     local stored_space = box.space[space.name]
     local is_created = stored_space ~= nil and stored_space.index[0] ~= nil and #stored_space:format() > 0
     if not is_created or space.conflict ~= nil then

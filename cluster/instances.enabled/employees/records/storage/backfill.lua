@@ -76,7 +76,7 @@ end
 local function store_default(space, field, options)
     run_job(space, {
         number = field.number,
-        compute_value = function() return stamps.default_of(field) end,
+        compute_value = function() return stamps.choose_default(field) end,
         should_write = is_missing,
         next_batch = options.next_batch,
         is_hidden = options.is_hidden,

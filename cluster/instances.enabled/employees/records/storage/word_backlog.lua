@@ -81,8 +81,8 @@ end
 
 -- Returns {word -> true} for the words of `text`, and {word -> false} for the words that only `former_text` has, in one table.
 local function compute_word_changes(former_text, text)
-    local changes = words.keys_of(text)
-    for word in pairs(words.keys_of(former_text)) do
+    local changes = words.collect_keys(text)
+    for word in pairs(words.collect_keys(former_text)) do
         if changes[word] == nil then
             changes[word] = false
         end

@@ -44,8 +44,8 @@ local function mark_pending(index, key, old_text, row)
 end
 
 local function replace_words(index, key, old_text, new_text)
-    local old_words = words.keys_of(old_text)
-    local new_words = words.keys_of(new_text)
+    local old_words = words.collect_keys(old_text)
+    local new_words = words.collect_keys(new_text)
     for word in pairs(old_words) do
         if not new_words[word] then
             index.space:delete(word_indexes.build_entry(index, word, key))

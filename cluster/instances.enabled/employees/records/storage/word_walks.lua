@@ -175,7 +175,7 @@ end
 -- without words, and nil if no usable index covers the searched fields.
 function word_walks.of(space, clause)
     local index = word_indexes.find(space, clause.searched)
-    local lookups = words.lookups_of(clause.terms)
+    local lookups = words.list_lookups(clause.terms)
     if index == nil and #lookups > 0 then
         return nil
     end

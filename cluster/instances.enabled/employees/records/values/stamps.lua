@@ -11,7 +11,7 @@ end
 
 -- Returns the value to store in an existing row that lacks the field. `field.implied` comes first: it is the default that clients
 -- have seen for such rows so far, even if another default is declared now.
-function stamps.default_of(field)
+function stamps.choose_default(field)
     if field.implied ~= nil then
         return field.implied
     elseif field.defaults_to_now then

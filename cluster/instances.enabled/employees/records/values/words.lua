@@ -178,7 +178,7 @@ local function split_into_grams(run)
 end
 
 -- Returns the set of the index keys for a stored string.
-function words.keys_of(text)
+function words.collect_keys(text)
     local keys = {}
     for word in fold_stored_text(text):gmatch(WORD) do
         if is_run(word) then
@@ -213,7 +213,7 @@ end
 -- Returns the index lookups for a search, as a list of {key, is_prefix}. A matching string has each `key` among its index keys;
 -- with `is_prefix`, it has an index key that begins with `key`.
 ---@param terms SearchTerm[]
-function words.lookups_of(terms)
+function words.list_lookups(terms)
     local lookups = {}
     for _, term in ipairs(terms) do
         if term.starts_word then
