@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Id } from '../../records/model/ids.js';
-import type { Finding } from '../../records/protocol/writes.js';
+import type { StepFinding } from '../../records/protocol/writes.js';
 import { parseAs } from '../../tarantool/node-status.js';
 import {
   leaderSnapshotSchema,
@@ -39,7 +39,7 @@ interface UndoRequest {
     /** The number of the newest change of the row. */
     readonly last: number;
     /** What other shards know about the keys and references of the row. Undefined without sharding. */
-    readonly finding: Finding | undefined;
+    readonly finding: StepFinding | undefined;
   }[];
 }
 
