@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { cpSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step-protocol.js';
@@ -62,6 +62,12 @@ describe.each(versions)('a node of the %s version', (version) => {
     const modules = files
       .map((file) => basename(file, '.lua'))
       .filter((name) => !helperModules.includes(name));
+    for (const module of modules)
+      expect(
+        await lua(`return package.loaded['records.operator.${module}'] ~= nil`),
+        `${module} is loaded at the start`,
+      ).toBe(true);
+
     const listSteps = `local names = {}
       for _, module in ipairs({...}) do
         for name in pairs(require('records.operator.' .. module)) do table.insert(names, module .. '.' .. name) end
@@ -152,4 +158,29 @@ describe.each(versions)('a node of the %s version', (version) => {
     );
     await expect(run('release.reload')).rejects.toMatchObject({ code: 'RELOADING' });
   });
+
+  test.runIf(!isCurrent)(
+    'whose files were upgraded can be backed up, and otherwise asks for a restart',
+    async () => {
+      await cluster.kill(node);
+      await cluster.restart(node);
+      await cluster.waitForLeader();
+      const application = join(cluster.directory, relative(packageRoot, ownApplication));
+      for (const folder of ['records', 'replicaset'])
+        cpSync(join(ownApplication, folder), join(application, folder), { recursive: true });
+
+      await expect(run('release.plan', declareBooks('id:unsigned'))).rejects.toMatchObject({
+        problems: [expect.stringContaining('restart the node')],
+      });
+
+      const backup = { id: 'before the restart' };
+      await run('backup.begin', backup);
+      await run('backup.wait_for_moves', backup);
+      const snapshot = await run('backup.snapshot', backup);
+      await run('backup.release_buckets', backup);
+      const chunk = await run('backup.read', { ...backup, name: snapshot?.files[0] ?? '', offset: 0 });
+      await run('backup.finish', backup);
+      expect(Buffer.from(chunk ?? '', 'base64url').toString()).toMatch(/^SNAP/);
+    },
+  );
 });

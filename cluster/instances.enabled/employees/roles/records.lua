@@ -38,6 +38,13 @@ local vinyl_writes = require('records.write.vinyl_writes')
 local word_backlog = require('records.storage.word_backlog')
 local write = require('records.write.write')
 
+-- The steps of commands are loaded now. By the time of their first call, an upgrade can have replaced the files.
+require('records.operator.backup')
+require('records.operator.erasure')
+require('records.operator.members')
+require('records.operator.release')
+require('records.operator.undo')
+
 -- The change log has no function of its own, because an existing config.yaml would not grant it.
 local function get(request, ...)
     return (type(request) == 'table' and request.changes ~= nil and read_changes or query.get)(request, ...)

@@ -21,6 +21,10 @@ local LEGACY_RETRY_MESSAGE = 'Not the leader, or read-only'
 
 local POLL_SECONDS = 0.005
 
+-- This version loads the steps as a part of its role. If the role is complete already, the process runs version 0.5.0, and an upgrade
+-- has replaced its files.
+local IS_PROCESS_OUTDATED = type(package.loaded['roles.records']) == 'table'
+
 local steps = {CODES = CODES}
 
 -- With 17 digits, every double keeps its exact value.
@@ -101,15 +105,23 @@ local function classify_error(err, at_start)
     return CODES.FAILED
 end
 
+local function call_step(name, argument)
+    local module_name, function_name = name:match('^(.+)%.(.+)$')
+    -- Only the steps of a backup work with the modules of version 0.5.0.
+    if IS_PROCESS_OUTDATED and module_name ~= 'backup' then
+        steps.refuse(CODES.FAILED, 'its files are newer than its process: restart the node, see docs/maintenance.md')
+    end
+    local step = require('records.operator.' .. module_name)[function_name]
+    return step(argument)
+end
+
 -- Runs the step `module.function`, and returns {result} or {refusal = message, code}. A result of nil or false becomes null.
 -- The argument and the reply are JSON in hexadecimal, which a console leaves unchanged.
 function steps.run(name, encoded_argument)
     local at_start = {term = leadership.term(), may_write = leadership.may_write()}
-    local module_name, function_name = name:match('^(.+)%.(.+)$')
-    local step = require('records.operator.' .. module_name)[function_name]
     local argument = json.decode(encoded_argument:fromhex())
 
-    local ok, result = pcall(step, argument)
+    local ok, result = pcall(call_step, name, argument)
     local reply
     if ok then
         reply = {result = result or box.NULL}
