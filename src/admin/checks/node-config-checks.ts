@@ -82,7 +82,7 @@ function checkPrivileges(facts: ClusterFacts): Finding | readonly Finding[] {
   );
 
   const problems = [...warnOfMissingDiagnoses(facts), ...missingErrors, ...excessErrors];
-  if (problems.length > 0) return problems;
+  if (problems.length > 0 || nodes.length === 0) return problems;
   return ok(`${user} can call ${calledFunctions.length} functions and nothing else`);
 }
 

@@ -136,9 +136,9 @@ function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: Pa
   for (const page of pages) {
     app.get(page.path, (request, reply) => {
       // A trailing slash would break the relative URLs in the page.
-      const [path = '', query] = request.url.split('?', 2);
+      const [path = ''] = request.url.split('?', 1);
       if (page.path !== '/' && path.endsWith('/')) {
-        const queryString = query === undefined ? '' : `?${query}`;
+        const queryString = request.url.slice(path.length);
         return reply.redirect(`..${page.path}${queryString}`);
       }
 

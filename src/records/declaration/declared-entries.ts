@@ -66,7 +66,7 @@ export function checkDeclaredKeys(
 }
 
 function findKeyProblem(key: string, value: unknown, schema: MapSchema): string | null {
-  const expectedType = schema[key];
+  const expectedType = Object.hasOwn(schema, key) ? schema[key] : undefined;
   if (expectedType === undefined) return `is unknown; use ${Object.keys(schema).join(', ')}`;
   if (hasType(value, expectedType)) return null;
   return expectedType === 'boolean' ? 'must be true or false, in lower case' : `must be a ${expectedType}`;

@@ -121,8 +121,8 @@ describe.each([
 test.each(['graphiql', 'playground'])(
   '/%s/ leads to the address without the slash, below any path',
   async (name) => {
-    const response = await fetch(`${gateway.url}/${name}/?query=a`, { redirect: 'manual' });
-    expect([response.status, response.headers.get('location')]).toEqual([302, `../${name}?query=a`]);
+    const response = await fetch(`${gateway.url}/${name}/?query=a?b`, { redirect: 'manual' });
+    expect([response.status, response.headers.get('location')]).toEqual([302, `../${name}?query=a?b`]);
   },
 );
 

@@ -703,6 +703,12 @@ describe('the checks of health', () => {
   });
 });
 
+test('the privileges are not called correct while no node is reachable', () => {
+  const unreachable = Object.fromEntries(names.map((name) => [name, failure('NOT_CONNECTED')]));
+  const items = runChecks(all, facts(unreachable)).map(({ item }) => item);
+  expect(items).not.toContain('rights');
+});
+
 test('docs/monitoring.md lists the checks of the cluster', async () => {
   const text = await readFile(join(packageRoot, 'docs/monitoring.md'), 'utf8');
   const section = /^## Diagnosis$[^]*/m.exec(text)?.[0] ?? '';
