@@ -7,45 +7,54 @@ import { everyRow, type RowFilter } from '../../query/filter.js';
 import type { Access } from '../access.js';
 import { hideFields, type MaskedRow } from '../masks.js';
 import { testRow, type TestScope } from '../row-tests.js';
-import { rowMatcherOf, type PrepareRow, type RowMatcher } from './row-matcher.js';
+import { createSubscriptionMatcher, type PrepareRow, type SubscriptionMatcher } from './row-matcher.js';
 
 export type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
-/** `GONE` is REMOVED with only the id: a row that a rule hides now looks like one that was removed. */
-export type Variant = ChangeKind | 'GONE';
+/** `GONE` is sent as REMOVED with only the id, so that a caller cannot tell a row that a rule now hides from a removed row. */
+export type ChangeVariant = ChangeKind | 'GONE';
 
-export interface Viewer {
+interface Viewer {
   readonly permissions: Permissions;
-  /** Null if the declaration has no rules. */
+  /** The caller's row-level rules. Null if the declaration has no rules. */
   readonly access: Access | null;
 }
 
-/** What one caller sees of the entries of a change log. With rules, a row is hidden until their results for it are known. */
+/**
+ * Decides what one caller sees of the entries of a change log, given the caller's filter, permissions and rules. A rule is a filter
+ * that a row must match for the row, or one of its fields, to be visible. Evaluating rules can need reads, so it is a separate step:
+ * if there are rules, a row stays hidden until `applyRules` or `setRuleResults` was called for it.
+ */
 export class CallerView {
   readonly space: Space;
-  /** The rule of the rows, then those of the fields. */
+  /** The rule for whole rows, followed by the rules for single fields. */
   readonly rules: readonly [RowFilter, ...RowFilter[]];
   readonly hasRules: boolean;
-  readonly #matcher: RowMatcher;
+  readonly #matcher: SubscriptionMatcher;
   /** The fields for which the caller has the permission. */
-  readonly #permitted: readonly SpaceField[];
-  readonly #ruled: readonly SpaceField[];
-  /** The hidden fields of each row that exists for the caller. */
-  readonly #hidden = new WeakMap<Row, readonly SpaceField[]>();
+  readonly #permittedFields: readonly SpaceField[];
+  /** The fields that have a rule, in the order of their rules in `rules`. */
+  readonly #fieldsWithRules: readonly SpaceField[];
+  /** The hidden fields of each row that has passed the rule for whole rows. Other rows have no entry. */
+  readonly #hiddenFieldsByVisibleRow = new WeakMap<Row, readonly SpaceField[]>();
 
-  /** Throws like `Access`. */
+  /** Throws if `Access` cannot build the caller's rules. */
   constructor(space: Space, filter: RowFilter, { permissions, access }: Viewer) {
     const fieldRules = access?.maskFor(space).rules ?? new Map<SpaceField, RowFilter>();
+    const rowRule = access?.rowsOf(space) ?? everyRow;
     this.space = space;
-    this.rules = [access?.rowsOf(space) ?? everyRow, ...fieldRules.values()];
+    this.rules = [rowRule, ...fieldRules.values()];
     this.hasRules = this.rules.some((rule) => rule !== everyRow);
-    this.#matcher = rowMatcherOf(space, filter);
-    this.#permitted = space.fields.filter(
+    this.#matcher = createSubscriptionMatcher(space, filter);
+    this.#permittedFields = space.fields.filter(
       ({ permission }) => permission === null || permissions.has(permission),
     );
-    this.#ruled = [...fieldRules.keys()];
+    this.#fieldsWithRules = [...fieldRules.keys()];
   }
 
-  /** Makes the function that tests the filter and the rules on a row, with the related rows of now. Undefined if no row needs it. */
+  /**
+   * Creates the function that must be awaited for each row before `classify`. That function evaluates the filter and the rules,
+   * against the current related rows. Returns undefined if rows need no preparation.
+   */
   createPreparer(scope: TestScope): PrepareRow | undefined {
     const { prepare } = this.#matcher;
     if (!this.hasRules) return prepare;
@@ -55,54 +64,68 @@ export class CallerView {
     };
   }
 
-  /** Tests these filters on a row, in place of `rules`. Rejects like a read. */
+  /** Evaluates rules on a row, and records the results. `rules` has one filter for each of `this.rules`. Rejects if a read fails. */
   async applyRules(row: Row, rules: readonly RowFilter[], scope: TestScope): Promise<void> {
     const results = await Promise.all(rules.map(async (rule) => testRow(this.space, rule, row, scope)));
-    this.setResults(row, results);
+    this.setRuleResults(row, results);
   }
 
   /** Records whether a row matches each of `rules`. */
-  setResults(row: Row, [exists, ...shown]: readonly boolean[]): void {
-    const hidden = this.#ruled.filter((_, at) => shown[at] !== true);
-    if (exists === true) this.#hidden.set(row, hidden);
-    else this.#hidden.delete(row);
+  setRuleResults(row: Row, results: readonly boolean[]): void {
+    const [isRowVisible, ...fieldResults] = results;
+    const hiddenFields = this.#fieldsWithRules.filter((_, index) => fieldResults[index] !== true);
+    if (isRowVisible === true) this.#hiddenFieldsByVisibleRow.set(row, hiddenFields);
+    else this.#hiddenFieldsByVisibleRow.delete(row);
   }
 
-  /** Null if nothing has changed that the caller sees. */
-  classify({ previous, row }: Entry): Variant | null {
+  /** Returns what an entry does to the caller's filtered list of rows, or null if the caller sees no change. */
+  classify({ previous, row }: Entry): ChangeVariant | null {
     const before = this.#isListed(previous) ? previous : null;
     const after = this.#isListed(row) ? row : null;
     if (before === null) return after === null ? null : 'ADDED';
-    if (after === null) return this.rules[0] !== everyRow && !this.#exists(row) ? 'GONE' : 'REMOVED';
+
+    if (after === null) {
+      const hasRowRule = this.rules[0] !== everyRow;
+      return hasRowRule && !this.#isVisible(row) ? 'GONE' : 'REMOVED';
+    }
+
     const differs = (field: SpaceField) =>
-      !isDeepStrictEqual(this.#shownValue(before, field), this.#shownValue(after, field));
-    return this.#permitted.some(differs) ? 'UPDATED' : null;
+      !isDeepStrictEqual(this.#readVisibleValue(before, field), this.#readVisibleValue(after, field));
+    return this.#permittedFields.some(differs) ? 'UPDATED' : null;
   }
 
+  /** Returns the row without the values that rules hide from the caller. */
   mask(row: Row | null): MaskedRow | null {
-    return row && hideFields(this.space, row, this.#findHidden(row));
+    if (row === null) return null;
+    return hideFields(this.space, row, this.#findHiddenFields(row));
   }
 
-  /** Equal for callers from whom the same fields of an entry are hidden. */
-  maskKey({ previous, row }: Entry): string {
-    if (this.#ruled.length === 0) return '';
-    const indexesIn = (each: Row | null) => each && this.#findHidden(each)?.map(({ index }) => index);
-    return JSON.stringify([indexesIn(previous), indexesIn(row)]);
+  /** Returns a key that is equal for all callers from whom the same fields of an entry are hidden. */
+  buildMaskKey({ previous, row }: Entry): string {
+    if (this.#fieldsWithRules.length === 0) return '';
+    const listHiddenIndexes = (version: Row | null) =>
+      version && this.#findHiddenFields(version)?.map(({ index }) => index);
+    return JSON.stringify([listHiddenIndexes(previous), listHiddenIndexes(row)]);
   }
 
-  #findHidden(row: Row): readonly SpaceField[] | null {
-    return this.#ruled.length === 0 ? null : (this.#hidden.get(row) ?? this.#ruled);
+  /** Returns null if no field has a rule. Without recorded results, every field that has a rule is hidden. */
+  #findHiddenFields(row: Row): readonly SpaceField[] | null {
+    if (this.#fieldsWithRules.length === 0) return null;
+    return this.#hiddenFieldsByVisibleRow.get(row) ?? this.#fieldsWithRules;
   }
 
-  #exists(row: Row | null): row is Row {
-    return row !== null && (!this.hasRules || this.#hidden.has(row));
+  #isVisible(row: Row | null): row is Row {
+    if (row === null) return false;
+    return !this.hasRules || this.#hiddenFieldsByVisibleRow.has(row);
   }
 
+  /** True if the row is visible and matches the caller's filter. */
   #isListed(row: Row | null): boolean {
-    return this.#exists(row) && this.#matcher.matches(row);
+    return this.#isVisible(row) && this.#matcher.matches(row);
   }
 
-  #shownValue(row: Row, field: SpaceField): unknown {
-    return this.#findHidden(row)?.includes(field) === true ? null : Row.readOrDefault(row, field);
+  #readVisibleValue(row: Row, field: SpaceField): unknown {
+    const isHidden = this.#findHiddenFields(row)?.includes(field) ?? false;
+    return isHidden ? null : Row.readOrDefault(row, field);
   }
 }

@@ -2,37 +2,41 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
 import type { Entry, Segment, SegmentRequest } from '../../protocol/changes.js';
 import { beginning, CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
-import { bytesOf, endOf, entriesAfter, join } from './segment.js';
+import { countSegmentBytes, getBatchAfter, getSegmentEnd, joinSegments } from './segment.js';
 
-/** About 3,000 changes of small rows. */
+/** The memory for the newest entries: about 3,000 changes of small rows. */
 const maxRecentBytes = 2 * 2 ** 20;
+/** The memory for the cache of older segments. */
 const maxOlderBytes = 16 * 2 ** 20;
-/** Limits of one reply: read/changes.lua. */
-const blockSize = 500;
-const maxReplyBytes = 2 ** 20;
-/** A node that stops can wait this long for the call. */
-const waitSeconds = 1;
-/** The pause between two calls is 1 ms per change, up to this. Under load, one call then fetches many commits. */
+/** The size with which a small or empty segment counts in the cache. */
+const minSegmentBytes = 1000;
+/** The limits of one reply of a node (read/changes.lua). */
+const replyLimits = { entries: 500, bytes: 2 ** 20 };
+/** How long a node holds a call while it has no new entry. The shutdown of a node can be delayed by as much. */
+const longPollSeconds = 1;
+/** The pause between two calls is 1 ms per change, up to this limit. Under load, one call then fetches many commits. */
 const maxPauseMs = 25;
-/** No log gets this long, and a node cannot look it up: from here on, Lua has integers as cdata. */
-const maxNumber = 1e14;
+/** No log gets this long. A node cannot look up such a number, because Lua has integers from here on as cdata. */
+const maxEntryNumber = 1e14;
 
 /**
- * This gateway's copy of the change log of one space, shared by all its subscribers. One call at a time follows the end of the
- * log. Subscribers that are further behind share older segments, so the load on the leader does not grow with their number.
+ * This gateway's copy of the change log of one space, shared by all its subscribers. The copy consists of segments: contiguous runs
+ * of numbered entries. One call at a time follows the end of the log. Subscribers that are further behind share cached segments, so
+ * the load on the leader does not grow with their number.
  */
 export class ChangeLog {
   readonly #read: (request: SegmentRequest) => Promise<Segment>;
-  /** Ends at the newest entry that this gateway knows. */
+  /** The segment that ends at the newest entry that this gateway knows. */
   #recent: Segment;
-  /** By the number that they were read from. */
-  readonly #older = new LRUCache<number, Segment>({
+  /** The cached older segments, by the entry number from which they were read. */
+  readonly #olderSegments = new LRUCache<number, Segment>({
     maxSize: maxOlderBytes,
-    sizeCalculation: (segment) => Math.max(1000, bytesOf(segment)),
+    sizeCalculation: (segment) => Math.max(minSegmentBytes, countSegmentBytes(segment)),
   });
-  /** A segment with another number can have rows that were erased since. */
+  /** A counter that changes when rows are erased from the log. A segment with another value can have erased rows, and is not cached. */
   #erasures: number | undefined;
-  readonly #reading = new Map<number, Promise<Segment>>();
+  /** The reads of older segments in flight, by the entry number from which they read. */
+  readonly #readsInFlight = new Map<number, Promise<Segment>>();
 
   constructor(newest: Segment, read: (request: SegmentRequest) => Promise<Segment>) {
     this.#recent = newest;
@@ -41,61 +45,77 @@ export class ChangeLog {
   }
 
   get end(): Position {
-    return endOf(this.#recent);
+    return getSegmentEnd(this.#recent);
   }
 
-  /** Calls back whenever `end` has changed. Runs until a read rejects. */
+  /** Polls for new entries, and calls back whenever `end` has changed. Runs until a read rejects. */
   async follow(onChange: () => void): Promise<never> {
     for (;;) {
-      const next = await this.#read({ from: this.end.number, wait: waitSeconds });
-      if (!isSamePosition(next.start, this.end) || next.erasures !== this.#erasures) {
-        // The log was truncated beyond this copy, restored from a backup, or erased from. Each subscriber finds out whether it can go on.
+      const next = await this.#read({ from: this.end.number, wait: longPollSeconds });
+      const continuesCopy = isSamePosition(next.start, this.end) && next.erasures === this.#erasures;
+
+      if (!continuesCopy) {
+        // The log was truncated beyond this copy or restored from a backup, or rows were erased. The copy starts over at the end of
+        // the log, and each subscriber finds out with its next read whether it can go on.
         this.#erasures = next.erasures;
-        this.#older.clear();
+        this.#olderSegments.clear();
         this.#recent = await this.#read({});
         onChange();
       } else if (next.entries.length > 0) {
-        this.#recent = join(this.#recent, next, maxRecentBytes);
+        this.#recent = joinSegments(this.#recent, next, maxRecentBytes);
         onChange();
-        if (next.entries.length < blockSize) await delay(Math.min(next.entries.length, maxPauseMs));
+        const isReplyFull = next.entries.length >= replyLimits.entries;
+        if (!isReplyFull) await delay(Math.min(next.entries.length, maxPauseMs));
       }
     }
   }
 
-  /** The next entries; none if there are none yet. Rejects with CursorExpiredError, and like a read. */
-  async entriesAfter(position: Position): Promise<readonly Entry[]> {
-    if (position === beginning) return this.entriesAfter(await this.#first());
+  /** Resolves to the next batch of entries, which is empty at the end of the log. Rejects with CursorExpiredError, and if a read fails. */
+  async readEntriesAfter(position: Position): Promise<readonly Entry[]> {
+    if (position === beginning) return this.readEntriesAfter(await this.#readFirstPosition());
     const { number } = position;
-    if (number >= maxNumber) throw new CursorExpiredError();
+    if (number >= maxEntryNumber) throw new CursorExpiredError();
+
     const isRecent = number >= this.#recent.start.number && number <= this.end.number;
-    return entriesAfter(isRecent ? this.#recent : await this.#segmentAt(number), position);
+    const segment = isRecent ? this.#recent : await this.#loadSegmentContaining(number);
+    return getBatchAfter(segment, position);
   }
 
-  /** Never from the cache: a shard withdraws its first entry when its last bucket leaves. */
-  async #first(): Promise<Position> {
-    this.#older.delete(0);
-    const { start } = await this.#segmentFrom(0, 0);
+  /** Reads the position of entry 1. Rejects with CursorExpiredError if the log no longer has it. */
+  async #readFirstPosition(): Promise<Position> {
+    // The cache can be stale: a shard withdraws its first entry when its last bucket leaves.
+    this.#olderSegments.delete(0);
+    const { start } = await this.#loadSegment({ from: 0, neededAfter: 0 });
     if (start.number !== 1) throw new CursorExpiredError();
     return start;
   }
 
-  /** Tries the block of the number first, which other positions share. With large rows, that ends too soon. */
-  async #segmentAt(number: number): Promise<Segment> {
+  async #loadSegmentContaining(number: number): Promise<Segment> {
     if (number <= this.end.number) {
-      const block = await this.#segmentFrom(number - (number % blockSize), number);
-      if (number < endOf(block).number) return block;
+      // Subscribers at nearby positions share a segment that starts at a round number. With large rows, that segment can end too soon.
+      const alignedNumber = number - (number % replyLimits.entries);
+      const alignedSegment = await this.#loadSegment({ from: alignedNumber, neededAfter: number });
+      if (number < getSegmentEnd(alignedSegment).number) return alignedSegment;
     }
-    return this.#segmentFrom(number, number);
+    return this.#loadSegment({ from: number, neededAfter: number });
   }
 
-  /** Reads a segment again if it ends too soon because the log was shorter then. */
-  async #segmentFrom(from: number, needed: number): Promise<Segment> {
-    const known = this.#older.get(from);
-    if (known !== undefined && (needed < endOf(known).number || bytesOf(known) > maxReplyBytes)) return known;
-    const reading = this.#reading.get(from) ?? this.#read({ from }).finally(() => this.#reading.delete(from));
-    this.#reading.set(from, reading);
+  /** Returns the segment that starts at `from`. A cached segment is read again if it has no entry after `neededAfter`, and can have grown. */
+  async #loadSegment({ from, neededAfter }: { from: number; neededAfter: number }): Promise<Segment> {
+    const cachedSegment = this.#olderSegments.get(from);
+    if (cachedSegment !== undefined) {
+      if (neededAfter < getSegmentEnd(cachedSegment).number) return cachedSegment;
+      const fillsReply = countSegmentBytes(cachedSegment) > replyLimits.bytes;
+      if (fillsReply) return cachedSegment;
+    }
+
+    let reading = this.#readsInFlight.get(from);
+    if (reading === undefined) {
+      reading = this.#read({ from }).finally(() => this.#readsInFlight.delete(from));
+      this.#readsInFlight.set(from, reading);
+    }
     const segment = await reading;
-    if (segment.erasures === this.#erasures) this.#older.set(from, segment);
+    if (segment.erasures === this.#erasures) this.#olderSegments.set(from, segment);
     return segment;
   }
 }

@@ -14,181 +14,224 @@ import { CursorExpiredError, DeclarationReplacedError, type Position } from '../
 import type { TestText } from '../collated-conditions.js';
 import { ChangeLog } from './change-log.js';
 import type { PrepareRow } from './row-matcher.js';
+import { listRowVersions } from './row-versions.js';
 import { textTesterOf } from './text-tests.js';
-import { Turns } from './turns.js';
+import { SubscriberTurns } from './turns.js';
 
+/** The replica set whose change logs a feed reads. */
 export interface LogSource extends Omit<Log, 'space' | 'signal'> {
-  /** Resolves to true if the gateway serves another declaration now. Waits while that is being decided. */
+  /** Resolves to true if the gateway now serves another declaration of the spaces. Waits while that is being decided. */
   readonly isReplaced?: (() => Promise<boolean>) | undefined;
 }
 
-/** Longer than an election, and than a gateway needs to notice a saved config.yaml. */
+/** The timeout for the reads of a feed. An election takes less time, and so does a gateway to notice a saved config.yaml. */
 export const waitLimitMs = 10_000;
 
-/** A space while it has subscribers. */
-interface Followed {
+const entriesPerSearch = 100;
+
+/** The state that the subscribers of one space share. */
+interface Channel {
   /** Null until the leader has replied. */
   log: ChangeLog | null;
-  /** Why the log cannot be followed. */
+  /** The reason why the log cannot be followed. Null while it can. */
   failure: { readonly error: unknown } | null;
   readonly subscribers: Set<Subscriber>;
-  readonly stopped: AbortController;
+  /** Cancels the reads when the last subscriber leaves. */
+  readonly abortController: AbortController;
+  /** Asks the leader whether a string matches conditions under a collation. */
   readonly testText: TestText;
 }
 
 /** Nothing is queued for a subscriber: it takes the entries after its position when its client is ready for them. */
 interface Subscriber {
-  /** Null for the end of the log, until that is known. */
+  /** The last entry that the subscriber has handled. Null stands for the end of the log, until that is known. */
   position: Position | null;
   readonly prepare: PrepareRow | undefined;
+  /** Ends the subscriber's wait for new entries. */
   wake: () => void;
 }
 
-/** The changes of the declared spaces: each once, in commit order, through any change of the leader. */
+/** Delivers the entries of the change logs of one replica set to subscribers: each once, in commit order, through any change of the leader. */
 export class ChangeFeed {
   readonly #source: LogSource;
-  readonly #followed = new Map<Space, Followed>();
-  readonly #turns = new Turns();
-  /** Reads that are about to be sent. */
-  readonly #ends = new Map<Space, Promise<Position>>();
+  readonly #channels = new Map<Space, Channel>();
+  readonly #turns = new SubscriberTurns();
+  /** The requests of `readLogEnd` that are not sent yet, which further callers can share. */
+  readonly #unsentEndReads = new Map<Space, Promise<Position>>();
 
   constructor(source: LogSource) {
     this.#source = source;
   }
 
   /**
-   * Yields the events for the entries after a position, or from now on. `eventOf` returns null to skip an entry. Throws
-   * CursorExpiredError rather than miss an entry, and the errors of `getSegment`.
+   * Yields an event for each entry after a position, or from now on if `after` is null. `prepare` is awaited for the rows of an entry
+   * before `toEvent`, which returns null to skip the entry. Throws CursorExpiredError rather than miss an entry, and the errors of `getSegment`.
    */
   subscribe<T>(
     space: Space,
     after: Position | null,
-    eventOf: (entry: Entry) => T | null,
+    toEvent: (entry: Entry) => T | null,
     prepare?: PrepareRow,
   ): ClosableGenerator<T> {
-    const followed = this.#followed.get(space) ?? this.#start(space);
-    const subscriber: Subscriber = { position: after ?? followed.log?.end ?? null, prepare, wake: () => {} };
-    followed.subscribers.add(subscriber);
-    const close = (): void => {
-      followed.subscribers.delete(subscriber);
+    const channel = this.#channels.get(space) ?? this.#openChannel(space);
+    const position = after ?? channel.log?.end ?? null;
+    const subscriber: Subscriber = { position, prepare, wake: () => {} };
+    channel.subscribers.add(subscriber);
+
+    const unsubscribe = (): void => {
+      channel.subscribers.delete(subscriber);
       subscriber.wake();
-      if (followed.subscribers.size === 0) this.#stop(space, followed);
+      if (channel.subscribers.size === 0) this.#closeChannel(space, channel);
     };
-    const events = this.#eventsOf(subscriber, followed, eventOf);
-    const fail = (error: unknown) => {
-      if (!followed.subscribers.has(subscriber)) return end;
-      close();
+    const handleError = (error: unknown) => {
+      // After unsubscribing, the generator ends without an error.
+      if (!channel.subscribers.has(subscriber)) return end;
+      unsubscribe();
       if (!(error instanceof DeclarationReplacedError)) throw error;
-      throw new DeclarationReplacedError(subscriber.position ?? followed.log?.end);
+      // Adds the position at which the subscription resumes with the new declaration.
+      throw new DeclarationReplacedError(subscriber.position ?? channel.log?.end);
     };
-    return createGenerator(() => events.next().catch(fail), close);
+
+    const events = this.#generateEvents(subscriber, channel, toEvent);
+    return createGenerator(() => events.next().catch(handleError), unsubscribe);
   }
 
-  /** The end of the log, not older than this call. Rejects like `getEnd`. */
-  endOf(space: Space): Promise<Position> {
+  /** Reads the end of a log, never older than this call. The calls of one event-loop iteration share a request. Rejects like `getEnd`. */
+  readLogEnd(space: Space): Promise<Position> {
     const { replicaSet, clock, isShard } = this.#source;
-    const target = { space, ...(isShard && { buckets: true as const }) };
-    const read = async (): Promise<Position> => {
+    const target = isShard ? { space, buckets: true as const } : { space };
+    const readSoon = async (): Promise<Position> => {
       await new Promise(setImmediate);
-      this.#ends.delete(space);
-      return (await getEnd(replicaSet, target, { deadlineAt: clock.now() + waitLimitMs })).position;
+      this.#unsentEndReads.delete(space);
+      const { position } = await getEnd(replicaSet, target, { deadlineAt: clock.now() + waitLimitMs });
+      return position;
     };
-    const reading = this.#ends.get(space) ?? read();
-    this.#ends.set(space, reading);
+
+    const reading = this.#unsentEndReads.get(space) ?? readSoon();
+    this.#unsentEndReads.set(space, reading);
     return reading;
   }
 
   /**
-   * The last position up to `from` that is older than a time in microseconds. Not for sharded spaces. Rejects like `searchLog`, and
-   * with CursorExpiredError if the log begins later.
+   * Searches backwards from `from` for the last position that is older than `at`, a time in microseconds. Not for sharded spaces.
+   * Rejects like `searchLog`, and with CursorExpiredError if the log does not go back that far.
    */
   async findPositionBefore(space: Space, { at, from }: { at: number; from: Position }): Promise<Position> {
     const { replicaSet, clock } = this.#source;
-    const search = { space, isShard: false, filter: { until: new Date(at / 1000) }, limit: 100 };
+    const search = { space, isShard: false, filter: { until: new Date(at / 1000) }, limit: entriesPerSearch };
     const options = { deadlineAt: clock.now() + waitLimitMs };
-    for (let before = from.number; ;) {
+
+    let before = from.number;
+    for (;;) {
       const result = await searchLog(replicaSet, { ...search, before }, options);
-      const found = result.changes.find((change) => change.at < at);
-      if (found !== undefined) return found;
+      const olderChange = result.changes.find((change) => change.at < at);
+      if (olderChange !== undefined) return olderChange;
       if (result.start.at >= at) throw new CursorExpiredError();
-      if (result.before === 0) return result.start;
+
+      const hasSearchedAll = result.before === 0;
+      if (hasSearchedAll) return result.start;
       before = result.before;
     }
   }
 
-  async *#eventsOf<T>(
+  async *#generateEvents<T>(
     subscriber: Subscriber,
-    followed: Followed,
-    eventOf: (entry: Entry) => T | null,
+    channel: Channel,
+    toEvent: (entry: Entry) => T | null,
   ): ClosableGenerator<T> {
-    while (followed.subscribers.has(subscriber)) {
-      const { log, failure } = followed;
+    while (channel.subscribers.has(subscriber)) {
+      const { log, failure } = channel;
       if (failure !== null) throw failure.error;
-      // Before the read, so that no change is missed in between.
-      const woken = new Promise<void>((resolve) => (subscriber.wake = resolve));
-      const entries = log === null ? [] : await log.entriesAfter((subscriber.position ??= log.end));
-      await (entries.length === 0 ? woken : this.#turns.take(entries.length));
+
+      // The promise is created before the read, so that a change during the read also wakes the subscriber.
+      const wakeUp = new Promise<void>((resolve) => {
+        subscriber.wake = resolve;
+      });
+      let entries: readonly Entry[] = [];
+      if (log !== null) {
+        subscriber.position ??= log.end;
+        entries = await log.readEntriesAfter(subscriber.position);
+      }
+
+      if (entries.length === 0) await wakeUp;
+      else await this.#turns.waitForTurn(entries.length);
+
       const { prepare } = subscriber;
       if (prepare !== undefined) {
-        const rows = entries.flatMap(({ previous, row }) => [previous ?? [], row ?? []].flat());
-        await Promise.all(rows.map((row) => prepare(row, followed.testText)));
+        const rows = entries.flatMap(listRowVersions);
+        await Promise.all(rows.map((row) => prepare(row, channel.testText)));
       }
+
       for (const entry of entries) {
-        if (!followed.subscribers.has(subscriber)) return;
-        const isLink = entry.link !== undefined && this.#source.isShard === true;
-        if (entry.previous === null && entry.row === null && !isLink) throw new CursorExpiredError();
+        if (!channel.subscribers.has(subscriber)) return;
+        if (this.#isGap(entry)) throw new CursorExpiredError();
         subscriber.position = entry;
-        const event = eventOf(entry);
+        const event = toEvent(entry);
         if (event !== null) yield event;
       }
     }
   }
 
-  #start(space: Space): Followed {
-    const stopped = new AbortController();
-    const followed: Followed = {
+  /**
+   * True if the entry stands for changes that this log does not have. An entry without rows does, unless it is a link to the log of
+   * another shard, and the subscribers follow that log too.
+   */
+  #isGap({ previous, row, link }: Entry): boolean {
+    const isFollowedLink = link !== undefined && this.#source.isShard === true;
+    return previous === null && row === null && !isFollowedLink;
+  }
+
+  #openChannel(space: Space): Channel {
+    const abortController = new AbortController();
+    const { signal } = abortController;
+    const channel: Channel = {
       log: null,
       failure: null,
       subscribers: new Set(),
-      stopped,
-      testText: textTesterOf((tests) => testTexts({ ...this.#source, space, signal: stopped.signal }, tests)),
+      abortController,
+      testText: textTesterOf((tests) => testTexts({ ...this.#source, space, signal }, tests)),
     };
-    this.#followed.set(space, followed);
-    void this.#follow(space, followed);
-    return followed;
+    this.#channels.set(space, channel);
+    void this.#followLog(space, channel);
+    return channel;
   }
 
-  async #follow(space: Space, followed: Followed): Promise<void> {
-    const { signal } = followed.stopped;
-    // Each read that waits for a leader listens to it.
+  /** Keeps the log of a channel current and wakes its subscribers, until a read fails or is canceled. */
+  async #followLog(space: Space, channel: Channel): Promise<void> {
+    const { signal } = channel.abortController;
+    // Lifts the limit, because each read that waits for a leader listens to the signal.
     setMaxListeners(0, signal);
     const source = { ...this.#source, space, signal };
-    // Checked after each reply: the nodes get a new declaration first, and can have written rows for it.
-    const readIfServed = async (request: SegmentRequest) => {
+
+    const readSegment = async (request: SegmentRequest) => {
       const reading = getSegment(source, request);
+      // The declaration is checked after each reply or failure: the nodes get a new declaration first, and can have written rows for it.
       await Promise.allSettled([reading]);
-      if ((await source.isReplaced?.()) === true) throw new DeclarationReplacedError();
+      const isReplaced = await source.isReplaced?.();
+      if (isReplaced === true) throw new DeclarationReplacedError();
       return reading;
     };
-    const wakeAll = () => followed.subscribers.forEach(({ wake }) => wake());
+    const wakeAll = () => channel.subscribers.forEach(({ wake }) => wake());
+
     try {
-      followed.log = new ChangeLog(await getSegment(source, {}), readIfServed);
+      const newestSegment = await getSegment(source, {});
+      channel.log = new ChangeLog(newestSegment, readSegment);
       wakeAll();
-      await followed.log.follow(wakeAll);
+      await channel.log.follow(wakeAll);
     } catch (error) {
-      followed.failure = { error };
-      this.#forget(space, followed);
+      channel.failure = { error };
+      this.#forgetChannel(space, channel);
       wakeAll();
     }
   }
 
-  #stop(space: Space, followed: Followed): void {
-    this.#forget(space, followed);
-    followed.stopped.abort();
+  #closeChannel(space: Space, channel: Channel): void {
+    this.#forgetChannel(space, channel);
+    channel.abortController.abort();
   }
 
-  /** The next subscriber opens the log again. */
-  #forget(space: Space, followed: Followed): void {
-    if (this.#followed.get(space) === followed) this.#followed.delete(space);
+  /** Makes the next subscriber of the space open a new channel. */
+  #forgetChannel(space: Space, channel: Channel): void {
+    if (this.#channels.get(space) === channel) this.#channels.delete(space);
   }
 }

@@ -9,47 +9,57 @@ import type { CallerView, ChangeKind } from './caller-view.js';
 import { PastRules } from './past-rules.js';
 import { findCommonStart, findLogs, toReach, type SearchableLog } from './shard-logs.js';
 
+/* Reads the history of a space: the entries of its change logs, one log per shard, as far as the caller may see them. */
+
 /** A change as one caller sees it. */
 export interface PastChange {
   readonly kind: ChangeKind;
+  /** The id of the changed row. */
   readonly id: string;
   readonly at: Date;
+  /** The row before the change. Null if the kind is ADDED. */
   readonly previous: MaskedRow | null;
+  /** The row after the change. Null if the kind is REMOVED. */
   readonly row: MaskedRow | null;
   readonly transaction: string;
+  /** Null if the log has not recorded an author. */
   readonly author: Author | null;
-  /** Its entry. */
+  /** The shard whose log has the entry of this change. */
   readonly shard: string;
+  /** The number of the log entry. */
   readonly number: number;
+  /** The estimated memory of the log entry. */
   readonly bytes: number;
 }
 
 export interface HistoryPage {
-  /** The newest first. Fewer than the limit do not mean the end. */
+  /** The changes, newest first. A page that is not full need not be the last one. */
   readonly changes: readonly PastChange[];
-  /** Null at the end. */
+  /** The cursor for the next page. Null on the last page. */
   readonly next: HistoryCursor | null;
+  /** How far back the history goes. */
   readonly reach: Reach;
 }
 
-interface Reading {
+interface HistoryContext {
   readonly view: CallerView;
-  /** For the rules of the view. */
+  /** Reads the related rows that the caller's row-level rules test. */
   readonly scope: TestScope;
   readonly operation: Operation;
 }
 
-/** A page ends early at these. The calls cover a full log of the default size twice. */
-const limits = { calls: 400, entries: 10_000, bytes: 8 * 2 ** 20 };
-/** Rules can hide most entries, so a call asks for no fewer. */
-const minEntries = 100;
+/** A page ends early when one of these limits is reached. The calls cover a full log of the default size twice. */
+const pageLimits = { calls: 400, entries: 10_000, bytes: 8 * 2 ** 20 };
+/** Even a small page asks for this many entries, because row-level rules can hide most of them. */
+const minEntriesPerCall = 100;
 
-/** The log of one shard, from `before` backwards. */
+/** Reads the log of one shard backwards, batch by batch. */
 class ShardLog {
-  /** Read, and not yet taken. */
+  /** The entries that were read and are not in the page yet, newest first. */
   pending: LoggedChange[] = [];
+  /** The oldest position that the log still has. */
   start: Position = beginning;
-  /** 0 at the end. */
+  /** The next batch has entries with lower numbers. Undefined starts at the newest entry; 0 means that all were read. */
   #before: number | undefined;
   readonly #log: SearchableLog;
 
@@ -58,19 +68,27 @@ class ShardLog {
     this.#before = before;
   }
 
-  get name(): string {
+  get shard(): string {
     return this.#log.shard;
   }
 
-  get position(): number {
-    return this.pending[0] === undefined ? (this.#before ?? 0) : this.pending[0].number + 1;
+  /** The next page continues below this entry number. 0 if no entry is left. */
+  get resumeBefore(): number {
+    const [next] = this.pending;
+    if (next !== undefined) return next.number + 1;
+    return this.#before ?? 0;
   }
 
-  get needsRead(): boolean {
+  /** The time of the newest pending entry, or 0 if no entry is pending. */
+  get nextEntryAt(): number {
+    return this.pending[0]?.at ?? 0;
+  }
+
+  get needsBatch(): boolean {
     return this.pending.length === 0 && this.#before !== 0;
   }
 
-  async read(filter: HistoryFilter, limit: number): Promise<void> {
+  async loadBatch(filter: HistoryFilter, limit: number): Promise<void> {
     const result = await this.#log.search({ filter, limit, before: this.#before });
     this.pending = result.changes;
     this.#before = result.before;
@@ -78,59 +96,76 @@ class ShardLog {
   }
 }
 
-/** Merges the logs of all shards by their times. Rejects like `searchLog`, like a read, and with BytesExceededError. */
+/** Reads one page, by merging the logs of all shards by time. Rejects if a read fails, and with BytesExceededError. */
 export async function readHistory(
   cluster: Cluster,
   { filter, limit, after }: HistoryRead,
-  { view, scope, operation }: Reading,
+  { view, scope, operation }: HistoryContext,
 ): Promise<HistoryPage> {
   const logs = findLogs(cluster, view.space, operation).map(
     (log) => new ShardLog(log, after?.get(log.shard)),
   );
   const rules = new PastRules(view, scope, (space) => findLogs(cluster, space, operation));
-  const read = async (some: readonly ShardLog[]): Promise<void> => {
-    await Promise.all(some.map((log) => log.read(filter, Math.max(limit, minEntries))));
-    await rules.apply(some.flatMap(({ pending }) => pending));
+  const loadBatches = async (emptyLogs: readonly ShardLog[]): Promise<void> => {
+    await Promise.all(emptyLogs.map((log) => log.loadBatch(filter, Math.max(limit, minEntriesPerCall))));
+    await rules.applyToView(emptyLogs.flatMap(({ pending }) => pending));
   };
 
-  await read(logs);
+  await loadBatches(logs);
   const changes: PastChange[] = [];
-  const left = { ...limits };
-  while (changes.length < limit && Math.min(left.calls, left.entries, left.bytes) > 0) {
-    const unread = logs.filter((log) => log.needsRead);
-    if (unread.length > 0) {
-      left.calls -= 1;
-      await read(unread);
+  const budget = { ...pageLimits };
+  const hasBudget = () => budget.calls > 0 && budget.entries > 0 && budget.bytes > 0;
+  while (changes.length < limit && hasBudget()) {
+    const emptyLogs = logs.filter((log) => log.needsBatch);
+    if (emptyLogs.length > 0) {
+      budget.calls -= 1;
+      await loadBatches(emptyLogs);
       continue;
     }
-    const newest = logs.reduce((a, b) => ((b.pending[0]?.at ?? 0) > (a.pending[0]?.at ?? 0) ? b : a));
-    const entry = newest.pending.shift();
+
+    const newestLog = logs.reduce((newest, log) => (log.nextEntryAt > newest.nextEntryAt ? log : newest));
+    const entry = newestLog.pending.shift();
     if (entry === undefined) break;
-    left.entries -= 1;
-    left.bytes -= entry.bytes;
-    const change = show(entry, newest.name, view);
+    budget.entries -= 1;
+    budget.bytes -= entry.bytes;
+
+    const change = toPastChange(entry, newestLog.shard, view);
     if (change !== null) changes.push(change);
   }
-  const excess = countBytes(operation, limits.bytes - left.bytes);
-  if (excess !== null) throw excess;
 
-  const next = logs.some((log) => log.position > 0)
-    ? new Map(logs.map((log) => [log.name, log.position]))
-    : null;
-  const ownStart = findCommonStart(logs.map((log) => log.start));
-  const start = rules.starts.reduce((a, b) => (b.at > a.at ? b : a), ownStart);
-  return { changes, next, reach: toReach(start) };
+  const limitError = countBytes(operation, pageLimits.bytes - budget.bytes);
+  if (limitError !== null) throw limitError;
+
+  return { changes, next: buildNextCursor(logs), reach: findReach(logs, rules) };
 }
 
-/** Null if the caller sees no difference. */
-function show(entry: LoggedChange, shard: string, view: CallerView): PastChange | null {
+/** Returns null if no log has entries left. */
+function buildNextCursor(logs: readonly ShardLog[]): HistoryCursor | null {
+  const hasMore = logs.some((log) => log.resumeBefore > 0);
+  if (!hasMore) return null;
+  return new Map(logs.map((log) => [log.shard, log.resumeBefore]));
+}
+
+/** Returns how far back the history goes: only as far as the logs of the space, and all logs that its rules have needed. */
+function findReach(logs: readonly ShardLog[], rules: PastRules): Reach {
+  let latestStart = findCommonStart(logs.map((log) => log.start));
+  for (const start of rules.logStarts) {
+    if (start.at > latestStart.at) latestStart = start;
+  }
+  return toReach(latestStart);
+}
+
+/** Returns null if the entry changes nothing that the caller sees. */
+function toPastChange(entry: LoggedChange, shard: string, view: CallerView): PastChange | null {
   const variant = view.classify(entry);
   if (variant === null) return null;
+
   const kind = variant === 'GONE' ? 'REMOVED' : variant;
   const previous = kind === 'ADDED' ? null : view.mask(entry.previous);
   const row = kind === 'REMOVED' ? null : view.mask(entry.row);
   const { number, bytes, transaction, author } = entry;
   const id = String((row ?? previous)?.id);
+  // The log has microseconds.
   const at = new Date(entry.at / 1000);
   return { kind, id, at, previous, row, transaction, author, shard, number, bytes };
 }

@@ -4,50 +4,57 @@ import { idOf, Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import type { LoggedChange } from '../../protocol/changes.js';
 import type { Position } from '../../query/position.js';
-import { findCommonStart, isWhole, type SearchableLog } from './shard-logs.js';
+import { findCommonStart, isRecordingStart, type SearchableLog } from './shard-logs.js';
 
-/** The place of a change among those of all spaces. */
-export type Moment = Pick<LoggedChange, 'at' | 'transactionNumber'>;
+/** The time of a change, which orders it among the changes of all spaces. */
+type Moment = Pick<LoggedChange, 'at' | 'transactionNumber'>;
 
 const compareMoments = (a: Moment, b: Moment): number =>
   a.at - b.at || a.transactionNumber - b.transactionNumber;
 
-/** Entries per call: few at first, because most questions are about recent changes; then as many as a node examines. */
-const callSizes = { first: 20, max: 1000 };
+/** An id as the key of a Map. */
+type IdKey = string | number;
 
-/** The part of a log that has been read. */
-interface Progress {
+/** The first call asks for few entries, because recent changes usually suffice. Later calls ask for as many as a node examines. */
+const entriesPerCall = { first: 20, later: 1000 };
+
+/** The part of one shard's log that has been read. */
+interface LogProgress {
   readonly log: SearchableLog;
-  /** The number of its newest change, or 0 if it had none. Null before the first call. */
-  newest: number | null;
-  /** Where the search for older changes continues; 0 at the beginning of the log. */
+  /** The number of the newest change that was read, or 0 if the log was empty. Null before the first call. */
+  newestNumber: number | null;
+  /** The search for older changes continues below this number. Undefined before the first call; 0 if no change is left. */
   before: number | undefined;
+  /** The time of the oldest change that was read. */
   oldestAt: number;
+  /** The oldest position that the log still has. */
   start: Position;
 }
 
-/** Tells from the change log of a space whether an id has belonged to one row ever since some moment. */
+/**
+ * Tells from the change log of a space whether an id has belonged to one row ever since some moment, or can have been reused for
+ * another row. Call `readSince` to load the log, and then ask `hasLasted`.
+ */
 export class IdLifetimes {
   readonly #space: Space;
-  readonly #logs: readonly Progress[];
-  /** The latest addition and the latest removal of each id. */
-  readonly #added = new Map<string | number, Moment>();
-  readonly #removed = new Map<string | number, Moment>();
-  /** The rows that `undo` has brought back, until their removals are found. */
-  readonly #restored = new Map<string | number, Row>();
+  readonly #logs: readonly LogProgress[];
+  readonly #latestAdditions = new Map<IdKey, Moment>();
+  readonly #latestRemovals = new Map<IdKey, Moment>();
+  /** The rows that the command `undo` has added again. Logs are read backwards, so each row waits here until its removal is found. */
+  readonly #restoredRows = new Map<IdKey, Row>();
 
   constructor(space: Space, logs: readonly SearchableLog[]) {
     this.#space = space;
-    const unread = {
-      newest: null,
+    this.#logs = logs.map((log) => ({
+      log,
+      newestNumber: null,
       before: undefined,
       oldestAt: Infinity,
       start: { number: 0, at: Infinity },
-    };
-    this.#logs = logs.map((log) => ({ log, ...unread }));
+    }));
   }
 
-  /** Nothing is known about earlier changes. */
+  /** The position from which the logs are complete. Nothing is known about earlier changes. */
   get start(): Position {
     return findCommonStart(this.#logs.map(({ start }) => start));
   }
@@ -62,71 +69,74 @@ export class IdLifetimes {
     );
   }
 
-  /** True if no row with this id was removed in the transaction of the moment or later, and none was added later. */
+  /**
+   * True if no row with this id was removed in the transaction of the moment or later, and none was added later. False if the logs
+   * do not go back that far.
+   */
   hasLasted(id: Id, since: Moment): boolean {
-    const { start } = this;
-    const isLogged = isWhole(start) ? since.at >= start.at : since.at > start.at;
     const key = keyOfId(this.#space, id);
-    const added = this.#added.get(key);
-    const removed = this.#removed.get(key);
-    if (added !== undefined && compareMoments(added, since) > 0) return false;
-    if (removed !== undefined && compareMoments(removed, since) >= 0) return false;
-    return isLogged;
+    const addition = this.#latestAdditions.get(key);
+    const removal = this.#latestRemovals.get(key);
+    if (addition !== undefined && compareMoments(addition, since) > 0) return false;
+    if (removal !== undefined && compareMoments(removal, since) >= 0) return false;
+
+    // A truncated log can have lost changes that have the same time as its start.
+    const { start } = this;
+    return isRecordingStart(start) ? since.at >= start.at : since.at > start.at;
   }
 
-  async #readNewer(progress: Progress): Promise<void> {
-    const { log, newest: known } = progress;
-    if (known === null) return;
+  /** Reads the changes that were logged since the previous `readSince`. */
+  async #readNewer(progress: LogProgress): Promise<void> {
+    const { log, newestNumber } = progress;
+    if (newestNumber === null) return;
+
     let before: number | undefined;
-    for (let limit = callSizes.first; before === undefined || before > known; limit = callSizes.max) {
+    let limit = entriesPerCall.first;
+    while (before === undefined || before > newestNumber) {
       const result = await log.search({ filter: {}, before, limit });
-      this.#note(
-        progress,
-        result.changes.filter(({ number }) => number > known),
-      );
+      const newChanges = result.changes.filter(({ number }) => number > newestNumber);
+      this.#recordChanges(progress, newChanges);
       before = result.before;
+      limit = entriesPerCall.later;
     }
   }
 
-  async #readOlder(progress: Progress, at: number): Promise<void> {
-    for (
-      let limit = callSizes.first;
-      progress.before !== 0 && progress.oldestAt >= at;
-      limit = callSizes.max
-    ) {
-      const { changes, before, start } = await progress.log.search({
-        filter: {},
-        before: progress.before,
-        limit,
-      });
-      this.#note(progress, changes);
-      progress.before = before;
-      progress.oldestAt = changes.at(-1)?.at ?? progress.oldestAt;
-      progress.start = start;
+  /** Reads further back, until a change is older than `at` or the log has no more. */
+  async #readOlder(progress: LogProgress, at: number): Promise<void> {
+    let limit = entriesPerCall.first;
+    while (progress.before !== 0 && progress.oldestAt >= at) {
+      const result = await progress.log.search({ filter: {}, before: progress.before, limit });
+      this.#recordChanges(progress, result.changes);
+      progress.before = result.before;
+      progress.oldestAt = result.changes.at(-1)?.at ?? progress.oldestAt;
+      progress.start = result.start;
+      limit = entriesPerCall.later;
     }
   }
 
-  /** `changes` has the newest first. */
-  #note(progress: Progress, changes: readonly LoggedChange[]): void {
-    progress.newest = Math.max(progress.newest ?? 0, changes[0]?.number ?? 0);
-    for (const change of changes) {
+  #recordChanges(progress: LogProgress, newestFirst: readonly LoggedChange[]): void {
+    progress.newestNumber = Math.max(progress.newestNumber ?? 0, newestFirst[0]?.number ?? 0);
+    for (const change of newestFirst) {
       const { previous, row } = change;
-      if (previous === null && row !== null) this.#noteAddition(row, change);
-      if (previous !== null && row === null) this.#noteRemoval(previous, change);
+      if (previous === null && row !== null) this.#recordAddition(row, change);
+      if (previous !== null && row === null) this.#recordRemoval(previous, change);
     }
   }
 
-  #noteAddition(row: Row, change: LoggedChange): void {
-    const key = this.#keyOf(row);
-    if (change.author?.operation === 'undo') this.#restored.set(key, row);
-    else keepLatest(this.#added, key, change);
+  #recordAddition(row: Row, change: LoggedChange): void {
+    const key = this.#getIdKey(row);
+    if (change.author?.operation === 'undo') this.#restoredRows.set(key, row);
+    else keepLatest(this.#latestAdditions, key, change);
   }
 
-  #noteRemoval(row: Row, change: LoggedChange): void {
-    const key = this.#keyOf(row);
-    const restored = this.#restored.get(key);
-    this.#restored.delete(key);
-    if (restored === undefined || !this.#isSameRow(row, restored)) keepLatest(this.#removed, key, change);
+  /** Records a removal, unless `undo` has restored the same row later: then the id still belongs to that row. */
+  #recordRemoval(row: Row, change: LoggedChange): void {
+    const key = this.#getIdKey(row);
+    const restoredRow = this.#restoredRows.get(key);
+    this.#restoredRows.delete(key);
+
+    const wasUndone = restoredRow !== undefined && this.#isSameRow(row, restoredRow);
+    if (!wasUndone) keepLatest(this.#latestRemovals, key, change);
   }
 
   #isSameRow(a: Row, b: Row): boolean {
@@ -136,13 +146,14 @@ export class IdLifetimes {
     );
   }
 
-  #keyOf(row: Row): string | number {
+  #getIdKey(row: Row): IdKey {
     return keyOfId(this.#space, idOf(this.#space, row));
   }
 }
 
-function keepLatest<Key>(moments: Map<Key, Moment>, key: Key, { at, transactionNumber }: Moment): void {
+/** Stores a moment under a key, unless the map already has a later moment for it. */
+function keepLatest(moments: Map<IdKey, Moment>, key: IdKey, { at, transactionNumber }: Moment): void {
   const moment = { at, transactionNumber };
-  const known = moments.get(key);
-  if (known === undefined || compareMoments(moment, known) > 0) moments.set(key, moment);
+  const latest = moments.get(key);
+  if (latest === undefined || compareMoments(moment, latest) > 0) moments.set(key, moment);
 }

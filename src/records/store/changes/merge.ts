@@ -3,49 +3,52 @@ import type { Entry } from '../../protocol/changes.js';
 import { beginning, type Position, type Positions } from '../../query/position.js';
 
 /** Yields the entries of a shard after a position. */
-export type OpenLog = (shard: string, after: Position) => ClosableGenerator<Entry>;
+type OpenLog = (shard: string, after: Position) => ClosableGenerator<Entry>;
 
+/** The next entry of a shard: fetched, but not taken yet. */
 interface Head {
   readonly shard: string;
   readonly entry: Entry;
 }
 
 /**
- * Merges the logs of the shards for one subscriber. A shard waits for another only at a link (changes/moves.lua). Links point
- * into the past, so they form no cycle.
+ * Merges the change logs of the shards for one subscriber, in the order in which their entries arrive. When a bucket of rows moves
+ * between shards, a log gets a link (changes/moves.lua): an entry that says "what follows comes after entry N of that shard". A shard
+ * waits for another shard only at a link. Links point into the past, so they cannot deadlock.
  */
 export class MergedLogs {
-  readonly #open: OpenLog;
+  readonly #openLog: OpenLog;
   readonly #positions = new Map<string, Position>();
   readonly #logs = new Map<string, ClosableGenerator<Entry>>();
-  /** The next entry of each shard that has one, in the order of arrival. */
+  /** At most one head per shard, in the order of arrival. */
   readonly #heads = new Set<Head>();
   #failure: { readonly error: unknown } | null = null;
   #isClosed = false;
+  /** Resumes a waiting call of `next`. */
   #wake = (): void => {};
 
-  constructor(open: OpenLog) {
-    this.#open = open;
+  constructor(openLog: OpenLog) {
+    this.#openLog = openLog;
   }
 
-  /** Those of the last change that `next` has returned. */
+  /** The position in each shard's log, as of the last change that `next` has returned. */
   get positions(): Positions {
     return this.#positions;
   }
 
-  /** A rejection of `after` becomes one of `next`. */
+  /** Opens the logs once their start positions are known. If `after` rejects, `next` rejects with the same error. */
   start(after: Promise<Positions>): void {
     after
-      .then((positions) => positions.forEach((position, shard) => this.#add(shard, position)))
+      .then((positions) => positions.forEach((position, shard) => this.#ensureOpen(shard, position)))
       .catch(this.#fail);
   }
 
-  /** The next change; null after `close`. Rejects if any log does. */
+  /** Resolves to the next change, never to a link. Resolves to null after `close`. Rejects if any log does. */
   async next(): Promise<Entry | null> {
     while (!this.#isClosed) {
       if (this.#failure !== null) throw this.#failure.error;
-      const entry = this.#take();
-      if (entry === null) await new Promise<void>((resolve) => (this.#wake = resolve));
+      const entry = this.#takeReadyEntry();
+      if (entry === null) await this.#waitForWake();
       else if (entry.link === undefined) return entry;
     }
     return null;
@@ -57,30 +60,42 @@ export class MergedLogs {
     this.#wake();
   }
 
-  #take(): Entry | null {
+  #waitForWake(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+
+  /** Takes the first head that waits for no other shard, and starts to fetch its successor. Returns null if no head is ready. */
+  #takeReadyEntry(): Entry | null {
     for (const head of this.#heads) {
       const { shard, entry } = head;
-      if (entry.link !== undefined) {
-        this.#add(entry.link.shard, beginning);
-        if ((this.#positions.get(entry.link.shard) ?? beginning).number < entry.link.number) continue;
+      const { link } = entry;
+      if (link !== undefined) {
+        // A link can name a shard that had no buckets when the subscription began.
+        this.#ensureOpen(link.shard, beginning);
+        const linkedPosition = this.#positions.get(link.shard) ?? beginning;
+        if (linkedPosition.number < link.number) continue;
       }
+
       this.#heads.delete(head);
       this.#positions.set(shard, entry);
-      this.#fetch(shard).catch(this.#fail);
+      this.#fetchHead(shard).catch(this.#fail);
       return entry;
     }
     return null;
   }
 
-  #add(shard: string, position: Position): void {
+  #ensureOpen(shard: string, position: Position): void {
     if (this.#isClosed || this.#logs.has(shard)) return;
     this.#positions.set(shard, position);
-    this.#logs.set(shard, this.#open(shard, position));
-    this.#fetch(shard).catch(this.#fail);
+    this.#logs.set(shard, this.#openLog(shard, position));
+    this.#fetchHead(shard).catch(this.#fail);
   }
 
-  async #fetch(shard: string): Promise<void> {
-    const entry = (await this.#logs.get(shard)?.next())?.value;
+  async #fetchHead(shard: string): Promise<void> {
+    const result = await this.#logs.get(shard)?.next();
+    const entry = result?.value;
     if (entry !== undefined) this.#heads.add({ shard, entry });
     this.#wake();
   }

@@ -8,118 +8,141 @@ import { substitute } from '../joins/substitution.js';
 import { isRelated, linkOf, matchRow, type TestScope } from '../row-tests.js';
 import type { CallerView } from './caller-view.js';
 import { IdLifetimes } from './id-lifetimes.js';
+import { listRowVersions } from './row-versions.js';
 import type { SearchableLog } from './shard-logs.js';
 
-/*
- * Tests rules on the past versions of rows. Relations lead to the rows of today, so that a new member sees the history of a project.
- * A relation goes by an id, though, and an id can be reused. So a relation gives access to a version only if that id has belonged to
- * one row ever since. Beyond the first relation, all rows are those of today.
- */
-
-interface Relation {
+/** A condition of a rule on related rows, such as "the project of this task has the caller as a member". */
+interface RuleRelation {
   readonly related: Related;
-  /** True inside an odd number of `not`: then the absence of a matching row gives access. */
+  /** True inside an odd number of `not`: then the absence of a matching row grants access. */
   readonly isNegated: boolean;
 }
 
-interface Version {
+/** A row as it was before or after a logged change. */
+interface RowVersion {
   readonly row: Row;
   readonly change: LoggedChange;
-  /** The relations whose results of today give access, each with the id that it goes by. */
-  readonly granting: Map<Related, Link>;
+  /** The relations that grant access when evaluated on today's related rows, each with the id that joins the rows. */
+  readonly grantingRelations: Map<Related, JoinId>;
 }
 
-/** The id of a row of `space`. Null relates to nothing, at any time. */
-interface Link {
+/** The id by which a relation joins two rows, and the space in which it is the primary key. A null id joins nothing, at any time. */
+interface JoinId {
   readonly space: Space;
   readonly id: StoredValue;
 }
 
+/**
+ * Evaluates a caller's row-level rules on past versions of rows. Relations in a rule lead to today's rows, so that a new member sees
+ * the history of a project. But a relation joins by an id, and an id can be reused. So a relation grants access to a version only
+ * if that id has belonged to one row ever since. Nested relations need no such check, because both of their rows are today's.
+ */
 export class PastRules {
   readonly #view: CallerView;
   readonly #scope: TestScope;
   readonly #findLogs: (space: Space) => readonly SearchableLog[];
-  readonly #relations: readonly Relation[];
+  readonly #relations: readonly RuleRelation[];
   readonly #lifetimes = new Map<Space, IdLifetimes>();
 
   constructor(view: CallerView, scope: TestScope, findLogs: (space: Space) => readonly SearchableLog[]) {
     this.#view = view;
     this.#scope = scope;
     this.#findLogs = findLogs;
-    this.#relations = view.rules.flatMap(listRelations);
+    this.#relations = view.rules.flatMap(listRuleRelations);
   }
 
-  /** Where the logs begin that the tests have needed. Earlier versions stay hidden. */
-  get starts(): readonly Position[] {
+  /** The oldest positions of the logs that were searched for reused ids. Earlier versions stay hidden. */
+  get logStarts(): readonly Position[] {
     return [...this.#lifetimes.values()].map(({ start }) => start);
   }
 
-  /** Gives the view the results for the rows of these changes. Rejects like a read, and like `searchLog`. */
-  async apply(changes: readonly LoggedChange[]): Promise<void> {
+  /** Evaluates the rules on the rows of these changes, and records the results in the view. Rejects if a read fails. */
+  async applyToView(changes: readonly LoggedChange[]): Promise<void> {
     if (!this.#view.hasRules) return;
-    const versions = changes.flatMap((change) =>
-      [change.previous, change.row].flatMap((row) =>
-        row === null ? [] : { row, change, granting: new Map() },
-      ),
+    const versions: RowVersion[] = changes.flatMap((change) =>
+      listRowVersions(change).map((row) => ({ row, change, grantingRelations: new Map() })),
     );
-    await Promise.all(versions.map((version) => this.#findGranting(version)));
-    // Only now, so that the logs have each row that the relations have found.
-    await this.#readLifetimes(versions);
-    await Promise.all(versions.map((version) => this.#decide(version)));
+
+    await Promise.all(versions.map((version) => this.#fillGrantingRelations(version)));
+    // The logs are read after the related rows, so that they have the addition of each row that was found.
+    await this.#loadLifetimes(versions);
+    await Promise.all(versions.map((version) => this.#recordRuleResults(version)));
   }
 
-  async #findGranting({ row, granting }: Version): Promise<void> {
+  async #fillGrantingRelations({ row, grantingRelations }: RowVersion): Promise<void> {
+    const addIfGranting = async (relation: RuleRelation): Promise<void> => {
+      const joinId = this.#getJoinId(relation.related, row);
+      const grantsAccess =
+        joinId.id === null ? relation.isNegated : await this.#grantsAccessToday(relation, row);
+      if (grantsAccess) grantingRelations.set(relation.related, joinId);
+    };
+    await Promise.all(this.#relations.map(addIfGranting));
+  }
+
+  #getJoinId(related: Related, row: Row): JoinId {
     const { space } = this.#view;
-    const test = async (relation: Relation): Promise<void> => {
-      const { related, isNegated } = relation;
-      const other = findSpace(related.space, this.#scope.spaces);
-      const [near] = endsOf(space, related, other);
-      const link = { space: related.is_list ? space : other, id: linkOf(row, near) };
-      const grants = link.id === null ? isNegated : await this.#grantsToday(relation, row);
-      if (grants) granting.set(related, link);
-    };
-    await Promise.all(this.#relations.map(test));
+    const relatedSpace = findSpace(related.space, this.#scope.spaces);
+    const [joinField] = endsOf(space, related, relatedSpace);
+    // With `is_list`, the related rows refer to this row. Otherwise this row refers to one related row.
+    const referencedSpace = related.is_list ? space : relatedSpace;
+    return { space: referencedSpace, id: linkOf(row, joinField) };
   }
 
-  async #grantsToday({ related, isNegated }: Relation, row: Row): Promise<boolean> {
-    const holds = (tested: Related) => isRelated(this.#view.space, tested, row, this.#scope);
-    if (!isNegated) return holds(related);
-    if (related.is_list) return !(await holds(related));
-    // The referenced row must exist: a removed one can have matched, and an erasure removes it from the log too.
-    return holds({ ...related, filter: notOf(related.filter) });
+  async #grantsAccessToday({ related, isNegated }: RuleRelation, row: Row): Promise<boolean> {
+    const hasMatchingRow = (condition: Related) => isRelated(this.#view.space, condition, row, this.#scope);
+    if (!isNegated) return hasMatchingRow(related);
+    if (related.is_list) return !(await hasMatchingRow(related));
+
+    // The referenced row must exist and fail the filter. A removed row can have matched, and an erasure removes it from the log too.
+    return hasMatchingRow({ ...related, filter: notOf(related.filter) });
   }
 
-  async #readLifetimes(versions: readonly Version[]): Promise<void> {
-    const oldest = new Map<Space, number>();
-    for (const { change, granting } of versions) {
-      for (const { space, id } of granting.values())
-        if (id !== null) oldest.set(space, Math.min(change.at, oldest.get(space) ?? Infinity));
+  /** Reads the log of each referenced space back to the oldest version that depends on one of its ids. */
+  async #loadLifetimes(versions: readonly RowVersion[]): Promise<void> {
+    const oldestTimes = new Map<Space, number>();
+    for (const { change, grantingRelations } of versions) {
+      for (const { space, id } of grantingRelations.values()) {
+        if (id === null) continue;
+        const oldestAt = oldestTimes.get(space) ?? Infinity;
+        oldestTimes.set(space, Math.min(change.at, oldestAt));
+      }
     }
-    await Promise.all([...oldest].map(([space, at]) => this.#lifetimesIn(space).readSince(at)));
+    await Promise.all([...oldestTimes].map(([space, at]) => this.#getOrCreateLifetimes(space).readSince(at)));
   }
 
-  async #decide({ row, change, granting }: Version): Promise<void> {
-    const grants = (related: Related): boolean => {
-      const link = granting.get(related);
-      if (link === undefined) return false;
-      return link.id === null || this.#lifetimesIn(link.space).hasLasted(link.id, change);
-    };
-    const held = this.#relations.filter(({ related, isNegated }) => grants(related) !== isNegated);
-    const holding = new Set(held.map(({ related }) => related));
+  async #recordRuleResults(version: RowVersion): Promise<void> {
+    // The relations that count as true for this version. A negated relation grants access by being false.
+    const holding = new Set<Related>();
+    for (const { related, isNegated } of this.#relations) {
+      const grantsAccess = this.#grantsAccessToVersion(related, version);
+      const holds = isNegated ? !grantsAccess : grantsAccess;
+      if (holds) holding.add(related);
+    }
+
+    const { row } = version;
     const { space, rules } = this.#view;
     const results = rules.map(async (filter) => matchRow(row, { space, filter, holding }, this.#scope.judge));
-    this.#view.setResults(row, await Promise.all(results));
+    this.#view.setRuleResults(row, await Promise.all(results));
   }
 
-  #lifetimesIn(space: Space): IdLifetimes {
+  /** True if the relation grants access today, and its id has not been reused since the version. */
+  #grantsAccessToVersion(related: Related, { change, grantingRelations }: RowVersion): boolean {
+    const joinId = grantingRelations.get(related);
+    if (joinId === undefined) return false;
+    if (joinId.id === null) return true;
+    return this.#getOrCreateLifetimes(joinId.space).hasLasted(joinId.id, change);
+  }
+
+  #getOrCreateLifetimes(space: Space): IdLifetimes {
     const lifetimes = this.#lifetimes.get(space) ?? new IdLifetimes(space, this.#findLogs(space));
     this.#lifetimes.set(space, lifetimes);
     return lifetimes;
   }
 }
 
-function listRelations(rule: RowFilter): readonly Relation[] {
-  const relations: Relation[] = [];
+function listRuleRelations(rule: RowFilter): readonly RuleRelation[] {
+  const relations: RuleRelation[] = [];
+  // The substitution only serves to visit the relations. Its result is not used.
   substitute(rule, (related, { isNegated }) => {
     relations.push({ related, isNegated });
     return everyRow;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { keyOfId } from '../../model/ids.js';
+import { keyOfId, type Id } from '../../model/ids.js';
 import { idOf, Row } from '../../model/row.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import type { Entry } from '../../protocol/changes.js';
@@ -14,127 +14,173 @@ import {
   replaceRelations,
   testedFieldsOf,
   withId,
+  type Related,
   type RowFilter,
 } from '../../query/filter.js';
 import { linkOf, testRow, type TestScope } from '../row-tests.js';
-import { lenientMatcherOf } from './row-matcher.js';
+import { createLenientMatcher } from './row-matcher.js';
+import { listRowVersions } from './row-versions.js';
 
-/* What changes of related rows mean for the filter of a rule. */
+/*
+ * A filter can have relations (`$related`): conditions on the rows of another space, such as "the project of this task is public".
+ * So a change of a project can alter which tasks match. These functions tell whether it can, and what matched before the change.
+ */
 
-/** A change in the log of a related space. */
+/** A change in the log of a related space. `previous` is null for an addition, and `row` for a removal. */
 export type RelatedChange = Pick<Entry, 'previous' | 'row'> & { readonly space: Space };
 
-/** True unless the change has no effect on the filter: it keeps the tested fields, or fails a plain condition before and after. */
-export function canAffect(
+/** A relation joins a filtered row to the rows of `relatedSpace` whose `relatedField` equals the row's `ownField`. */
+interface RelationJoin {
+  readonly relatedSpace: Space;
+  readonly ownField: SpaceField;
+  readonly relatedField: SpaceField;
+}
+
+interface RewindScope extends TestScope {
+  /** The changes of related rows, oldest first. Their number must not exceed the limit of an `in` list. */
+  readonly changes: readonly RelatedChange[];
+}
+
+function resolveJoin(space: Space, related: Related, spaces: readonly Space[]): RelationJoin {
+  const relatedSpace = findSpace(related.space, spaces);
+  const [ownField, relatedField] = endsOf(space, related, relatedSpace);
+  return { relatedSpace, ownField, relatedField };
+}
+
+/**
+ * True if a change of a related row can alter which rows match the filter. It cannot if it keeps all tested fields, or if the related
+ * row fails the relation's conditions on its fields both before and after.
+ */
+export function canAffectFilter(
   space: Space,
   filter: RowFilter,
   change: RelatedChange,
   spaces: readonly Space[],
 ): boolean {
-  const rows = [change.previous, change.row];
   return relationsIn(filter).some((related) => {
-    const other = findSpace(related.space, spaces);
-    if (canAffect(other, related.filter, change, spaces)) return true;
-    if (other.name !== change.space.name) return false;
-    const tested = [endsOf(space, related, other)[1], ...fieldsIn(other, related.filter, spaces)];
-    const [before, after] = rows.map((row) => row && tested.map((field) => Row.readOrDefault(row, field)));
-    const { $and: _and, $or: _or, $not: _not, $related: _related, ...plain } = related.filter;
-    const matches = lenientMatcherOf(other, plain);
-    return !isDeepStrictEqual(before, after) && rows.some((row) => row !== null && matches(row));
+    const { relatedSpace, relatedField } = resolveJoin(space, related, spaces);
+    const affectsNestedRelation = canAffectFilter(relatedSpace, related.filter, change, spaces);
+    if (affectsNestedRelation) return true;
+    if (relatedSpace.name !== change.space.name) return false;
+
+    const testedFields = [relatedField, ...listDecidingFields(relatedSpace, related.filter, spaces)];
+    const readTestedValues = (row: Row | null) =>
+      row && testedFields.map((field) => Row.readOrDefault(row, field));
+    if (isDeepStrictEqual(readTestedValues(change.previous), readTestedValues(change.row))) return false;
+
+    const { $and: _and, $or: _or, $not: _not, $related: _related, ...fieldConditions } = related.filter;
+    const canMatch = createLenientMatcher(relatedSpace, fieldConditions);
+    return listRowVersions(change).some(canMatch);
   });
 }
 
 /**
- * The names of the spaces that the filters reach only by references that the nodes enforce. No row refers to one of their rows
- * before it is added or after it is removed, so neither changes what the filters show.
+ * Returns the names of the parent spaces: the spaces that the filters reach only by references that the nodes enforce. No row refers
+ * to a parent row before it is added or after it is removed, so neither of these changes alters which rows match.
  */
-export function parentsIn(
+export function findParentSpaces(
   space: Space,
   filters: readonly RowFilter[],
   spaces: readonly Space[],
 ): ReadonlySet<string> {
-  const isParent = new Map<string, boolean>();
-  const visit = (near: Space, filter: RowFilter): void => {
+  const reachedNames = new Set<string>();
+  const unenforcedNames = new Set<string>();
+  const visit = (filteredSpace: Space, filter: RowFilter): void => {
     for (const related of relationsIn(filter)) {
-      const far = findSpace(related.space, spaces);
-      const isEnforced = !related.is_list && !near.isExisting && !far.isExisting;
-      isParent.set(far.name, isEnforced && isParent.get(far.name) !== false);
-      visit(far, related.filter);
+      const relatedSpace = findSpace(related.space, spaces);
+      // A list relation leads to children. An existing space belongs to another application, which can write any reference.
+      const isEnforced = !related.is_list && !filteredSpace.isExisting && !relatedSpace.isExisting;
+      reachedNames.add(relatedSpace.name);
+      if (!isEnforced) unenforcedNames.add(relatedSpace.name);
+      visit(relatedSpace, related.filter);
     }
   };
+
   for (const filter of filters) visit(space, filter);
-  return new Set([...isParent].flatMap(([name, is]) => (is ? name : [])));
+  return new Set([...reachedNames].filter((name) => !unenforcedNames.has(name)));
 }
 
-/** The fields of `space` that a filter depends on. */
-export function fieldsIn(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly SpaceField[] {
+/** Returns the fields of `space` that decide whether a row matches a filter, including the fields by which its relations join. */
+export function listDecidingFields(
+  space: Space,
+  filter: RowFilter,
+  spaces: readonly Space[],
+): readonly SpaceField[] {
   const { $and = [], $or = [], $not = [], $related = [] } = filter;
+  const subfilters = [$and, $or, $not].flat();
   return [
     ...testedFieldsOf(space, filter),
-    ...[$and, $or, $not].flat().flatMap((part) => fieldsIn(space, part, spaces)),
-    ...$related.map((related) => endsOf(space, related, findSpace(related.space, spaces))[0]),
+    ...subfilters.flatMap((subfilter) => listDecidingFields(space, subfilter, spaces)),
+    ...$related.map((related) => resolveJoin(space, related, spaces).ownField),
   ];
 }
 
-interface Scope extends TestScope {
-  /** In their order. No more than a filter can list. */
-  readonly changes: readonly RelatedChange[];
-}
-
-/** The filter that matches now what `filter` matched before the changes. */
-export async function rewind(space: Space, filter: RowFilter, scope: Scope): Promise<RowFilter> {
-  const rewound = new Map<unknown, RowFilter>();
+/**
+ * Builds a filter that matches now what `filter` matched before the changes. Each relation becomes: "an unchanged related row
+ * matches, or the row joins a changed row whose original version matched".
+ */
+export async function rewindFilter(space: Space, filter: RowFilter, scope: RewindScope): Promise<RowFilter> {
+  const replacements = new Map<Related, RowFilter>();
   for (const related of relationsIn(filter)) {
-    const other = findSpace(related.space, scope.spaces);
-    const [near, far] = endsOf(space, related, other);
-    const inner = await rewind(other, related.filter, scope);
-    const first = firstChangesOf(other, scope);
-    const unchanged = notOf(anyOf(first.map(({ id }) => withId(other, id))));
-    const matched = await Promise.all(
-      first.map(async ({ previous }) =>
-        previous && (await testRow(other, inner, previous, scope)) ? [previous] : [],
-      ),
+    const join = resolveJoin(space, related, scope.spaces);
+    const { relatedSpace } = join;
+    const relatedFilter = await rewindFilter(relatedSpace, related.filter, scope);
+    const changedRows = listChangedRows(relatedSpace, scope.changes);
+
+    const hasChangedId = anyOf(changedRows.map(({ id }) => withId(relatedSpace, id)));
+    const matchesUnchanged = allOf([relatedFilter, notOf(hasChangedId)]);
+    const viaUnchangedRow = combined({ $related: [{ ...related, filter: matchesUnchanged }] });
+
+    const originals = changedRows.map(({ original }) => original).filter((row) => row !== null);
+    const results = await Promise.all(
+      originals.map(async (row) => await testRow(relatedSpace, relatedFilter, row, scope)),
     );
-    const others = combined({ $related: [{ ...related, filter: allOf([inner, unchanged]) }] });
-    rewound.set(related, anyOf([others, linkedTo(matched.flat(), near, far)]));
+    const matchingOriginals = originals.filter((_, index) => results[index]);
+    const viaChangedRow = buildJoinFilter(join, matchingOriginals);
+
+    replacements.set(related, anyOf([viaUnchangedRow, viaChangedRow]));
   }
-  return replaceRelations(filter, (related) => rewound.get(related) ?? noRow);
+  return replaceRelations(filter, (related) => replacements.get(related) ?? noRow);
 }
 
-/** Matches the rows that the relations of `filter` connect with a changed row. Indexes find them. */
-export function linkedRows(space: Space, filter: RowFilter, scope: Scope): RowFilter {
-  const links = relationsIn(filter).flatMap((related) => {
-    const other = findSpace(related.space, scope.spaces);
-    const changes = scope.changes.filter((change) => change.space.name === other.name);
-    const [near, far] = endsOf(space, related, other);
-    const inner = linkedRows(other, related.filter, scope);
-    return [
-      linkedTo(
-        changes.flatMap(({ previous }) => previous ?? []),
-        near,
-        far,
-      ),
-      linkedTo(
-        changes.flatMap(({ row }) => row ?? []),
-        near,
-        far,
-      ),
-      inner === noRow ? noRow : combined({ $related: [{ ...related, filter: inner }] }),
-    ];
+/** Builds a filter for the rows that the relations of `filter` connect with a changed row, at any depth. Indexes can serve it. */
+export function buildLinkedRowsFilter(space: Space, filter: RowFilter, scope: RewindScope): RowFilter {
+  const alternatives = relationsIn(filter).flatMap((related) => {
+    const join = resolveJoin(space, related, scope.spaces);
+    const changes = scope.changes.filter((change) => change.space.name === join.relatedSpace.name);
+    const rowsBefore = changes.flatMap(({ previous }) => previous ?? []);
+    const rowsAfter = changes.flatMap(({ row }) => row ?? []);
+
+    const nestedFilter = buildLinkedRowsFilter(join.relatedSpace, related.filter, scope);
+    const viaNestedRelation =
+      nestedFilter === noRow ? noRow : combined({ $related: [{ ...related, filter: nestedFilter }] });
+    return [buildJoinFilter(join, rowsBefore), buildJoinFilter(join, rowsAfter), viaNestedRelation];
   });
-  return anyOf(links);
+  return anyOf(alternatives);
 }
 
-function linkedTo(rows: readonly Row[], near: SpaceField, far: SpaceField): RowFilter {
-  const values = [...new Set(rows.flatMap((row) => linkOf(row, far) ?? []))];
-  return values.length === 0 ? noRow : { [near.name]: { in: values } };
+/** Builds a filter for the rows that join one of `relatedRows`. */
+function buildJoinFilter({ ownField, relatedField }: RelationJoin, relatedRows: readonly Row[]): RowFilter {
+  const joinValues = new Set(relatedRows.flatMap((row) => linkOf(row, relatedField) ?? []));
+  if (joinValues.size === 0) return noRow;
+  return { [ownField.name]: { in: [...joinValues] } };
 }
 
-/** Each changed row of a space, as it was before all changes. */
-function firstChangesOf(space: Space, { changes }: Scope) {
-  const all = changes.flatMap(({ space: { name }, previous, row }) => {
-    const either = previous ?? row;
-    return name === space.name && either !== null ? { id: idOf(space, either), previous } : [];
-  });
-  return [...new Map(all.toReversed().map((change) => [keyOfId(space, change.id), change])).values()];
+interface ChangedRow {
+  readonly id: Id;
+  /** The row before its first change. Null if that change has added it. */
+  readonly original: Row | null;
+}
+
+/** Returns each changed row of a space once. */
+function listChangedRows(space: Space, changes: readonly RelatedChange[]): readonly ChangedRow[] {
+  const rowsById = new Map<string | number, ChangedRow>();
+  // Goes backwards, so that the first change of a row overwrites its later changes.
+  for (const change of changes.toReversed()) {
+    const row = change.previous ?? change.row;
+    if (change.space.name !== space.name || row === null) continue;
+    const id = idOf(space, row);
+    rowsById.set(keyOfId(space, id), { id, original: change.previous });
+  }
+  return [...rowsById.values()];
 }

@@ -1,20 +1,24 @@
 import type { Entry } from '../../protocol/changes.js';
 import { encodeChangesCursor, type Positions } from '../../query/position.js';
 import type { MaskedRow } from '../masks.js';
-import type { CallerView, ChangeKind, Variant } from './caller-view.js';
+import type { CallerView, ChangeKind, ChangeVariant } from './caller-view.js';
 
-/** The event of a subscription. It has only the rows that match the subscriber's filter. */
+/** The event of a subscription: an entry of the change log as a subscriber sees it, after its filter and its row-level rules. */
 export class RowChange {
+  /** Lets a client resume the subscription after this event. */
   readonly cursor: string;
   readonly kind: ChangeKind;
   readonly at: Date;
+  /** The row after the change. Null if the kind is REMOVED. */
   readonly row: MaskedRow | null;
+  /** The row before the change. Null if the kind is ADDED, and for the variant GONE: a removal that reveals only the id. */
   readonly previous: MaskedRow | null;
   readonly #entry: Entry;
 
-  constructor(cursor: string, entry: Entry, { variant, view }: { variant: Variant; view: CallerView }) {
+  constructor(cursor: string, entry: Entry, { variant, view }: { variant: ChangeVariant; view: CallerView }) {
     this.cursor = cursor;
     this.kind = variant === 'GONE' ? 'REMOVED' : variant;
+    // The log has microseconds.
     this.at = new Date(entry.at / 1000);
     this.row = this.kind === 'REMOVED' ? null : view.mask(entry.row);
     this.previous = variant === 'ADDED' || variant === 'GONE' ? null : view.mask(entry.previous);
@@ -26,22 +30,31 @@ export class RowChange {
   }
 }
 
-/** By variant and mask. Subscribers that get the same object share its execution: graphql/subscriptions.ts. */
-const events = new WeakMap<Entry, Map<string, RowChange>>();
+/**
+ * The events of each entry, by their variant and their hidden fields. Subscribers that get the same object share its GraphQL
+ * execution (graphql/subscriptions.ts).
+ */
+const eventCache = new WeakMap<Entry, Map<string, RowChange>>();
 
-/** Null if nothing has changed that the subscriber sees. */
+/**
+ * Returns a subscriber's event for an entry, or null if the subscriber sees no change. A subscriber that follows several logs passes
+ * its `positions` in all of them, for the cursor.
+ */
 export function changeOf(entry: Entry, view: CallerView, positions?: Positions): RowChange | null {
   const variant = view.classify(entry);
   if (variant === null) return null;
-  const shared = events.get(entry) ?? new Map<string, RowChange>();
-  events.set(entry, shared);
-  const key = variant + view.maskKey(entry);
-  const known = shared.get(key);
-  if (known !== undefined && positions === undefined) return known;
-  // Subscribers of a sharded space can differ in their positions on the other shards.
+
+  const events = eventCache.get(entry) ?? new Map<string, RowChange>();
+  eventCache.set(entry, events);
+  const key = variant + view.buildMaskKey(entry);
+  const cachedEvent = events.get(key);
+  if (cachedEvent !== undefined && positions === undefined) return cachedEvent;
+
+  // Subscribers can differ in their positions in the other logs, and share an event only if their cursors are equal.
   const cursor = encodeChangesCursor(view.space, positions ?? entry);
-  if (known?.cursor === cursor) return known;
-  const change = new RowChange(cursor, entry, { variant, view });
-  shared.set(key, change);
-  return change;
+  if (cachedEvent?.cursor === cursor) return cachedEvent;
+
+  const event = new RowChange(cursor, entry, { variant, view });
+  events.set(key, event);
+  return event;
 }

@@ -3,33 +3,39 @@ import type { Space } from '../../model/space.js';
 import { matcherOf, type RowFilter } from '../../query/filter.js';
 import { findCollated, findDoubts, settleDoubts, type TestText } from '../collated-conditions.js';
 
-/* The filter of a subscription, which must agree with its list. */
+/*
+ * Evaluates the filter of a subscription in the gateway, with the result that a node would have for a list. The two can compare
+ * some strings differently under a collation. Such a comparison is called a doubt, and a node is asked to settle it.
+ */
 
-/** Must have resolved for a row before that is tested. */
+/** Does the asynchronous work for a row, and must have resolved before the row is matched. `testText` asks a node. */
 export type PrepareRow = (row: Row, testText: TestText) => Promise<void>;
 
-export interface RowMatcher {
+export interface SubscriptionMatcher {
   readonly matches: (row: Row) => boolean;
+  /** Undefined if the filter tests no field with a collation. */
   readonly prepare?: PrepareRow;
 }
 
-export function rowMatcherOf(space: Space, filter: RowFilter): RowMatcher {
-  const matches = matcherOf(space, filter);
-  const collated = findCollated(space, filter);
-  if (collated.length === 0) return { matches };
-  const prepared = new WeakMap<Row, boolean>();
+export function createSubscriptionMatcher(space: Space, filter: RowFilter): SubscriptionMatcher {
+  const matchesLocally = matcherOf(space, filter);
+  const collatedConditions = findCollated(space, filter);
+  if (collatedConditions.length === 0) return { matches: matchesLocally };
+
+  const settledResults = new WeakMap<Row, boolean>();
   const prepare: PrepareRow = async (row, testText) => {
-    const doubts = findDoubts(collated, row);
+    const doubts = findDoubts(collatedConditions, row);
     if (doubts.length === 0) return;
-    const settled = await settleDoubts(filter, doubts, testText);
-    prepared.set(row, matcherOf(space, settled)(row));
+    const settledFilter = await settleDoubts(filter, doubts, testText);
+    const matchesSettledFilter = matcherOf(space, settledFilter);
+    settledResults.set(row, matchesSettledFilter(row));
   };
-  return { prepare, matches: (row) => prepared.get(row) ?? matches(row) };
+  return { prepare, matches: (row) => settledResults.get(row) ?? matchesLocally(row) };
 }
 
-/** Makes a test that asks no node: it is also true if only a node can tell. */
-export function lenientMatcherOf(space: Space, filter: RowFilter): (row: Row) => boolean {
-  const matches = matcherOf(space, filter);
-  const collated = findCollated(space, filter);
-  return (row) => matches(row) || findDoubts(collated, row).length > 0;
+/** Creates a predicate that asks no node. It is true if the row matches, and also if only a node could tell. */
+export function createLenientMatcher(space: Space, filter: RowFilter): (row: Row) => boolean {
+  const matchesLocally = matcherOf(space, filter);
+  const collatedConditions = findCollated(space, filter);
+  return (row) => matchesLocally(row) || findDoubts(collatedConditions, row).length > 0;
 }

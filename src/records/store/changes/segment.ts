@@ -1,31 +1,46 @@
 import type { Entry, Segment } from '../../protocol/changes.js';
 import { CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
 
-export const endOf = ({ start, entries }: Segment): Position => entries.at(-1) ?? start;
+/* A segment is a contiguous part of a change log: the `entries` that follow the position `start`, oldest first. */
 
-export const bytesOf = ({ entries }: Segment): number => entries.reduce((sum, { bytes }) => sum + bytes, 0);
+export const getSegmentEnd = ({ start, entries }: Segment): Position => entries.at(-1) ?? start;
 
-/** What a subscriber holds while its client reads slowly. */
+export const countSegmentBytes = ({ entries }: Segment): number =>
+  entries.reduce((sum, { bytes }) => sum + bytes, 0);
+
+/** Limits on the batch that a subscriber holds in memory while its client reads slowly. The last entry may exceed the bytes. */
 const batchLimits = { entries: 50, bytes: 256 * 2 ** 10 };
 
-/** The next batch of entries; empty at the end. @throws CursorExpiredError if the segment does not have the position */
-export function entriesAfter({ start, entries }: Segment, position: Position): readonly Entry[] {
-  // Most subscribers are near the end.
+/**
+ * Returns the batch of entries that follows a position. The batch is empty at the end of the segment.
+ * @throws CursorExpiredError if the segment does not have the position
+ */
+export function getBatchAfter({ start, entries }: Segment, position: Position): readonly Entry[] {
+  // Searches backwards, because most subscribers are near the end.
   const index = entries.findLastIndex(({ number }) => number <= position.number);
   if (!isSamePosition(entries[index] ?? start, position)) throw new CursorExpiredError();
+
+  const candidates = entries.slice(index + 1, index + 1 + batchLimits.entries);
+  const batch: Entry[] = [];
   let bytes = 0;
-  return entries.slice(index + 1, index + 1 + batchLimits.entries).filter((entry) => {
+  for (const entry of candidates) {
+    batch.push(entry);
     bytes += entry.bytes;
-    return bytes - entry.bytes < batchLimits.bytes;
-  });
+    if (bytes >= batchLimits.bytes) break;
+  }
+  return batch;
 }
 
-/** Joins two adjacent segments, and drops the oldest entries of the first that exceed `maxBytes`. */
-export function join(first: Segment, second: Segment, maxBytes: number): Segment {
-  let bytes = bytesOf(second);
-  const dropped = first.entries.findLastIndex((entry) => (bytes += entry.bytes) > maxBytes);
+/** Joins two adjacent segments. Keeps all of `newer`, and as many of the last entries of `older` as then fit into `maxBytes`. */
+export function joinSegments(older: Segment, newer: Segment, maxBytes: number): Segment {
+  let bytes = countSegmentBytes(newer);
+  // -1 if all entries fit.
+  const lastDroppedIndex = older.entries.findLastIndex((entry) => {
+    bytes += entry.bytes;
+    return bytes > maxBytes;
+  });
   return {
-    start: first.entries[dropped] ?? first.start,
-    entries: first.entries.slice(dropped + 1).concat(second.entries),
+    start: older.entries[lastDroppedIndex] ?? older.start,
+    entries: older.entries.slice(lastDroppedIndex + 1).concat(newer.entries),
   };
 }

@@ -5,9 +5,11 @@ import type { Position } from '../../query/position.js';
 import type { Operation } from '../operation.js';
 import { homeNameOf, type Cluster } from '../reader.js';
 
-export interface SearchRange {
+/* Each shard has its own change log of a space. Its entries are numbered from 1, and the oldest are dropped when the log is full. */
+
+interface SearchRange {
   readonly filter: HistoryFilter;
-  /** Only entries with lower numbers are found. The default is the end of the log. */
+  /** Only entries with lower numbers are found. Undefined starts at the newest entry. */
   readonly before: number | undefined;
   readonly limit: number;
 }
@@ -15,11 +17,11 @@ export interface SearchRange {
 /** The change log of a space on one shard. */
 export interface SearchableLog {
   readonly shard: string;
-  /** Rejects like `searchLog`. */
+  /** Finds changes, newest first. Rejects like `searchLog`. */
   readonly search: (range: SearchRange) => Promise<SearchResult>;
 }
 
-/** One for each shard that can have rows of the space. */
+/** Returns the log of each shard that can have rows of the space. A space that is not sharded is on the `home` replica set. */
 export function findLogs(
   { home, router }: Cluster,
   space: Space,
@@ -33,18 +35,24 @@ export function findLogs(
   }));
 }
 
-/** The oldest position from which the logs of all shards are complete. A shard that was added later has lost nothing. */
-export const findCommonStart = (starts: readonly Position[]): Position =>
-  starts.reduce((a, b) => {
-    if (isWhole(a) !== isWhole(b)) return isWhole(a) ? b : a;
-    const isEarlier = a.at < b.at;
-    return isWhole(a) === isEarlier ? a : b;
-  });
+/** True if the oldest position of a log is where its recording began, so that no entry was dropped. */
+export const isRecordingStart = (start: Position): boolean => start.number === 1;
 
-/** True if the recording of a log began at this position. */
-export const isWhole = (start: Position): boolean => start.number === 1;
+/** Takes the oldest position of each shard's log, and returns the position from which the logs together have all changes. */
+export function findCommonStart(starts: readonly Position[]): Position {
+  const truncatedStarts = starts.filter((start) => !isRecordingStart(start));
+  if (truncatedStarts.length > 0) return truncatedStarts.reduce(pickLater);
 
+  // No log has dropped an entry. A log that begins later belongs to a shard that was added later.
+  return starts.reduce(pickEarlier);
+}
+
+const pickEarlier = (a: Position, b: Position): Position => (a.at < b.at ? a : b);
+const pickLater = (a: Position, b: Position): Position => (a.at < b.at ? b : a);
+
+/** Describes how far back a log goes, given its oldest position. */
 export const toReach = (start: Position): Reach => ({
+  // The log has microseconds.
   at: new Date(start.at / 1000),
-  isWhole: isWhole(start),
+  isWhole: isRecordingStart(start),
 });

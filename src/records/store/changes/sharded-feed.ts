@@ -17,93 +17,109 @@ import { ChangeFeed, waitLimitMs, type LogSource } from './feed.js';
 import { MergedLogs } from './merge.js';
 import type { PrepareRow } from './row-matcher.js';
 
-/** The changes of sharded spaces: each once, and those of a row in order, while buckets move. */
+/**
+ * Delivers the changes of sharded spaces by merging one `ChangeFeed` per shard. Each change is delivered once, and the changes of a
+ * row stay in order, also while its bucket moves to another shard.
+ */
 export class ShardedFeed {
-  readonly #buckets: BucketRouter;
+  readonly #router: BucketRouter;
   readonly #clock: Clock;
   readonly #isReplaced: LogSource['isReplaced'];
   readonly #feeds = new WeakMap<Shard, ChangeFeed>();
-  /** Reads in flight, which subscribers without a cursor share. */
-  readonly #ends = new Map<Space, Promise<Positions>>();
+  /** The calls of `#readLogEnds` in flight, which new subscribers share. */
+  readonly #endReads = new Map<Space, Promise<Positions>>();
 
-  constructor(buckets: BucketRouter, clock: Clock, isReplaced?: LogSource['isReplaced']) {
-    this.#buckets = buckets;
+  constructor(router: BucketRouter, clock: Clock, isReplaced?: LogSource['isReplaced']) {
+    this.#router = router;
     this.#clock = clock;
     this.#isReplaced = isReplaced;
   }
 
-  /** Like `ChangeFeed.subscribe`. Without `Positions`, it first needs all buckets, and can reject like a list. */
+  /**
+   * Yields an event for each change after a cursor, or from now on, like `ChangeFeed.subscribe`. Unless `after` has positions by
+   * shard, all shards are asked first, which fails if a bucket is unavailable.
+   */
   subscribe<T>(
     space: Space,
     after: Position | Positions | null,
-    eventOf: (entry: Entry, positions: Positions) => T | null,
+    toEvent: (entry: Entry, positions: Positions) => T | null,
     prepare?: PrepareRow,
   ): ClosableGenerator<T> {
-    const merged = new MergedLogs((shard, position) =>
-      this.#open(shard, (feed) => feed.subscribe(space, position, (entry) => entry, prepare)),
-    );
-    merged.start(this.#startOf(space, after));
-    async function* follow(): ClosableGenerator<T> {
-      try {
-        for (let entry = await merged.next(); entry !== null; entry = await merged.next()) {
-          const event = eventOf(entry, merged.positions);
-          if (event !== null) yield event;
-        }
-      } catch (error) {
-        throw error instanceof DeclarationReplacedError
-          ? new DeclarationReplacedError(merged.positions)
-          : error;
-      } finally {
-        merged.close();
-      }
-    }
-    const events = follow();
+    const logs = new MergedLogs((shardName, position) => {
+      const subscribe = (feed: ChangeFeed) => feed.subscribe(space, position, (entry) => entry, prepare);
+      return this.#openShardLog(shardName, subscribe);
+    });
+    logs.start(this.#findStartPositions(space, after));
+
+    const events = generateEvents(logs, toEvent);
     return createGenerator(
       () => events.next(),
-      () => merged.close(),
+      () => logs.close(),
     );
   }
 
-  #open(name: string, subscribe: (feed: ChangeFeed) => ClosableGenerator<Entry>): ClosableGenerator<Entry> {
-    const { shards } = this.#buckets;
-    const opened = waitForShard(shards, name).then((shard) => shard && subscribe(this.feedOf(shard)));
-    const fail = (error: unknown): never => {
-      throw findShard(shards, name) === undefined ? new CursorExpiredError() : error;
-    };
-    return createGenerator(
-      async () => (await opened)?.next().catch(fail) ?? fail(new CursorExpiredError()),
-      async () => (await opened)?.return(undefined),
-    );
-  }
-
+  /** Returns the feed of one shard, which is created on first use. */
   feedOf(shard: Shard): ChangeFeed {
-    const feed =
-      this.#feeds.get(shard) ??
-      new ChangeFeed({
-        replicaSet: shard.replicaSet,
-        clock: this.#clock,
-        isShard: true,
-        isReplaced: this.#isReplaced,
-      });
+    const existingFeed = this.#feeds.get(shard);
+    if (existingFeed !== undefined) return existingFeed;
+
+    const feed = new ChangeFeed({
+      replicaSet: shard.replicaSet,
+      clock: this.#clock,
+      isShard: true,
+      isReplaced: this.#isReplaced,
+    });
     this.#feeds.set(shard, feed);
     return feed;
   }
 
-  async #startOf(space: Space, after: Position | Positions | null): Promise<Positions> {
-    if (after !== null && !('number' in after)) return after;
-    const reading = this.#ends.get(space) ?? this.#readEnds(space).finally(() => this.#ends.delete(space));
-    this.#ends.set(space, reading);
-    const ends = await reading;
-    if (after === null) return ends;
-    // The cursor is from before the space was sharded.
-    const home = this.#buckets.map.ownerOf(homeBucket)?.name;
-    return new Map(Array.from(ends.keys(), (shard) => [shard, shard === home ? after : beginning]));
+  /** Subscribes to a shard once the gateway knows it. The generator throws CursorExpiredError if the shard stays unknown or is removed. */
+  #openShardLog(
+    name: string,
+    subscribe: (feed: ChangeFeed) => ClosableGenerator<Entry>,
+  ): ClosableGenerator<Entry> {
+    const { shards } = this.#router;
+    const opening = waitForShard(shards, name).then((shard) => shard && subscribe(this.feedOf(shard)));
+
+    const readNext = async () => {
+      const log = await opening;
+      if (log === undefined) throw new CursorExpiredError();
+      return log.next().catch(rethrow);
+    };
+    const rethrow = (error: unknown): never => {
+      const isShardRemoved = findShard(shards, name) === undefined;
+      throw isShardRemoved ? new CursorExpiredError() : error;
+    };
+    const close = async () => {
+      const log = await opening;
+      return log?.return(undefined);
+    };
+    return createGenerator(readNext, close);
   }
 
-  /** The positions that a list would have now. */
-  async #readEnds(space: Space): Promise<Positions> {
+  async #findStartPositions(space: Space, after: Position | Positions | null): Promise<Positions> {
+    const hasPositionsByShard = after !== null && !('number' in after);
+    if (hasPositionsByShard) return after;
+
+    let reading = this.#endReads.get(space);
+    if (reading === undefined) {
+      reading = this.#readLogEnds(space).finally(() => this.#endReads.delete(space));
+      this.#endReads.set(space, reading);
+    }
+    const ends = await reading;
+    if (after === null) return ends;
+
+    // A single position is from before the space was sharded, when the home shard had all rows. All changes on other shards are newer.
+    const homeShard = this.#router.map.ownerOf(homeBucket)?.name;
+    const positions = new Map<string, Position>();
+    for (const shard of ends.keys()) positions.set(shard, shard === homeShard ? after : beginning);
+    return positions;
+  }
+
+  /** Reads the current end of the log on each shard that has buckets. */
+  async #readLogEnds(space: Space): Promise<Positions> {
     const options = { deadlineAt: this.#clock.now() + waitLimitMs };
-    const scatter = new Scatter(this.#buckets, options, ({ shard, buckets }) =>
+    const scatter = new Scatter(this.#router, options, ({ shard, buckets }) =>
       getEnd(shard.replicaSet, { space, buckets }, options),
     );
     const ends = positionsOf(await scatter.all());
@@ -112,9 +128,30 @@ export class ShardedFeed {
   }
 }
 
-const findShard = ({ all }: Shards, name: string) => all.find((shard) => shard.name === name);
+/** Yields the event for each merged entry, unless it is null. Closes the logs at the end. */
+async function* generateEvents<T>(
+  logs: MergedLogs,
+  toEvent: (entry: Entry, positions: Positions) => T | null,
+): ClosableGenerator<T> {
+  try {
+    for (;;) {
+      const entry = await logs.next();
+      if (entry === null) return;
+      const event = toEvent(entry, logs.positions);
+      if (event !== null) yield event;
+    }
+  } catch (error) {
+    // Adds the positions at which the subscription resumes with the new declaration of the spaces.
+    if (error instanceof DeclarationReplacedError) throw new DeclarationReplacedError(logs.positions);
+    throw error;
+  } finally {
+    logs.close();
+  }
+}
 
-/** Nodes and other gateways can learn of a new shard first. Resolves to undefined if this gateway does not follow in time. */
+const findShard = (shards: Shards, name: string) => shards.all.find((shard) => shard.name === name);
+
+/** Waits until this gateway knows a shard: nodes and other gateways can learn of a new shard first. Resolves to undefined on a timeout. */
 function waitForShard(shards: Shards, name: string): Promise<Shard | undefined> {
   return new Promise((resolve) => {
     const finish = (): void => {
@@ -122,9 +159,11 @@ function waitForShard(shards: Shards, name: string): Promise<Shard | undefined> 
       unsubscribe();
       resolve(findShard(shards, name));
     };
-    const check = () => findShard(shards, name) && finish();
+    const finishIfKnown = (): void => {
+      if (findShard(shards, name) !== undefined) finish();
+    };
     const timer = setTimeout(finish, waitLimitMs).unref();
-    const unsubscribe = shards.onChange(check);
-    check();
+    const unsubscribe = shards.onChange(finishIfKnown);
+    finishIfKnown();
   });
 }

@@ -1,34 +1,52 @@
 import type { Matches, TextTest } from '../../protocol/changes.js';
 import type { TestText } from '../collated-conditions.js';
 
-/** Characters of one call. */
-const maxLength = 2 ** 16;
+/* A text test asks a node whether a string matches conditions under a collation, where the gateway could come to another result. */
 
-interface Call {
+/** A batch takes no further tests once their JSON has more characters than this. */
+const maxBatchCharacters = 2 ** 16;
+
+/** The tests of one call to a node. */
+interface TestBatch {
   readonly tests: TextTest[];
-  /** The positions of the tests, by their JSON. */
-  readonly places: Map<string, number>;
+  /** The index of each test in `tests`, by the JSON of the test. */
+  readonly indexByJson: Map<string, number>;
+  /** The results in the order of `tests`. Resolves to undefined if the node is too old to run tests. */
   readonly matches: Promise<Matches>;
-  length: number;
+  characters: number;
 }
 
-/** Sends the tests of all subscribers of one event-loop iteration together, and equal ones once. */
-export function textTesterOf(read: (tests: readonly TextTest[]) => Promise<Matches>): TestText {
-  let open: Call | null = null;
-  async function send(tests: readonly TextTest[]): Promise<Matches> {
+/** Creates a function that runs one test. The tests of one event-loop iteration are sent together, and equal tests only once. */
+export function textTesterOf(send: (tests: readonly TextTest[]) => Promise<Matches>): TestText {
+  let openBatch: TestBatch | null = null;
+
+  /** Waits for the end of the iteration, during which `tests` is filled, and then sends the tests. */
+  async function sendSoon(tests: readonly TextTest[]): Promise<Matches> {
     await new Promise(setImmediate);
-    if (open?.tests === tests) open = null;
-    return read(tests);
+    if (openBatch?.tests === tests) openBatch = null;
+    return send(tests);
   }
+
   return async (test) => {
-    if (open === null || open.length > maxLength) {
+    if (openBatch === null || openBatch.characters > maxBatchCharacters) {
       const tests: TextTest[] = [];
-      open = { tests, places: new Map(), matches: send(tests), length: 0 };
+      openBatch = { tests, indexByJson: new Map(), matches: sendSoon(tests), characters: 0 };
     }
-    const [call, key] = [open, JSON.stringify(test)];
-    const place = call.places.get(key) ?? call.tests.push(test) - 1;
-    if (!call.places.has(key)) call.length += key.length;
-    call.places.set(key, place);
-    return (await call.matches)?.[place] ?? null;
+    const index = addTest(openBatch, test);
+    const matches = await openBatch.matches;
+    return matches?.[index] ?? null;
   };
+}
+
+/** Adds a test to a batch, unless the batch has an equal test. Returns the index of the test in the batch. */
+function addTest(batch: TestBatch, test: TextTest): number {
+  const json = JSON.stringify(test);
+  const existingIndex = batch.indexByJson.get(json);
+  if (existingIndex !== undefined) return existingIndex;
+
+  const index = batch.tests.length;
+  batch.tests.push(test);
+  batch.indexByJson.set(json, index);
+  batch.characters += json.length;
+  return index;
 }

@@ -1,24 +1,25 @@
-/** About 5 ms of work with the writes to the sockets, which delays requests by as much. */
+/** Sending this many log entries to their sockets takes about 5 ms, and delays other requests by as much. */
 const entriesPerIteration = 200;
 
-/** Spreads the work of many subscribers over event-loop iterations, first come, first served. */
-export class Turns {
-  readonly #waiting = new Set<{ readonly entries: number; readonly resolve: () => void }>();
+/** Spreads the work of many subscribers of a change log over event-loop iterations, first come, first served. */
+export class SubscriberTurns {
+  readonly #queue = new Set<{ readonly entryCount: number; readonly resolve: () => void }>();
 
   /** Resolves when a subscriber may handle this many entries. */
-  take(entries: number): Promise<void> {
-    if (this.#waiting.size === 0) setImmediate(() => this.#releaseSome());
-    return new Promise((resolve) => this.#waiting.add({ entries, resolve }));
+  waitForTurn(entryCount: number): Promise<void> {
+    if (this.#queue.size === 0) setImmediate(() => this.#releaseBatch());
+    return new Promise((resolve) => this.#queue.add({ entryCount, resolve }));
   }
 
-  #releaseSome(): void {
-    let released = 0;
-    for (const turn of this.#waiting) {
-      this.#waiting.delete(turn);
+  /** Lets subscribers proceed until this iteration has enough work, and leaves the rest for the next iteration. */
+  #releaseBatch(): void {
+    let releasedEntries = 0;
+    for (const turn of this.#queue) {
+      this.#queue.delete(turn);
       turn.resolve();
-      released += turn.entries;
-      if (released >= entriesPerIteration) break;
+      releasedEntries += turn.entryCount;
+      if (releasedEntries >= entriesPerIteration) break;
     }
-    if (this.#waiting.size > 0) setImmediate(() => this.#releaseSome());
+    if (this.#queue.size > 0) setImmediate(() => this.#releaseBatch());
   }
 }

@@ -1,0 +1,242 @@
+import type { Row } from '../../model/row.js';
+import type { Space } from '../../model/space.js';
+import { allOf, anyOf, everyRow, notOf, type RowFilter } from '../../query/filter.js';
+import { CursorExpiredError } from '../../query/position.js';
+import { firstRows } from '../../query/read.js';
+import { maxListLength } from '../../values/filter-operators.js';
+import { testRow, type TestScope } from '../row-tests.js';
+import type { BufferedLog } from './buffered-log.js';
+import type { ChangeFeed } from './feed.js';
+import {
+  buildLinkedRowsFilter,
+  canAffectFilter,
+  findParentSpaces,
+  rewindFilter,
+  type RelatedChange,
+} from './rewind.js';
+import { listRowVersions } from './row-versions.js';
+
+/*
+ * Row-level rules can depend on other spaces: "a task is visible if its project is public". If a project becomes private, its tasks
+ * disappear for a subscriber, though the change log of the tasks has no entry for that. This file detects such related changes, and
+ * throws CursorExpiredError, after which the client loads its list again.
+ *
+ * Additions and removals of parents are exempt. A parent is a related row that the nodes require to exist while its children (here,
+ * the tasks) refer to it, so the children have log entries of their own. These entries are evaluated as if the parent still existed.
+ */
+
+/** The rows that a subscriber sees. */
+export interface SubscribedRows {
+  readonly space: Space;
+  readonly filter: RowFilter;
+  /** The rule for whole rows, followed by the rules for single fields. */
+  readonly rules: readonly [RowFilter, ...RowFilter[]];
+  /** Decides again what the subscriber sees of a row, with the given filters in place of `rules`. */
+  readonly applyRules: (row: Row, rules: readonly RowFilter[]) => Promise<void>;
+}
+
+interface CheckSources {
+  readonly feed: ChangeFeed;
+  /** The log of the subscribed space. Its buffer has the entries that are not sent to the subscriber yet. */
+  readonly subscribedLog: BufferedLog;
+  readonly relatedLogs: readonly BufferedLog[];
+  /** Reads the current rows. */
+  readonly scope: TestScope;
+}
+
+/** The removed parents whose children can still have unsent changes. A removal is relevant if it can affect the subscriber's rules. */
+interface RemovedParents {
+  readonly isRelevantByKey: Map<string, boolean>;
+  readonly relevantRemovals: RelatedChange[];
+  /** All changes of the children have numbers up to this one in the subscribed log. */
+  lastChildNumber: number;
+}
+
+const createRemovedParents = (): RemovedParents => ({
+  isRelevantByKey: new Map(),
+  relevantRemovals: [],
+  lastChildNumber: 0,
+});
+
+const entriesPerRead = 500;
+/** If a subscriber is behind by more changes, loading its list again is cheaper than the check. */
+const maxBacklog = 10_000;
+
+/** Checks for one subscriber that the changes of related spaces show or hide nothing. */
+export class VisibilityCheck {
+  readonly #subscription: SubscribedRows;
+  readonly #sources: CheckSources;
+  readonly #parentSpaceNames: ReadonlySet<string>;
+  #removedParents = createRemovedParents();
+
+  constructor(subscription: SubscribedRows, sources: CheckSources) {
+    this.#subscription = subscription;
+    this.#sources = sources;
+    this.#parentSpaceNames = findParentSpaces(subscription.space, subscription.rules, sources.scope.spaces);
+  }
+
+  /** True if an entry of the subscribed log after this number can belong to the child of a removed parent. */
+  needsRemovedParentsAfter(entryNumber: number): boolean {
+    return entryNumber < this.#removedParents.lastChildNumber;
+  }
+
+  forgetRemovedParents(): void {
+    if (this.#removedParents.isRelevantByKey.size > 0) this.#removedParents = createRemovedParents();
+  }
+
+  /** Consumes the related logs up to their ends. Rejects with CursorExpiredError unless their changes are known to show or hide nothing. */
+  async checkRelatedChanges(): Promise<void> {
+    // A pass reads the current rows, so a change during the pass can conceal the effect of an earlier change. The next pass
+    // therefore checks both, and the loop ends only when nothing new has arrived.
+    let previousChanges: RelatedChange[] = [];
+    for (;;) {
+      const { relevantRemovals } = this.#removedParents;
+      const removalCountBefore = relevantRemovals.length;
+      const newChanges = await this.#consumeRelatedLogs();
+      const hasNewRemovals = relevantRemovals.length > removalCountBefore;
+      if (newChanges.length === 0 && !hasNewRemovals) return;
+
+      const changes = [...previousChanges, ...newChanges];
+      if (changes.length > 0) await this.#assertNoEffect([...changes, ...relevantRemovals]);
+      else await this.#reapplyRulesWithRemovedParents();
+      previousChanges = newChanges;
+    }
+  }
+
+  /** Returns the new related changes that can affect the rules. Additions and removals of parents are tracked instead of returned. */
+  async #consumeRelatedLogs(): Promise<RelatedChange[]> {
+    const { feed, relatedLogs } = this.#sources;
+    const changes: RelatedChange[] = [];
+    let hasRemovedParent = false;
+
+    for (const log of relatedLogs) {
+      let isAtEnd = false;
+      while (!isAtEnd) {
+        isAtEnd = await log.readToEnd(entriesPerRead);
+        for (const { previous, row } of log.take()) {
+          const change = { space: log.space, previous, row };
+          const parentKey = this.#findParentKey(change);
+          if (parentKey !== null) {
+            this.#trackParent(parentKey, change);
+            if (row === null) hasRemovedParent = true;
+          } else if (this.#canAffectRules(change)) {
+            changes.push(change);
+          }
+        }
+
+        const backlog = changes.length + this.#removedParents.isRelevantByKey.size;
+        if (backlog > maxBacklog) throw new CursorExpiredError();
+      }
+    }
+
+    if (hasRemovedParent) {
+      // Children stop referring to a parent no later than its removal, so their changes are in the subscribed log by now.
+      const end = await feed.readLogEnd(this.#subscription.space);
+      this.#removedParents.lastChildNumber = end.number;
+    }
+    return changes;
+  }
+
+  #canAffectRules(change: RelatedChange): boolean {
+    const { space, rules } = this.#subscription;
+    return rules.some((rule) => canAffectFilter(space, rule, change, this.#sources.scope.spaces));
+  }
+
+  /** Returns a key for the parent that a change adds or removes, or null for any other change. */
+  #findParentKey({ space, previous, row }: RelatedChange): string | null {
+    const isUpdate = previous !== null && row !== null;
+    if (isUpdate || !this.#parentSpaceNames.has(space.name)) return null;
+
+    const parent = previous ?? row;
+    return parent === null ? null : `${space.name} ${parent.id}`;
+  }
+
+  /**
+   * Handles the addition or removal of a parent, and remembers a removal.
+   * @throws CursorExpiredError if the id of a removed parent is reused, so that the children of the two parents could be confused
+   */
+  #trackParent(key: string, change: RelatedChange): void {
+    const { isRelevantByKey, relevantRemovals } = this.#removedParents;
+    const isRelevant = this.#canAffectRules(change);
+    const wasRelevant = isRelevantByKey.get(key);
+    const isIdReused = wasRelevant !== undefined;
+    if (isIdReused && (wasRelevant || isRelevant)) throw new CursorExpiredError();
+
+    const isRemoval = change.row === null;
+    if (!isRemoval) return;
+    isRelevantByKey.set(key, isRelevant);
+    if (isRelevant) relevantRemovals.push(change);
+  }
+
+  /** Evaluates the rules on all unsent rows again, as if the removed parents still existed. */
+  async #reapplyRulesWithRemovedParents(): Promise<void> {
+    const { space, rules, applyRules } = this.#subscription;
+    const changes = this.#removedParents.relevantRemovals;
+    assertFitsInFilter(changes);
+
+    const isAtEnd = await this.#sources.subscribedLog.readToEnd(maxBacklog);
+    if (!isAtEnd) throw new CursorExpiredError();
+    if (changes.length === 0) return;
+
+    const scope = { ...this.#sources.scope, changes };
+    const rulesBeforeRemovals = await Promise.all(rules.map((rule) => rewindFilter(space, rule, scope)));
+    await Promise.all(this.#listUnsentRows().map((row) => applyRules(row, rulesBeforeRemovals)));
+  }
+
+  /** Rejects with CursorExpiredError if the changes alter the result of a rule for a row that matches the subscriber's filter. */
+  async #assertNoEffect(changes: readonly RelatedChange[]): Promise<void> {
+    assertFitsInFilter(changes);
+    const { space, filter, rules } = this.#subscription;
+    const { scope, subscribedLog } = this.#sources;
+
+    const [rowRule] = rules;
+    const differenceFilters = await Promise.all(
+      rules.map((rule, index) => {
+        // The rule of a field matters only in visible rows.
+        const isFieldRule = index > 0;
+        return this.#buildDifferenceFilter(rule, { changes, within: isFieldRule ? rowRule : everyRow });
+      }),
+    );
+    const affectedFilter = allOf([filter, anyOf(differenceFilters)]);
+
+    const firstAffectedRow = firstRows(
+      { space, filter: everyRow, rule: affectedFilter, mode: scope.mode },
+      1,
+    );
+    const { rows } = await scope.source.read(firstAffectedRow);
+    if (rows.length > 0) throw new CursorExpiredError();
+
+    // An affected row can have been updated or removed before that read. Then its earlier version is in an unsent entry.
+    const isAtEnd = await subscribedLog.readToEnd(maxBacklog);
+    if (!isAtEnd) throw new CursorExpiredError();
+    const results = await Promise.all(
+      this.#listUnsentRows().map(async (row) => testRow(space, affectedFilter, row, scope)),
+    );
+    if (results.includes(true)) throw new CursorExpiredError();
+  }
+
+  /** Builds a filter for the rows of `within` on which a rule has another result now than before the changes. */
+  async #buildDifferenceFilter(
+    rule: RowFilter,
+    { changes, within }: { changes: readonly RelatedChange[]; within: RowFilter },
+  ): Promise<RowFilter> {
+    const { space } = this.#subscription;
+    const scope = { ...this.#sources.scope, changes };
+    const ruleBefore = await rewindFilter(space, rule, scope);
+    const becameHidden = allOf([ruleBefore, notOf(rule)]);
+    const becameVisible = allOf([rule, notOf(ruleBefore)]);
+
+    // Only rows that are linked to a changed row can differ. Saying so lets the node use an index.
+    const linkedRows = buildLinkedRowsFilter(space, rule, scope);
+    return allOf([linkedRows, anyOf([becameHidden, becameVisible]), within]);
+  }
+
+  #listUnsentRows(): readonly Row[] {
+    return this.#sources.subscribedLog.entries.flatMap(listRowVersions);
+  }
+}
+
+/** @throws CursorExpiredError if a filter cannot list the ids of so many changed rows */
+function assertFitsInFilter(changes: readonly RelatedChange[]): void {
+  if (changes.length > maxListLength) throw new CursorExpiredError();
+}
