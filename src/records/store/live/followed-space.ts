@@ -7,120 +7,153 @@ import { CursorExpiredError } from '../../query/position.js';
 import type { ChangeFeed } from '../changes/feed.js';
 import { RecentChanges } from './recent-changes.js';
 import { WatchIndex } from './watch-index.js';
-import { changeIn, type Change, type Watch } from './watch.js';
+import { toWatchedChange, type Watch, type WatchedChange } from './watch.js';
 
-/** The log of a space on one shard. */
-export interface Source {
+/** Provides the change logs of one shard. */
+interface ShardSource {
   readonly feed: ChangeFeed;
   readonly shardName: () => string;
 }
 
-/** Calls `attach` for each source of a space, and its result when that goes. Returns the function that ends this. */
-export type AttachSources = (space: Space, attach: (source: Source) => () => void) => () => void;
+type Detach = () => void;
 
-export interface Listener {
-  /** True if a leader that lacks the declaration is a pause, also before the log has begun. */
+/**
+ * Calls `attach` for each present and future shard of a space, and the function that `attach` has returned when the shard is
+ * removed. Returns a function that detaches all shards.
+ */
+export type AttachSources = (space: Space, attach: (source: ShardSource) => Detach) => Detach;
+
+/** A live query that depends on a space. */
+export interface SpaceListener {
+  /** True if the query waits for an outdated leader to catch up, even if the space has never been ready. */
   readonly waitsForNodes: boolean;
-  /** Its result can differ now. */
+  /** Called when changes can have been missed, so that the query must run again. */
   invalidate(): void;
-  /** The index has found one of its watches for a change. */
-  consider(watch: Watch, change: Change): void;
-  /** The space cannot be followed. */
+  /** Called with a change that can affect one of the query's watches. */
+  considerChange(watch: Watch, change: WatchedChange): void;
+  /** Called when the space cannot be followed. */
   fail(error: unknown): void;
 }
 
-export const retryDelayMs = 100;
+/** The delay before a failed read of a log, or a failed run of a live query, is first retried. */
+export const liveRetryDelayMs = 100;
 
-/** True for the errors of a failover. An older node can lead during an upgrade, but is no way to begin. */
-export const isPause = (error: unknown, hasBegun: boolean): boolean =>
-  error instanceof ClusterUnavailableError ||
-  error instanceof OverloadedError ||
-  (hasBegun && error instanceof NodeOutdatedError);
+/**
+ * True if a live query should retry after this error, as during a failover. An outdated node can lead for a while during an upgrade.
+ * A query that has worked before tolerates that, whereas a new query normally reports it.
+ */
+export function isTemporaryOutage(
+  error: unknown,
+  { toleratesOutdatedNode }: { toleratesOutdatedNode: boolean },
+): boolean {
+  if (error instanceof ClusterUnavailableError || error instanceof OverloadedError) return true;
+  return toleratesOutdatedNode && error instanceof NodeOutdatedError;
+}
 
-/** Follows the logs of a space for all of its live queries, and tells those that a change can concern. */
+/**
+ * Reads the change logs of a space on all shards, once for all live queries. Each query registers watches, which describe the rows
+ * that it depends on, and is notified of the changes that can affect them.
+ */
 export class FollowedSpace {
   readonly space: Space;
-  readonly listeners = new Set<Listener>();
-  readonly recent = new RecentChanges();
-  readonly watches = new WatchIndex<{ readonly watch: Watch; readonly listener: Listener }>();
+  readonly listeners = new Set<SpaceListener>();
+  readonly recentChanges = new RecentChanges();
+  readonly watchIndex = new WatchIndex<{ readonly watch: Watch; readonly listener: SpaceListener }>();
+  /** Stops reading all logs. */
   readonly close: () => void;
-  /** The number of the last entry that was handled, by source. */
-  readonly #ends = new Map<Source, number>();
+  /** The number of the last handled entry of each shard whose log has been opened. */
+  readonly #lastNumbers = new Map<ShardSource, number>();
+  /** Emits `entry` whenever a number in `#lastNumbers` is set. Any number of queries can wait for that. */
   readonly #events = new EventEmitter().setMaxListeners(0);
 
   constructor(space: Space, attachSources: AttachSources) {
     this.space = space;
     this.close = attachSources(space, (source) => {
-      const stopped = new AbortController();
-      void this.#follow(source, stopped.signal);
-      return () => stopped.abort();
+      const abortController = new AbortController();
+      void this.#followWithRetries(source, abortController.signal);
+      return () => abortController.abort();
     });
   }
 
-  /** False until a leader has shown that it records the space. */
-  get hasBegun(): boolean {
-    return this.#ends.size > 0;
+  /** True once a log has been opened, which shows that the leader records the changes of the space. */
+  get isReady(): boolean {
+    return this.#lastNumbers.size > 0;
   }
 
-  /** Resolves when all changes of a shard up to a number were handled. Rejects after the signal. */
-  async reach(shard: string, number: number, signal: AbortSignal): Promise<void> {
+  /** Resolves when all entries of a shard up to a number were handled. Rejects if the signal aborts first. */
+  async waitForEntry(shard: string, number: number, signal: AbortSignal): Promise<void> {
     while (!this.hasReached(shard, number)) await once(this.#events, 'entry', { signal });
   }
 
+  /** True if all entries of a shard up to a number were handled. */
   hasReached(shard: string, number: number): boolean {
-    return [...this.#ends].some(([{ shardName }, end]) => end >= number && shardName() === shard);
+    for (const [source, lastNumber] of this.#lastNumbers) {
+      if (lastNumber >= number && source.shardName() === shard) return true;
+    }
+    return false;
   }
 
-  async #follow(source: Source, signal: AbortSignal): Promise<void> {
+  /** True if a log of the space has been opened on this shard. */
+  followsShard(shard: string): boolean {
+    return this.hasReached(shard, 0);
+  }
+
+  async #followWithRetries(source: ShardSource, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {
-        await this.#read(source, signal);
+        await this.#followFromEnd(source, signal);
       } catch (error) {
         if (signal.aborted) break;
         if (!(error instanceof CursorExpiredError)) this.#failListeners(error);
-        await delay(retryDelayMs);
+        await delay(liveRetryDelayMs);
       }
     }
-    return void this.#ends.delete(source);
+    this.#lastNumbers.delete(source);
   }
 
-  /** Ends each query for which the error is no pause. The last listener that leaves stops all sources. */
+  /** Ends each query for which the error is not temporary. The last query that ends closes this object, which stops the retries. */
   #failListeners(error: unknown): void {
     for (const listener of this.listeners) {
-      if (!isPause(error, this.hasBegun || listener.waitsForNodes)) listener.fail(error);
+      const toleratesOutdatedNode = this.isReady || listener.waitsForNodes;
+      if (!isTemporaryOutage(error, { toleratesOutdatedNode })) listener.fail(error);
     }
   }
 
-  /** From the end of the log on. Whatever was before, every query runs again. */
-  async #read(source: Source, signal: AbortSignal): Promise<void> {
-    const end = await source.feed.endOf(this.space);
+  /** Handles the entries from the current end of a log on. Earlier changes are unknown, so every query runs again. */
+  async #followFromEnd(source: ShardSource, signal: AbortSignal): Promise<void> {
+    const end = await source.feed.readLogEnd(this.space);
     if (signal.aborted) return;
+
     const entries = source.feed.subscribe(this.space, end, (entry) => entry);
-    const stop = () => void entries.return(undefined);
-    signal.addEventListener('abort', stop);
+    const unsubscribe = () => void entries.return(undefined);
+    signal.addEventListener('abort', unsubscribe);
     try {
-      this.#advance(source, end.number);
-      this.recent.addGap();
+      this.#markHandled(source, end.number);
+      this.recentChanges.markIncomplete();
       for (const listener of this.listeners) listener.invalidate();
+
       for await (const entry of entries) {
-        if (entry.link === undefined) this.#handle(source.shardName(), entry);
-        this.#advance(source, entry.number);
+        // A link only records that rows have moved between shards.
+        if (entry.link === undefined) this.#dispatchChange(source.shardName(), entry);
+        this.#markHandled(source, entry.number);
       }
     } finally {
-      signal.removeEventListener('abort', stop);
+      signal.removeEventListener('abort', unsubscribe);
     }
   }
 
-  #advance(source: Source, number: number): void {
-    this.#ends.set(source, number);
+  #markHandled(source: ShardSource, number: number): void {
+    this.#lastNumbers.set(source, number);
     this.#events.emit('entry');
   }
 
-  #handle(shard: string, entry: Entry): void {
-    const { rows, fields } = changeIn(this.space, entry);
-    const change = { rows, fields, space: this.space, shard, number: entry.number };
-    this.recent.add(change);
+  #dispatchChange(shard: string, entry: Entry): void {
+    const { rows, changedFields } = toWatchedChange(this.space, entry);
+    const change = { rows, changedFields, space: this.space, shard, number: entry.number };
+    this.recentChanges.add(change);
     for (const row of rows)
-      this.watches.find(row, fields, ({ watch, listener }) => listener.consider(watch, change));
+      this.watchIndex.find(row, changedFields, ({ watch, listener }) =>
+        listener.considerChange(watch, change),
+      );
   }
 }

@@ -2,61 +2,89 @@ import type { Space } from '../../model/space.js';
 import { stampedMode } from '../../query/read-mode.js';
 import type { Operation } from '../operation.js';
 import type { Reader } from '../reader.js';
-import { isPause, retryDelayMs, type FollowedSpace, type Listener } from './followed-space.js';
+import {
+  isTemporaryOutage,
+  liveRetryDelayMs,
+  type FollowedSpace,
+  type SpaceListener,
+} from './followed-space.js';
 import type { LiveScope } from './live-scope.js';
-import { maxChanges } from './recent-changes.js';
-import { Run, type Questions } from './run.js';
-import type { Change, Watch } from './watch.js';
+import { maxChangesPerRun } from './recent-changes.js';
+import { LiveRun, type WatchedReads } from './run.js';
+import type { Watch, WatchedChange } from './watch.js';
 
 export interface LiveRequest<T> extends Pick<Operation, 'observer'> {
-  /** Those that it is known to read. Its runs can show more. */
+  /** The spaces that the query is known to read. Its runs can reveal more. */
   readonly spaces: readonly Space[];
+  /** Identifies the caller. The runs of different callers take turns. */
   readonly subject: string;
+  /** The timeout of each run. */
   readonly timeoutMs: number;
-  /** Until this time, a leader that lacks the declaration causes a pause: after a release, it can need a moment. */
+  /** Until this time, the query waits for a leader that lacks the gateway's declaration of the spaces, as happens just after a release. */
   readonly waitsForNodesUntil?: number;
+  /** Executes the query once, with all reads going through `reader`. */
   readonly execute: (reader: Pick<Reader, 'read'>, deadlineAt: number) => Promise<T>;
-  /** Gets each result, also an unchanged one. Returns its size in characters. */
+  /** Receives each result, also an unchanged one. Returns the size of the result in characters. */
   readonly onResult: (result: T, isSnapshot: boolean) => number;
-  /** The query has ended. */
+  /** Called when an error has ended the query. */
   readonly onError: (error: unknown) => void;
 }
 
-/** Between the beginnings of two runs: 50 results a second are more than a screen shows. */
-const minIntervalMs = 20;
-/** A result with a failed read can differ without a change. */
-const afterErrorMs = 5_000;
-/** A query whose runs are no snapshot so often, and for so long, sends its result anyway. */
-const maxTorn = { runs: 3, ms: 1_000 };
-/** For the `Pacer`: so many reads or characters take as long as a small result. */
-const perWeight = { reads: 5, characters: 4_000 };
+interface RunOutcome<T> {
+  readonly result: T;
+  readonly reads: WatchedReads;
+  /** True if all reads have seen one state of the data. Otherwise the run is called torn. */
+  readonly isSnapshot: boolean;
+}
 
-/** Runs a query, and again whenever its result can differ. Each run begins after the previous one, so none is older. */
-export class LiveQuery<T> implements Listener {
+/** The least time between the starts of two runs: 50 results a second are more than a screen shows. */
+const minIntervalMs = 20;
+/** A query with a failed read runs again within this time, because its result can differ without any change of the rows. */
+const maxRetryDelayMs = 5_000;
+/** A torn run is repeated. Once consecutive torn runs have reached both limits, the result is sent anyway. */
+const tornLimits = { runs: 3, ms: 1_000 };
+/** This many reads, or characters of a result, cost as much as a small query, which has the weight 1. */
+const weightUnit = { reads: 5, characters: 4_000 };
+
+/**
+ * Runs a query, and again whenever its result can differ. Runs never overlap, so no result is older than the previous one.
+ * Each read of a run has watches, which describe the rows that it depends on. The watches are put into the index of their
+ * `FollowedSpace`, which reads the change log and calls `considerChange`.
+ */
+export class LiveQuery<T> implements SpaceListener {
   readonly #scope: LiveScope;
   readonly #request: LiveRequest<T>;
-  #followed: readonly FollowedSpace[] = [];
-  #mode = stampedMode([]);
-  #questions: Questions = new Map();
+  #state: 'closed' | 'idle' | 'running' | 'scheduled' = 'idle';
+
+  #followedSpaces: readonly FollowedSpace[] = [];
+  /** Makes the nodes report with each reply where the logs of the followed spaces end. */
+  #readMode = stampedMode([]);
+  /** The reads of the last run. */
+  #reads: WatchedReads = new Map();
+  /** The watches of `#reads`. */
   #watches: readonly Watch[] = [];
-  /** The functions that take each watch out of its index. */
-  readonly #filed = new Map<Watch, () => void>();
-  /** What the index has found during the current run. Only its result tells whether they matter. */
-  readonly #found: (readonly [Watch, Change])[] = [];
-  #state: 'closed' | 'idle' | 'running' | 'waiting' = 'idle';
+  /** The watches that are in an index, each with the function that removes it from there. */
+  readonly #indexedWatches = new Map<Watch, () => void>();
+  /** The changes that an index has reported during the current run. Whether they matter depends on the result of the run. */
+  readonly #deferredChanges: { readonly watch: Watch; readonly change: WatchedChange }[] = [];
+
   /** True if a new subscriber waits for a run. */
-  #isWanted = false;
+  #isRefreshRequested = false;
   #hasResult = false;
-  #startedAt = -Infinity;
+  #runStartedAt = -Infinity;
+  /** The number and the total duration of the torn runs since the last result. */
   readonly #torn = { runs: 0, ms: 0 };
-  #pausedAt: number | null = null;
+  /** The start of the first run that the current outage of the cluster has failed. Null without an outage. */
+  #outageStartedAt: number | null = null;
+  /** The estimated cost of a run, by which the pacer limits how many runs start together. */
   #weight = 1;
-  #isLong = false;
+  #hasLongReads = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(scope: LiveScope, request: LiveRequest<T>) {
-    [this.#scope, this.#request] = [scope, request];
-    this.#follow(request.spaces);
+    this.#scope = scope;
+    this.#request = request;
+    this.#followSpaces(request.spaces);
   }
 
   get waitsForNodes(): boolean {
@@ -66,19 +94,23 @@ export class LiveQuery<T> implements Listener {
 
   /** Asks for a run that begins after this call. */
   refresh(): void {
-    this.#isWanted = true;
+    this.#isRefreshRequested = true;
     this.invalidate();
   }
 
-  /** A run in progress finds out by itself. */
+  /** Schedules a run if the query is idle. A run in progress checks at its end whether its result is outdated. */
   invalidate(): void {
-    if (this.#state === 'idle')
-      this.#schedule(this.#startedAt + minIntervalMs - this.#scope.environment.clock.now());
+    if (this.#state !== 'idle') return;
+    const earliestStartAt = this.#runStartedAt + minIntervalMs;
+    this.#scheduleRun(earliestStartAt - this.#scope.environment.clock.now());
   }
 
-  consider(watch: Watch, change: Change): void {
-    if (this.#state === 'idle' && watch.isAffectedBy(change)) this.invalidate();
-    else if (this.#state === 'running' && this.#found.length < maxChanges) this.#found.push([watch, change]);
+  considerChange(watch: Watch, change: WatchedChange): void {
+    if (this.#state === 'idle' && watch.isAffectedBy(change)) {
+      this.invalidate();
+    } else if (this.#state === 'running' && this.#deferredChanges.length < maxChangesPerRun) {
+      this.#deferredChanges.push({ watch, change });
+    }
   }
 
   fail(error: unknown): void {
@@ -89,127 +121,168 @@ export class LiveQuery<T> implements Listener {
   close(): void {
     this.#state = 'closed';
     clearTimeout(this.#timer);
-    for (const remove of this.#filed.values()) remove();
-    for (const followed of this.#followed) this.#scope.leave(followed, this);
-    this.#filed.clear();
-    this.#followed = [];
+    for (const removeFromIndex of this.#indexedWatches.values()) removeFromIndex();
+    for (const followedSpace of this.#followedSpaces) this.#scope.unfollow(followedSpace, this);
+    this.#indexedWatches.clear();
+    this.#followedSpaces = [];
   }
 
-  /** Returns true if one of them is new. */
-  #follow(spaces: readonly Space[]): boolean {
-    const added = new Set(spaces.filter((space) => this.#logOf(space) === undefined));
-    if (added.size === 0) return false;
-    this.#followed = [...this.#followed, ...Array.from(added, (space) => this.#scope.follow(space, this))];
-    this.#mode = stampedMode(this.#followed.map(({ space }) => space.name));
-    return true;
+  /** Starts to follow the spaces that are not followed yet. */
+  #followSpaces(spaces: readonly Space[]): void {
+    const newSpaces = new Set(spaces.filter((space) => this.#findFollowedSpace(space) === undefined));
+    if (newSpaces.size === 0) return;
+
+    const newlyFollowed = Array.from(newSpaces, (space) => this.#scope.follow(space, this));
+    this.#followedSpaces = [...this.#followedSpaces, ...newlyFollowed];
+    this.#readMode = stampedMode(this.#followedSpaces.map(({ space }) => space.name));
   }
 
-  #logOf(space: Space): FollowedSpace | undefined {
-    return this.#followed.find((followed) => followed.space === space);
+  #findFollowedSpace(space: Space): FollowedSpace | undefined {
+    return this.#followedSpaces.find((followedSpace) => followedSpace.space === space);
   }
 
-  #schedule(afterMs: number): void {
-    const enqueue = (): void => {
-      // First results take turns with all refreshes of a subject.
-      const owner = this.#isWanted ? `+${this.#request.subject}` : `=${this.#request.subject}`;
-      const run = () => this.#run().catch((error: unknown) => this.fail(error));
-      this.#scope.pacers[this.#isLong ? 'long' : 'short'].add({ owner, weight: this.#weight, run });
-    };
-    this.#state = 'waiting';
+  #scheduleRun(delayMs: number): void {
+    this.#state = 'scheduled';
     clearTimeout(this.#timer);
-    if (afterMs > 0) this.#timer = setTimeout(enqueue, afterMs);
-    else enqueue();
+    if (delayMs > 0) this.#timer = setTimeout(() => this.#enqueueRun(), delayMs);
+    else this.#enqueueRun();
+  }
+
+  #enqueueRun(): void {
+    const { pacers } = this.#scope;
+    const pacer = this.#hasLongReads ? pacers.long : pacers.short;
+    // Each caller has two queues, so that a first result does not wait behind all updates of the caller's other queries.
+    const queueKind = this.#isRefreshRequested ? 'first' : 'update';
+    pacer.add({
+      owner: `${queueKind} ${this.#request.subject}`,
+      weight: this.#weight,
+      run: () => this.#run().catch((error: unknown) => this.fail(error)),
+    });
   }
 
   async #run(): Promise<void> {
-    if (this.#state !== 'waiting') return;
+    if (this.#state !== 'scheduled') return;
+    if (!this.#followedSpaces.every(({ isReady }) => isReady)) {
+      // A followed space calls `invalidate` when it becomes ready.
+      this.#state = 'idle';
+      return;
+    }
+
     const { reader, spaces, clock } = this.#scope.environment;
-    // A log that begins invalidates its listeners.
-    this.#state = this.#followed.every(({ hasBegun }) => hasBegun) ? 'running' : 'idle';
-    if (this.#state === 'idle') return;
-    this.#startedAt = clock.now();
-    this.#isWanted = false;
-    const deadlineAt = this.#startedAt + this.#request.timeoutMs;
-    const run = new Run(
-      {
-        reader,
-        spaces,
-        followed: this.#followed,
-        mode: this.#mode,
-        deadlineAt,
-        observer: this.#request.observer,
-      },
-      this.#questions,
-    );
+    this.#state = 'running';
+    this.#runStartedAt = clock.now();
+    this.#isRefreshRequested = false;
+    const deadlineAt = this.#runStartedAt + this.#request.timeoutMs;
+    const runScope = {
+      reader,
+      spaces,
+      followedSpaces: this.#followedSpaces,
+      mode: this.#readMode,
+      deadlineAt,
+      observer: this.#request.observer,
+    };
+
+    const run = new LiveRun(runScope, this.#reads);
     try {
       const result = await this.#request.execute(run, deadlineAt);
-      const questions = run.finish();
+      const reads = run.finish();
       const isSnapshot = await run.isSnapshot();
-      if (this.#state === 'running') this.#conclude(run, questions, { result, isSnapshot });
+      // The query can have been closed meanwhile.
+      if (this.#state === 'running') this.#publishOrRetry(run, { result, reads, isSnapshot });
     } finally {
       run.close();
-      this.#found.length = 0;
+      this.#deferredChanges.length = 0;
     }
   }
 
-  /** Returns true if the questions lead to a space whose changes were not followed. */
-  #keep(questions: Questions): boolean {
-    if (questions === this.#questions) return false;
-    this.#questions = questions;
-    this.#watches = [...questions.values()].flatMap(({ watches }) => watches);
-    return this.#follow(this.#watches.map(({ space }) => space));
+  #publishOrRetry(run: LiveRun, outcome: RunOutcome<T>): void {
+    const spaceCountBefore = this.#followedSpaces.length;
+    this.#adoptReads(outcome.reads);
+    this.#hasLongReads = run.isLong;
+
+    const isOutage = (error: unknown) =>
+      isTemporaryOutage(error, { toleratesOutdatedNode: this.#hasResult || this.waitsForNodes });
+    if (run.errors.some(isOutage)) return this.#scheduleRetryDuringOutage();
+    this.#outageStartedAt = null;
+
+    // The run can have missed changes of a space that was not followed when it began.
+    const hasReadNewSpace = this.#followedSpaces.length > spaceCountBefore;
+    if (hasReadNewSpace) return this.#scheduleRun(0);
+
+    if (!outcome.isSnapshot) {
+      this.#torn.runs += 1;
+      this.#torn.ms += this.#scope.environment.clock.now() - this.#runStartedAt;
+      const hasTriedEnough = this.#torn.runs >= tornLimits.runs && this.#torn.ms >= tornLimits.ms;
+      if (!hasTriedEnough) return this.#scheduleRun(0);
+    }
+
+    this.#publish(outcome);
+    this.#watchForChanges(run, outcome);
   }
 
-  #conclude(
-    run: Run,
-    questions: Questions,
-    { result, isSnapshot }: { result: T; isSnapshot: boolean },
-  ): void {
-    const isIncomplete = this.#keep(questions);
-    this.#isLong = run.isLong;
-    if (run.errors.some((error) => isPause(error, this.#hasResult || this.waitsForNodes)))
-      return this.#pause();
-    this.#pausedAt = null;
-    if (isIncomplete || !(isSnapshot || this.#hasTriedEnough())) return this.#schedule(0);
+  /** Keeps the reads for the next run, and follows all spaces that they depend on. */
+  #adoptReads(reads: WatchedReads): void {
+    if (reads === this.#reads) return;
+    this.#reads = reads;
+    this.#watches = [...reads.values()].flatMap(({ watches }) => watches);
+    this.#followSpaces(this.#watches.map(({ space }) => space));
+  }
+
+  /** Retries less often as an outage goes on: after a quarter of its duration so far, within limits. */
+  #scheduleRetryDuringOutage(): void {
+    this.#outageStartedAt ??= this.#runStartedAt;
+    const outageMs = this.#runStartedAt - this.#outageStartedAt;
+    const delayMs = Math.max(liveRetryDelayMs, outageMs / 4);
+    this.#scheduleRun(Math.min(delayMs, maxRetryDelayMs));
+  }
+
+  #publish({ result, reads, isSnapshot }: RunOutcome<T>): void {
     const characters = this.#request.onResult(result, isSnapshot);
-    this.#weight = Math.max(1, questions.size / perWeight.reads, characters / perWeight.characters);
+    this.#weight = Math.max(1, reads.size / weightUnit.reads, characters / weightUnit.characters);
     this.#state = 'idle';
     this.#hasResult = true;
-    this.#torn.runs = this.#torn.ms = 0;
-    const isOutdated =
-      run.hasMissed(this.#file(this.#watches)) ||
-      this.#found.length === maxChanges ||
-      this.#found.some(([watch, change]) => watch.isAffectedBy(change));
-    if (this.#isWanted || !isSnapshot || isOutdated) this.invalidate();
-    else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), afterErrorMs);
+    this.#torn.runs = 0;
+    this.#torn.ms = 0;
   }
 
-  /** Tries less often as the pause goes on, and prolongs it by a quarter at most. */
-  #pause(): void {
-    const pausedMs = this.#startedAt - (this.#pausedAt ??= this.#startedAt);
-    this.#schedule(Math.min(Math.max(retryDelayMs, pausedMs / 4), afterErrorMs));
+  /** Indexes the watches of a published run, and schedules the next run if one is needed already. */
+  #watchForChanges(run: LiveRun, { isSnapshot }: RunOutcome<T>): void {
+    // No index has reported the changes during the run to the added watches, so the run is asked about them.
+    const addedWatches = this.#reindexWatches();
+    const isOutdated = run.hasMissedChange(addedWatches) || this.#isAffectedByDeferredChanges();
+
+    if (this.#isRefreshRequested || !isSnapshot || isOutdated) this.invalidate();
+    else if (run.errors.length > 0) this.#timer = setTimeout(() => this.invalidate(), maxRetryDelayMs);
   }
 
-  #hasTriedEnough(): boolean {
-    this.#torn.runs += 1;
-    this.#torn.ms += this.#scope.environment.clock.now() - this.#startedAt;
-    return this.#torn.runs >= maxTorn.runs && this.#torn.ms >= maxTorn.ms;
+  #isAffectedByDeferredChanges(): boolean {
+    const hasOverflowed = this.#deferredChanges.length === maxChangesPerRun;
+    return hasOverflowed || this.#deferredChanges.some(({ watch, change }) => watch.isAffectedBy(change));
   }
 
-  /** Returns those that the index has not had at their place. Only a watch with a cursor has another place after a run. */
-  #file(watches: readonly Watch[]): readonly Watch[] {
-    if (
-      watches.length === this.#filed.size &&
-      watches.every((watch) => !watch.hasCursor && this.#filed.has(watch))
-    )
-      return [];
-    const kept = new Set(watches.filter(({ hasCursor }) => !hasCursor));
-    for (const [watch, remove] of this.#filed) if (!kept.has(watch) && this.#filed.delete(watch)) remove();
-    const added = watches.filter((watch) => !this.#filed.has(watch));
-    for (const watch of added) {
-      const remove = this.#logOf(watch.space)?.watches.add(watch, { watch, listener: this });
-      if (remove !== undefined) this.#filed.set(watch, remove);
+  /**
+   * Makes the indexes hold exactly the current watches, and returns the watches that it has added. The watch of a page with a cursor
+   * is always removed and added again, because its key in the index depends on the result.
+   */
+  #reindexWatches(): readonly Watch[] {
+    const watches = this.#watches;
+    const canStay = (watch: Watch) => !watch.hasCursor && this.#indexedWatches.has(watch);
+    if (watches.length === this.#indexedWatches.size && watches.every(canStay)) return [];
+
+    const stayingWatches = new Set(watches.filter(canStay));
+    for (const [watch, removeFromIndex] of this.#indexedWatches) {
+      if (stayingWatches.has(watch)) continue;
+      this.#indexedWatches.delete(watch);
+      removeFromIndex();
     }
-    return added;
+
+    const addedWatches = watches.filter((watch) => !stayingWatches.has(watch));
+    for (const watch of addedWatches) {
+      const followedSpace = this.#findFollowedSpace(watch.space);
+      if (followedSpace === undefined) continue;
+      const removeFromIndex = followedSpace.watchIndex.add(watch, { watch, listener: this });
+      this.#indexedWatches.set(watch, removeFromIndex);
+    }
+    return addedWatches;
   }
 }

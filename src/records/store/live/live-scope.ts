@@ -1,43 +1,54 @@
 import type { Clock } from '../../../base/clock.js';
 import type { Space } from '../../model/space.js';
 import type { Reader } from '../reader.js';
-import { FollowedSpace, type AttachSources, type Listener } from './followed-space.js';
+import { FollowedSpace, type AttachSources, type SpaceListener } from './followed-space.js';
 import { Pacer } from './pacer.js';
 
-interface Environment {
+interface LiveEnvironment {
   readonly reader: Pick<Reader, 'read'>;
   readonly spaces: readonly Space[];
   readonly clock: Clock;
+  /** Provides the change logs of a space, one for each shard. */
   readonly attachSources: AttachSources;
+  /** Returns the number of ordinary operations (all but the runs of live queries) that have begun so far. */
   readonly countOthers: () => number;
 }
 
-/** What the live queries of one declaration have in common. */
-export class LiveScope {
-  readonly environment: Environment;
-  /** Long reads have their own, so that they delay no others. */
-  readonly pacers: { readonly short: Pacer; readonly long: Pacer };
-  readonly #followed = new Map<Space, FollowedSpace>();
+/** About 150 small queries start together, and two such rounds can be in flight. */
+const shortQueryLimits = { maxRoundWeight: 150, maxRunningJobs: 300 };
+/** Queries with long reads run one at a time. */
+const longQueryLimits = { maxRoundWeight: 1, maxRunningJobs: 1 };
 
-  constructor(environment: Environment) {
+/** The objects that live queries share: the pacers, which schedule their runs, and one follower of the change logs per space. */
+export class LiveScope {
+  readonly environment: LiveEnvironment;
+  /** Queries with long reads have a separate pacer, so that they do not delay the other queries. */
+  readonly pacers: { readonly short: Pacer; readonly long: Pacer };
+  readonly #followedSpaces = new Map<Space, FollowedSpace>();
+
+  constructor(environment: LiveEnvironment) {
     this.environment = environment;
+    const pacerOptions = { clock: environment.clock, countOrdinaryOperations: environment.countOthers };
     this.pacers = {
-      short: new Pacer({ ...environment, maxWeight: 150, maxRunning: 300 }),
-      long: new Pacer({ ...environment, maxWeight: 1, maxRunning: 1 }),
+      short: new Pacer({ ...pacerOptions, ...shortQueryLimits }),
+      long: new Pacer({ ...pacerOptions, ...longQueryLimits }),
     };
   }
 
-  follow(space: Space, listener: Listener): FollowedSpace {
-    const followed = this.#followed.get(space) ?? new FollowedSpace(space, this.environment.attachSources);
-    this.#followed.set(space, followed);
-    followed.listeners.add(listener);
-    return followed;
+  /** Adds a listener for the changes of a space. The first listener starts the reading of its logs. */
+  follow(space: Space, listener: SpaceListener): FollowedSpace {
+    const followedSpace =
+      this.#followedSpaces.get(space) ?? new FollowedSpace(space, this.environment.attachSources);
+    this.#followedSpaces.set(space, followedSpace);
+    followedSpace.listeners.add(listener);
+    return followedSpace;
   }
 
-  leave(followed: FollowedSpace, listener: Listener): void {
-    followed.listeners.delete(listener);
-    if (followed.listeners.size > 0) return;
-    this.#followed.delete(followed.space);
-    followed.close();
+  /** Removes a listener. The last listener of a space stops the reading of its logs. */
+  unfollow(followedSpace: FollowedSpace, listener: SpaceListener): void {
+    followedSpace.listeners.delete(listener);
+    if (followedSpace.listeners.size > 0) return;
+    this.#followedSpaces.delete(followedSpace.space);
+    followedSpace.close();
   }
 }

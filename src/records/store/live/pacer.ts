@@ -1,10 +1,11 @@
 import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import type { Clock } from '../../../base/clock.js';
 
-export interface Job {
-  /** Those of one owner wait for each other, and owners take turns. */
+/** One run of a live query. */
+interface PacedJob {
+  /** Each owner has a queue of jobs, and the queues take turns. */
   readonly owner: string;
-  /** 1 for a small result. */
+  /** The estimated cost: 1 for a small result. */
   readonly weight: number;
   /** Never rejects. */
   readonly run: () => Promise<void>;
@@ -12,71 +13,95 @@ export interface Job {
 
 interface PacerOptions {
   readonly clock: Clock;
-  /** Grows with each ordinary operation. */
-  readonly countOthers: () => number;
-  /** Of the jobs of a round. */
-  readonly maxWeight: number;
-  /** Jobs that wait for a leader outlast their round; at most so many do. */
-  readonly maxRunning: number;
+  /** Returns the number of ordinary operations (all but the runs of live queries) that have begun so far. */
+  readonly countOrdinaryOperations: () => number;
+  /** A round takes no further jobs once their total weight has reached this. */
+  readonly maxRoundWeight: number;
+  /** No round starts while this many jobs still run. A job outlasts its round when it waits for a leader, for example. */
+  readonly maxRunningJobs: number;
 }
 
-const patienceMs = 50;
-/** A longer round has waited rather than worked. */
+/** A round ends after this time even if some of its jobs still run. */
+const roundTimeoutMs = 50;
+/** The rest after a round, as a multiple of the round's duration. */
+const restFactor = 2;
+/** The rest is limited, because a very long round has spent its time waiting rather than working. */
 const maxRestMs = 2_000;
 
 /**
- * Runs refreshes in rounds, whose reads share their calls. If ordinary operations have arrived during a round, it then rests for twice
- * as long: they keep over half of the gateway and of the leader, also beside the work of following the logs.
+ * Runs live queries in rounds. The jobs of a round start together, so that their reads share calls to the nodes. If ordinary
+ * operations have arrived during a round, the pacer then rests. That leaves them over half of the time of the gateway and of the
+ * leader, even after the work of following the change logs.
  */
 export class Pacer {
   readonly #options: PacerOptions;
-  readonly #queues = new Map<string, Job[]>();
-  readonly #running = new Set<Promise<unknown>>();
-  #isActive = false;
+  readonly #queuesByOwner = new Map<string, PacedJob[]>();
+  readonly #runningJobs = new Set<Promise<unknown>>();
+  #isDraining = false;
 
   constructor(options: PacerOptions) {
     this.#options = options;
   }
 
-  add(job: Job): void {
-    const queue = this.#queues.get(job.owner) ?? [];
-    this.#queues.set(job.owner, queue);
+  add(job: PacedJob): void {
+    const queue = this.#queuesByOwner.get(job.owner) ?? [];
+    this.#queuesByOwner.set(job.owner, queue);
     queue.push(job);
-    if (!this.#isActive) void this.#work();
+    if (!this.#isDraining) void this.#drainQueues();
   }
 
-  async #work(): Promise<void> {
-    const { clock, countOthers, maxRunning } = this.#options;
-    this.#isActive = true;
-    // The other changes of the same reply come first.
+  async #drainQueues(): Promise<void> {
+    const { clock, countOrdinaryOperations, maxRunningJobs } = this.#options;
+    this.#isDraining = true;
+    // Changes arrive in batches. The rest of the batch that has caused this job is handled first.
     await setImmediate();
-    while (this.#queues.size > 0) {
-      const [startedAt, others] = [clock.now(), countOthers()];
-      await this.#round();
-      while (this.#running.size >= maxRunning) await Promise.race(this.#running);
+
+    while (this.#queuesByOwner.size > 0) {
+      const startedAt = clock.now();
+      const operationsBefore = countOrdinaryOperations();
+
+      await waitForRound(this.#startRound());
+      while (this.#runningJobs.size >= maxRunningJobs) await Promise.race(this.#runningJobs);
       await setImmediate();
-      if (countOthers() > others) await delay(Math.min(2 * (clock.now() - startedAt), maxRestMs));
+
+      if (countOrdinaryOperations() > operationsBefore) {
+        const roundMs = clock.now() - startedAt;
+        await delay(Math.min(restFactor * roundMs, maxRestMs));
+      }
     }
-    this.#isActive = false;
+    this.#isDraining = false;
   }
 
-  #round(): Promise<void> {
+  /** Starts one job of each owner in turn until the round is full, and returns the promises of these jobs. */
+  #startRound(): readonly Promise<unknown>[] {
     const runs: Promise<unknown>[] = [];
     let weight = 0;
-    // An owner that has more jobs moves to the end, where the loop finds it again.
-    for (const [owner, queue] of this.#queues) {
+    for (const [owner, queue] of this.#queuesByOwner) {
       const job = queue.shift();
-      this.#queues.delete(owner);
-      if (queue.length > 0) this.#queues.set(owner, queue);
+      // An owner that has more jobs moves to the end of the map, where this loop finds it again.
+      this.#queuesByOwner.delete(owner);
+      if (queue.length > 0) this.#queuesByOwner.set(owner, queue);
       if (job === undefined) continue;
-      const run: Promise<unknown> = job.run().then(() => this.#running.delete(run));
-      this.#running.add(run);
+
+      const run: Promise<unknown> = job.run().then(() => this.#runningJobs.delete(run));
+      this.#runningJobs.add(run);
       runs.push(run);
-      if ((weight += job.weight) >= this.#options.maxWeight) break;
+
+      weight += job.weight;
+      if (weight >= this.#options.maxRoundWeight) break;
     }
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, patienceMs);
-      void Promise.all(runs).then(() => resolve(clearTimeout(timer)));
-    });
+    return runs;
   }
+}
+
+/** Resolves when all runs have finished, or after the timeout of a round. */
+function waitForRound(runs: readonly Promise<unknown>[]): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, roundTimeoutMs);
+    const finish = (): void => {
+      clearTimeout(timer);
+      resolve();
+    };
+    void Promise.all(runs).then(finish);
+  });
 }

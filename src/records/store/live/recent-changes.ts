@@ -1,54 +1,62 @@
 import type { Space } from '../../model/space.js';
-import type { Change } from './watch.js';
+import type { WatchedChange } from './watch.js';
 
-export interface LoggedChange extends Change {
+export interface RecentChange extends WatchedChange {
   readonly space: Space;
   readonly shard: string;
+  /** The number of the entry in the shard's change log. */
   readonly number: number;
 }
 
-/** Beyond so many changes during a run, its result can count as outdated. */
-export const maxChanges = 10_000;
+/** If more changes arrive during one run of a live query, its result can count as outdated without a look at them. */
+export const maxChangesPerRun = 10_000;
 
-/** The changes that were handled while live queries run, kept once for all of them. */
+/**
+ * Records the changes of one space while any live query is running, so that each run can see what has changed since its start.
+ * Changes are addressed by an offset, which keeps growing when older changes are dropped.
+ */
 export class RecentChanges {
-  readonly #changes: LoggedChange[] = [];
-  /** The place of the first of them. */
-  #first = 0;
-  #openCount = 0;
+  readonly #changes: RecentChange[] = [];
+  /** The offset of `#changes[0]`. */
+  #firstOffset = 0;
+  #activeRuns = 0;
 
-  /** Returns the current place. `close` must be called. */
-  open(): number {
-    this.#openCount += 1;
-    return this.#first + this.#changes.length;
+  /** Returns the offset that the next change will have. Each call needs a call of `stopRecording`. */
+  startRecording(): number {
+    this.#activeRuns += 1;
+    return this.#firstOffset + this.#changes.length;
   }
 
-  close(): void {
-    this.#openCount -= 1;
-    if (this.#openCount === 0) this.#drop(this.#changes.length);
+  stopRecording(): void {
+    this.#activeRuns -= 1;
+    if (this.#activeRuns === 0) this.#dropOldest(this.#changes.length);
   }
 
-  add(change: LoggedChange): void {
-    if (this.#openCount > 0 && this.#changes.push(change) === 2 * maxChanges) this.#drop(maxChanges);
+  add(change: RecentChange): void {
+    if (this.#activeRuns === 0) return;
+    this.#changes.push(change);
+    // Dropping half of the array at once is cheaper than one change at a time.
+    if (this.#changes.length === 2 * maxChangesPerRun) this.#dropOldest(maxChangesPerRun);
   }
 
-  /** Some changes are unknown. */
-  addGap(): void {
-    this.#drop(this.#changes.length);
-    this.#first += 1;
+  /** Records that changes can have been missed: `hasAllSince` becomes false for all offsets that were handed out. */
+  markIncomplete(): void {
+    this.#dropOldest(this.#changes.length);
+    this.#firstOffset += 1;
   }
 
-  /** True if none since a place is unknown. */
-  reaches(place: number): boolean {
-    return place >= this.#first;
+  /** True if no change since an offset was dropped or missed. */
+  hasAllSince(offset: number): boolean {
+    return offset >= this.#firstOffset;
   }
 
-  /** For a place that it `reaches`. */
-  since(place: number): readonly LoggedChange[] {
-    return this.#changes.slice(place - this.#first);
+  /** Returns the changes since an offset, for which `hasAllSince` must be true. */
+  listSince(offset: number): readonly RecentChange[] {
+    return this.#changes.slice(offset - this.#firstOffset);
   }
 
-  #drop(count: number): void {
-    this.#first += this.#changes.splice(0, count).length;
+  #dropOldest(count: number): void {
+    this.#changes.splice(0, count);
+    this.#firstOffset += count;
   }
 }

@@ -12,81 +12,84 @@ import { concat } from '../lists.js';
 import { beginGroups, countBytes, type Operation } from '../operation.js';
 import type { Reader } from '../reader.js';
 import type { FollowedSpace } from './followed-space.js';
-import type { LoggedChange } from './recent-changes.js';
-import { watchesOf, type Watch } from './watch.js';
+import type { RecentChange } from './recent-changes.js';
+import { findLogGaps, isInGap, StampTracker, type LogGap, type ShardStamp } from './log-gaps.js';
+import { createWatches, type Watch } from './watch.js';
 
-/*
- * One execution of a live query. It sends all reads of the previous run at once, so a node mostly answers them without a commit in
- * between. The stamps of the replies tell. If they differ, the log shows whether one of these commits concerned a later read; if
- * none did, the result is that of the moment of the first reply.
- */
-
-/** A read, for as long as each run repeats it. */
-interface Question {
+/** A read of a live query, with the watches that tell which changes can alter its result. It is kept while each run repeats it. */
+interface WatchedRead {
   readonly read: Read;
+  /** The watch for the space of the read, followed by the watches for related spaces. */
   readonly watches: readonly [Watch, ...Watch[]];
 }
 
-/** By `keyOf`. */
-export type Questions = ReadonlyMap<string, Question>;
+/** The reads of a run, by a key that is equal for equal reads. */
+export type WatchedReads = ReadonlyMap<string, WatchedRead>;
 
-interface Answer {
-  readonly question: Question;
+/** A read that one run has sent. */
+interface SentRead {
+  readonly watchedRead: WatchedRead;
   readonly result: Promise<Results[ReadKind]>;
+  /** Counts the bytes of this read alone. They are charged to the query only if it uses the result. */
   readonly operation: Operation;
-  readonly stamps: readonly (readonly [shard: string, stamp: Stamp])[];
+  /** The stamp of each reply so far. */
+  readonly stamps: readonly ShardStamp[];
+  /** The indexes of the fields that the query has accessed in the returned rows. */
   readonly usedFields: Set<number>;
-  rows: readonly Row[];
+  /** The rows of the result if it is a page, otherwise empty. */
+  pageRows: readonly Row[];
 }
 
-export interface RunScope extends Pick<Operation, 'observer'> {
+interface RunScope extends Pick<Operation, 'observer'> {
   readonly reader: Pick<Reader, 'read'>;
   readonly spaces: readonly Space[];
-  readonly followed: readonly FollowedSpace[];
-  /** Has the logs of `followed`, in their order. */
+  /** The spaces whose change logs the query follows. */
+  readonly followedSpaces: readonly FollowedSpace[];
+  /** Reads from the leader, and asks for stamps of the logs of `followedSpaces`, in their order. */
   readonly mode: ReadMode;
   readonly deadlineAt: number;
 }
 
-/** A log is behind its leader by milliseconds. */
-const logTimeoutMs = 1_000;
-/** A read is long if it needs more replies of one shard. */
+/** A read counts as long if it needs more replies per shard. */
 const maxShortReplies = 4;
+/** How long a run waits for log entries. The gateway normally gets them within milliseconds of their commit. */
+const logTimeoutMs = 1_000;
 
-function keyOf(read: Read): string {
-  if (read.kind === 'row')
-    return `${read.space.name} ${keyOfId(read.space, read.id)} ${JSON.stringify(read.rule)}`;
-  return textOf(read.kind === 'page' ? pageRequestOf(read) : countRequestOf(read));
-}
-
-export class Run {
-  /** Of the reads that the execution has used. */
+/**
+ * One execution of a live query, for which this object is the reader. It sends all reads of the previous run at once, so a node
+ * mostly answers them without a commit in between. Each reply has a stamp, which says where the change logs ended at that time. If
+ * the stamps differ, the logs show whether a commit in between has affected a later read. If none has, the result is a snapshot of
+ * the moment of the first reply.
+ */
+export class LiveRun {
+  /** The errors of the reads that the execution has used. */
   readonly errors: unknown[] = [];
-  /** Known after `finish`. */
+  /** True if a read has needed many replies. Set by `finish`. */
   isLong = false;
   readonly #scope: RunScope;
-  readonly #previous: Questions;
+  readonly #previousReads: WatchedReads;
   readonly #groupBudget = new GroupBudget();
-  readonly #sent = new Map<string, Answer>();
-  readonly #used = new Map<string, Answer>();
-  /** The first stamp, while all say that the logs have stayed there. Undefined before it, and null afterwards. */
-  #only: readonly [shard: string, stamp: Stamp] | null | undefined;
-  /** Where it began among the recent changes of each followed space. */
-  readonly #places: readonly number[];
+  /** The reads of the previous run, sent again in advance. */
+  readonly #prefetchedReads = new Map<string, SentRead>();
+  /** The reads that the execution has asked for. */
+  readonly #usedReads = new Map<string, SentRead>();
+  readonly #stampTracker = new StampTracker();
+  /** For each followed space, the offset in its recent changes at which this run began. */
+  readonly #startOffsets: readonly number[];
 
-  /** `close` must be called. */
-  constructor(scope: RunScope, previous: Questions) {
+  /** Starts to record changes, and sends the previous reads. `close` must be called. */
+  constructor(scope: RunScope, previousReads: WatchedReads) {
     this.#scope = scope;
-    this.#previous = previous;
-    this.#places = scope.followed.map(({ recent }) => recent.open());
-    for (const [key, question] of previous) this.#sent.set(key, this.#send(question));
+    this.#previousReads = previousReads;
+    this.#startOffsets = scope.followedSpaces.map(({ recentChanges }) => recentChanges.startRecording());
+    for (const [key, watchedRead] of previousReads) this.#prefetchedReads.set(key, this.#send(watchedRead));
   }
 
   close(): void {
-    for (const { recent } of this.#scope.followed) recent.close();
+    for (const { recentChanges } of this.#scope.followedSpaces) recentChanges.stopRecording();
   }
 
-  /** Like `Reader.read`, but always from the leader. */
+  /** Reads like `Reader.read`, but always from the leader, and records that the query depends on the read. */
   read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]>;
   async read(read: Read, operation: Operation): Promise<Results[ReadKind]> {
     if (read.mode.target.kind === 'node' || read.mode.assurance === 'linearizable')
@@ -95,17 +98,17 @@ export class Run {
         'must have neither node nor LINEARIZABLE in a live query, which follows the leader',
       );
     if (read.kind === 'groups') beginGroups(operation);
-    const key = keyOf(read);
-    const known = this.#used.get(key);
-    if (known !== undefined) return known.result;
-    const answer =
-      this.#sent.get(key) ??
-      this.#send({ read: { ...read, mode: this.#scope.mode }, watches: watchesOf(read, this.#scope.spaces) });
-    this.#used.set(key, answer);
+
+    const key = buildReadKey(read);
+    const equalRead = this.#usedReads.get(key);
+    if (equalRead !== undefined) return equalRead.result;
+
+    const sentRead = this.#prefetchedReads.get(key) ?? this.#send(this.#createWatchedRead(read));
+    this.#usedReads.set(key, sentRead);
     try {
-      const result = await answer.result;
-      const tooMuch = countBytes(operation, answer.operation.bytes ?? 0);
-      if (tooMuch !== null) throw tooMuch;
+      const result = await sentRead.result;
+      const limitError = countBytes(operation, sentRead.operation.bytes ?? 0);
+      if (limitError !== null) throw limitError;
       return result;
     } catch (error) {
       this.errors.push(error);
@@ -113,122 +116,135 @@ export class Run {
     }
   }
 
-  /** After the execution: what it has read, which can be the previous object. The watches then describe these results. */
-  finish(): Questions {
-    let isSame = this.#used.size === this.#previous.size;
-    for (const [key, { question, rows, usedFields, stamps }] of this.#used) {
-      question.watches[0].narrow(rows, usedFields);
-      isSame &&= this.#sent.has(key);
-      this.isLong ||=
-        stamps.length > maxShortReplies && stamps.length > maxShortReplies * new Map(stamps).size;
+  /**
+   * Narrows the watches to the results of the finished execution, and returns the reads that it has used. If the previous run used
+   * the same reads, returns the same map object.
+   */
+  finish(): WatchedReads {
+    let hasSameReads = this.#usedReads.size === this.#previousReads.size;
+    for (const [key, { watchedRead, pageRows, usedFields, stamps }] of this.#usedReads) {
+      watchedRead.watches[0].narrowToResult(pageRows, usedFields);
+      if (!this.#prefetchedReads.has(key)) hasSameReads = false;
+      this.isLong ||= hasManyReplies(stamps);
     }
-    return isSame
-      ? this.#previous
-      : new Map(Array.from(this.#used, ([key, { question }]) => [key, question]));
+
+    if (hasSameReads) return this.#previousReads;
+    return new Map(Array.from(this.#usedReads, ([key, { watchedRead }]) => [key, watchedRead]));
   }
 
-  /** True if a change since its beginning concerns one of these, or is unknown. */
-  hasMissed(watches: readonly Watch[]): boolean {
-    return (
-      !this.#knowsAll() ||
-      (watches.length > 0 && this.#changes().some((change) => isAffected(watches, change)))
-    );
+  /** True if a change since the start of this run affects one of the watches, or if some of these changes are unknown. */
+  hasMissedChange(watches: readonly Watch[]): boolean {
+    if (!this.#knowsAllChanges()) return true;
+    if (watches.length === 0) return false;
+    return this.#listChangesSinceStart().some((change) => affectsAny(change, watches));
   }
 
-  #knowsAll(): boolean {
-    return this.#scope.followed.every(({ recent }, at) => recent.reaches(this.#places[at] ?? 0));
-  }
-
-  /** Those that were handled since its beginning. */
-  #changes(): readonly LoggedChange[] {
-    return concat(this.#scope.followed.map(({ recent }, at) => recent.since(this.#places[at] ?? 0)));
-  }
-
-  /** Resolves to true if each shard had all results at one moment. */
+  /** Resolves to true if each shard had all of its results at one moment. False if that cannot be shown. */
   async isSnapshot(): Promise<boolean> {
-    if (this.#only !== null) return true;
-    const gaps = this.#gaps();
+    if (this.#stampTracker.areAllEqual) return true;
+
+    // A gap is the part of a log that was written between the first reply of the run and the last reply to one read.
+    const reads = Array.from(this.#usedReads.values(), ({ watchedRead, stamps }) => ({
+      watches: watchedRead.watches,
+      stamps,
+    }));
+    const gaps = findLogGaps(reads, this.#scope.followedSpaces);
+    if (gaps.length === 0) return true;
     if (gaps.some(({ from }) => from === unknownEnd)) return false;
-    const open = gaps.filter(({ log, shard, to }) => !log.hasReached(shard, to));
-    if (open.length > 0) {
+
+    const unreadGaps = gaps.filter(({ followedSpace, shard, to }) => !followedSpace.hasReached(shard, to));
+    if (unreadGaps.length > 0) {
       const done = new AbortController();
       const signal = timeoutSignal(logTimeoutMs, done.signal);
       try {
-        for (const { log, shard, to } of open) await log.reach(shard, to, signal);
+        for (const { followedSpace, shard, to } of unreadGaps)
+          await followedSpace.waitForEntry(shard, to, signal);
       } catch {
         return false;
       } finally {
         done.abort();
       }
     }
-    if (gaps.length === 0 || !this.#knowsAll()) return gaps.length === 0;
-    const changes = this.#changes();
-    return gaps.every(({ answer, log, shard, from, to }) =>
-      changes.every(
-        (change) =>
-          change.space !== log.space ||
-          change.shard !== shard ||
-          change.number <= from ||
-          change.number > to ||
-          !isAffected(answer.question.watches, change),
-      ),
+
+    if (!this.#knowsAllChanges()) return false;
+    const changes = this.#listChangesSinceStart();
+    const hasAffectingChange = (gap: LogGap) =>
+      changes.some((change) => isInGap(change, gap) && affectsAny(change, gap.watches));
+    return !gaps.some(hasAffectingChange);
+  }
+
+  #knowsAllChanges(): boolean {
+    return this.#scope.followedSpaces.every(({ recentChanges }, index) =>
+      recentChanges.hasAllSince(this.#startOffsets[index] ?? 0),
     );
   }
 
-  /** For each answer, the parts of its logs that were written after the first reply of their shard. */
-  #gaps() {
-    const answers = [...this.#used.values()];
-    const stamps = answers.flatMap((answer) => answer.stamps);
-    const starts = boundsOf(stamps, 'first');
-    return answers.flatMap((answer) =>
-      [...boundsOf(answer.stamps, 'last')].flatMap(([shard, last]) =>
-        this.#scope.followed.flatMap((log, at) => {
-          const [from = 0, to = 0] = [starts.get(shard)?.[at], last[at]];
-          const hasMoved = from === unknownEnd ? log.hasReached(shard, 0) : to > from;
-          const isRead = hasMoved && answer.question.watches.some(({ space }) => space === log.space);
-          return isRead ? { answer, log, shard, from, to } : [];
-        }),
-      ),
+  #listChangesSinceStart(): readonly RecentChange[] {
+    const changesBySpace = this.#scope.followedSpaces.map(({ recentChanges }, index) =>
+      recentChanges.listSince(this.#startOffsets[index] ?? 0),
     );
+    return concat(changesBySpace);
   }
 
-  #send(question: Question): Answer {
-    const { read } = question;
+  #createWatchedRead(read: Read): WatchedRead {
+    const { mode, spaces } = this.#scope;
+    return { read: { ...read, mode }, watches: createWatches(read, spaces) };
+  }
+
+  #send(watchedRead: WatchedRead): SentRead {
     const { reader, deadlineAt, mode, observer } = this.#scope;
-    const stamps: Answer['stamps'][number][] = [];
-    const usedFields = new Set<number>();
+    const stamps: ShardStamp[] = [];
     const onStamp = (shard: string, stamp: Stamp): void => {
-      stamps.push([shard, stamp]);
-      if (this.#only === undefined) this.#only = [shard, stamp];
-      if (this.#only?.[0] !== shard || !isAt(stamp, this.#only[1].first)) this.#only = null;
+      const shardStamp = { shard, stamp };
+      stamps.push(shardStamp);
+      this.#stampTracker.add(shardStamp);
     };
     const operation: Operation = { deadlineAt, onStamp, observer, groupBudget: this.#groupBudget };
-    const observe = (row: Row) => Row.observed(read.space, row, usedFields);
+
+    // A read of the previous run has an outdated mode if the query follows more spaces now.
+    const read = watchedRead.read.mode === mode ? watchedRead.read : { ...watchedRead.read, mode };
     const result = reader
-      .read(read.mode === mode ? read : { ...read, mode }, operation)
-      .then((found): Results[ReadKind] => {
-        if (found instanceof Row) return observe(found);
-        if (found === null || typeof found === 'number' || !('rows' in found)) return found;
-        answer.rows = found.rows;
-        return { rows: found.rows.map(observe), answeredBy: found.answeredBy, position: found.position };
-      });
-    // The execution may not need it.
+      .read(read, operation)
+      .then((untrackedResult) => trackRows(untrackedResult, sentRead));
+    // Avoids an unhandled rejection if the execution never asks for a prefetched read.
     result.catch(() => {});
-    const answer: Answer = { question, result, operation, stamps, usedFields, rows: [] };
-    return answer;
+
+    const sentRead: SentRead = {
+      watchedRead,
+      result,
+      operation,
+      stamps,
+      usedFields: new Set(),
+      pageRows: [],
+    };
+    return sentRead;
   }
 }
 
-const isAt = ({ first, last }: Stamp, ends: readonly number[]): boolean =>
-  ends.every((end, at) => end !== unknownEnd && first[at] === end && last[at] === end);
+/** Returns the result with rows that record each accessed field in `sentRead`. Also stores the rows of a page there. */
+function trackRows(result: Results[ReadKind], sentRead: SentRead): Results[ReadKind] {
+  const { space } = sentRead.watchedRead.read;
+  const trackFields = (row: Row) => Row.observed(space, row, sentRead.usedFields);
+  if (result instanceof Row) return trackFields(result);
 
-const isAffected = (watches: readonly Watch[], change: LoggedChange): boolean =>
-  watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));
-
-/** By shard: the earliest `first`, or the latest `last`. Replies need not arrive in the order in which they were read. */
-function boundsOf(stamps: Answer['stamps'], end: keyof Stamp): ReadonlyMap<string, readonly number[]> {
-  const [bounds, outerOf] = [new Map<string, readonly number[]>(), end === 'first' ? Math.min : Math.max];
-  for (const [shard, { [end]: numbers }] of stamps)
-    bounds.set(shard, bounds.get(shard)?.map((bound, at) => outerOf(bound, numbers[at] ?? bound)) ?? numbers);
-  return bounds;
+  const isPage = result !== null && typeof result !== 'number' && 'rows' in result;
+  if (!isPage) return result;
+  sentRead.pageRows = result.rows;
+  return { rows: result.rows.map(trackFields), answeredBy: result.answeredBy, position: result.position };
 }
+
+function buildReadKey(read: Read): string {
+  if (read.kind === 'row')
+    return `${read.space.name} ${keyOfId(read.space, read.id)} ${JSON.stringify(read.rule)}`;
+  const request = read.kind === 'page' ? pageRequestOf(read) : countRequestOf(read);
+  return textOf(request);
+}
+
+function hasManyReplies(stamps: readonly ShardStamp[]): boolean {
+  if (stamps.length <= maxShortReplies) return false;
+  const shards = new Set(stamps.map(({ shard }) => shard));
+  return stamps.length > maxShortReplies * shards.size;
+}
+
+const affectsAny = (change: RecentChange, watches: readonly Watch[]): boolean =>
+  watches.some((watch) => watch.space === change.space && watch.isAffectedBy(change));

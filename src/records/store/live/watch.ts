@@ -15,138 +15,191 @@ import {
 } from '../../query/filter.js';
 import { fieldsOfGrouping } from '../../query/grouping.js';
 import type { Read } from '../../query/read.js';
-import { fieldsIn } from '../changes/rewind.js';
-import { lenientMatcherOf } from '../changes/row-matcher.js';
+import { listDecidingFields } from '../changes/rewind.js';
+import { createLenientMatcher } from '../changes/row-matcher.js';
+import { listRowVersions } from '../changes/row-versions.js';
 import { MergeOrder } from '../sharded/merge-order.js';
 
-/* Which changes can alter the result of a read. In doubt, they can. */
-
-export interface Change {
-  /** Before and after, if it exists. */
+/** The change of one row. */
+export interface WatchedChange {
+  /** The row before and after an update, or the one row that was added or removed. */
   readonly rows: readonly Row[];
-  /** The indexes of the fields that differ. Null if the row was added or removed. */
-  readonly fields: readonly number[] | null;
+  /** The indexes of the fields that an update has changed. Null if the row was added or removed. */
+  readonly changedFields: readonly number[] | null;
 }
 
-export function changeIn(space: Space, { previous, row }: Entry): Change {
-  if (previous === null || row === null) return { rows: [previous ?? row ?? []].flat(), fields: null };
+export function toWatchedChange(space: Space, entry: Entry): WatchedChange {
+  const { previous, row } = entry;
+  if (previous === null || row === null) return { rows: listRowVersions(entry), changedFields: null };
+
   const differs = (field: SpaceField) => !isDeepStrictEqual(Row.raw(previous, field), Row.raw(row, field));
-  return { rows: [previous, row], fields: space.fields.filter(differs).map(indexOf) };
+  return { rows: [previous, row], changedFields: space.fields.filter(differs).map(getFieldIndex) };
 }
 
-const indexOf = ({ index }: SpaceField): number => index;
+const getFieldIndex = ({ index }: SpaceField): number => index;
 
-/** The values of one field between which the rows of a page are, in either direction. */
+/** A range of the values of one field. Either of the two ends can be the lower one. */
 export interface Span {
   readonly field: SpaceField;
   readonly ends: readonly [unknown, unknown];
 }
 
-/** The declaration of an existing space need not mention that its primary index is a hash, or that an index has a collation. */
-const hasKnownOrder = ({ space, order }: Read<'page'>): boolean =>
-  !space.isExisting || (!order.field.isKey && order.parts.every(({ type }) => type !== 'string'));
+/** True if the gateway can reproduce the order in which a node returns the rows of a page. */
+function hasKnownOrder({ space, order }: Read<'page'>): boolean {
+  if (!space.isExisting) return true;
+  // Another application has created the space. Its primary index can be a hash, and an index of strings can have an undeclared collation.
+  return !order.field.isKey && order.parts.every(({ type }) => type !== 'string');
+}
 
-/** The rows of one space that a read depends on. */
+interface WatchOptions {
+  readonly filter: RowFilter;
+  /** The fields by which the read filters, orders or aggregates. */
+  readonly decidingFields: readonly SpaceField[];
+  /** Null for a related space, whose rows a filter tests but the read does not return. */
+  readonly read: Read | null;
+}
+
+/**
+ * Describes the rows of one space that a read of a live query depends on, and tells whether a change can alter the result of the
+ * read. In doubt, the answer is yes, which only costs a needless run of the query.
+ */
 export class Watch {
   readonly space: Space;
-  /** All of them match it. It has no relations. */
+  /** Matches at least all rows that the read depends on. It has no relations (conditions on the rows of other spaces). */
   readonly filter: RowFilter;
-  /** Changes of other fields never matter. Null if that depends on the result. */
+  /** The indexes of the only fields whose updates can matter. Null if these fields vary with the result. */
   readonly onlyFields: readonly number[] | null;
-  /** The fields that decide which rows the result has. */
-  readonly #deciding: readonly number[];
+  /** The indexes of the fields by which the read filters, orders or aggregates. */
+  readonly #decidingFields: readonly number[];
+  /** The indexes of the fields that the query has accessed in the latest result. */
+  #usedFields: readonly number[] = [];
+  /** Null unless the read is a page in a known order. */
   readonly #page: Read<'page'> | null;
+  /** Compares the sort keys of `#page`. Null if that is null. */
   readonly #order: MergeOrder | null;
+  /** The sort key at which the latest page ends. Null if any later row would still be on the page. */
+  #endKey: readonly unknown[] | null = null;
+  /** The compiled `filter`. Null until its first use. */
   #matches: ((row: Row) => boolean) | null = null;
-  #used: readonly number[] = [];
-  /** The key at which the result ends. */
-  #last: readonly unknown[] | null = null;
 
-  /** `read` is null for a space that a filter only tests. */
-  constructor(space: Space, filter: RowFilter, deciding: readonly SpaceField[], read: Read | null) {
+  constructor(space: Space, { filter, decidingFields, read }: WatchOptions) {
     this.space = space;
-    this.filter = withoutRelations(filter, true);
-    this.#deciding = deciding.map(indexOf);
-    this.onlyFields = read === null ? this.#deciding : null;
+    this.filter = removeRelations(filter, { assumeMatch: true });
+    this.#decidingFields = decidingFields.map(getFieldIndex);
+    this.onlyFields = read === null ? this.#decidingFields : null;
     this.#page = read?.kind === 'page' && hasKnownOrder(read) ? read : null;
-    this.#order = this.#page && new MergeOrder(this.#page);
+    this.#order = this.#page === null ? null : new MergeOrder(this.#page);
   }
 
-  /** For each new result: its rows, and the fields of them that the query has used. */
-  narrow(rows: readonly Row[], used: ReadonlySet<number>): void {
-    const [page, order] = [this.#page, this.#order];
-    if (used.size !== this.#used.length || this.#used.some((field) => !used.has(field)))
-      this.#used = [...used];
-    if (page === null || order === null) return;
-    const last = rows[page.limit - 1];
-    this.#last = last === undefined ? page.before && order.parseKey(page.before) : order.keyOf(last);
+  /** Records where a new result ends and which of its fields the query has used, so that other changes can be ignored. */
+  narrowToResult(rows: readonly Row[], usedFields: ReadonlySet<number>): void {
+    const hasSameFields =
+      usedFields.size === this.#usedFields.length && this.#usedFields.every((field) => usedFields.has(field));
+    if (!hasSameFields) this.#usedFields = [...usedFields];
+    this.#endKey = this.#findEndKey(rows);
   }
 
+  /** True if the read is a page that starts after a cursor. */
   get hasCursor(): boolean {
     return this.#page?.after != null;
   }
 
+  /** The values of the first sort field from the cursor of the page to its end. Null unless both are known. */
   get span(): Span | null {
-    const [page, order, last] = [this.#page, this.#order, this.#last];
-    if (page?.after == null || order === null || last === null) return null;
-    const first = order.parseKey(page.after);
-    // NaN, or a value of another type, says nothing about the values behind it.
-    return order.isKnownBefore(first, last) ? { field: page.order.field, ends: [first[0], last[0]] } : null;
+    const page = this.#page;
+    const order = this.#order;
+    const endKey = this.#endKey;
+    if (page?.after == null || order === null || endKey === null) return null;
+
+    const startKey = order.parseKey(page.after);
+    // A key with NaN, or with a value of another type, says nothing about the values that follow it.
+    if (!order.isKnownBefore(startKey, endKey)) return null;
+    return { field: page.order.field, ends: [startKey[0], endKey[0]] };
   }
 
-  isAffectedBy({ rows, fields }: Change): boolean {
-    const matters =
-      fields?.some((field) => this.#deciding.includes(field) || this.#used.includes(field)) ?? true;
-    if (!matters) return false;
-    const matches = (this.#matches ??= lenientMatcherOf(this.space, this.filter));
-    return rows.some((row) => matches(row) && !this.#isOutside(row));
+  isAffectedBy({ rows, changedFields }: WatchedChange): boolean {
+    const isIrrelevantUpdate =
+      changedFields !== null && !changedFields.some((field) => this.#dependsOnField(field));
+    if (isIrrelevantUpdate) return false;
+
+    this.#matches ??= createLenientMatcher(this.space, this.filter);
+    const matches = this.#matches;
+    return rows.some((row) => matches(row) && !this.#isOutsidePage(row));
   }
 
-  #isOutside(row: Row): boolean {
-    const [order, after, last] = [this.#order, this.#page?.after, this.#last];
+  #dependsOnField(index: number): boolean {
+    return this.#decidingFields.includes(index) || this.#usedFields.includes(index);
+  }
+
+  /** A full page ends at its last row. Any other page ends at its `before` cursor, if it has one. */
+  #findEndKey(rows: readonly Row[]): readonly unknown[] | null {
+    if (this.#page === null || this.#order === null) return null;
+    const { limit, before } = this.#page;
+    const lastRow = rows[limit - 1];
+    if (lastRow !== undefined) return this.#order.keyOf(lastRow);
+    return before && this.#order.parseKey(before);
+  }
+
+  /** True if the row is known to sort after the end of the page, or before its start. */
+  #isOutsidePage(row: Row): boolean {
+    const order = this.#order;
     if (order === null) return false;
+
     const key = order.keyOf(row);
-    return (
-      (last !== null && order.isKnownBefore(last, key)) ||
-      (after != null && order.isKnownBefore(key, order.parseKey(after)))
-    );
+    if (this.#endKey !== null && order.isKnownBefore(this.#endKey, key)) return true;
+
+    const startCursor = this.#page?.after;
+    return startCursor != null && order.isKnownBefore(key, order.parseKey(startCursor));
   }
 }
 
-/** That of the space of the read, then one for each relation in its filter and its rule. */
-export function watchesOf(read: Read, spaces: readonly Space[]): readonly [Watch, ...Watch[]] {
+/** Creates the watch for the space of a read, followed by one watch for each relation in its filter and its row-level rule. */
+export function createWatches(read: Read, spaces: readonly Space[]): readonly [Watch, ...Watch[]] {
   const { space, rule = everyRow } = read;
-  const filter = allOf([read.kind === 'row' ? withId(space, read.id) : read.filter, rule]);
-  const page = read.kind === 'page' ? read : null;
-  const others = read.kind === 'groups' ? fieldsOfGrouping(read.grouping) : (page?.order.parts ?? []);
-  const own = new Watch(space, filter, [...fieldsIn(space, filter, spaces), ...others], read);
-  return [own, ...relatedWatchesOf(space, filter, spaces)];
+  const requestedRows = read.kind === 'row' ? withId(space, read.id) : read.filter;
+  const filter = allOf([requestedRows, rule]);
+  const decidingFields = [...listDecidingFields(space, filter, spaces), ...listOrderOrGroupFields(read)];
+  return [new Watch(space, { filter, decidingFields, read }), ...createRelatedWatches(space, filter, spaces)];
 }
 
-function relatedWatchesOf(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly Watch[] {
+function listOrderOrGroupFields(read: Read): readonly SpaceField[] {
+  if (read.kind === 'groups') return fieldsOfGrouping(read.grouping);
+  if (read.kind === 'page') return read.order.parts;
+  return [];
+}
+
+function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly Watch[] {
   return relationsIn(filter).flatMap((related) => {
-    const other = findSpace(related.space, spaces);
-    const [ownEnd, otherEnd] = endsOf(space, related, other);
-    // Only the rows that refer to a matching one count. Texts can be compared differently at the two ends.
-    const wanted =
-      ownEnd.type === otherEnd.type && ownEnd.type !== 'string' ? filter[ownEnd.name] : undefined;
-    const joined: RowFilter = wanted === undefined ? everyRow : { [otherEnd.name]: wanted };
-    const inner = allOf([related.filter, related.access ?? everyRow, joined]);
-    const deciding = [otherEnd, ...fieldsIn(other, inner, spaces)];
-    return [new Watch(other, inner, deciding, null), ...relatedWatchesOf(other, inner, spaces)];
+    const relatedSpace = findSpace(related.space, spaces);
+    const [ownField, relatedField] = endsOf(space, related, relatedSpace);
+
+    // The two fields are equal in joined rows, so the conditions on one also hold for the other. Strings are excepted, because the
+    // two fields can have different collations.
+    const comparesAlike = ownField.type === relatedField.type && ownField.type !== 'string';
+    const joinConditions = comparesAlike ? filter[ownField.name] : undefined;
+    const joinFilter: RowFilter =
+      joinConditions === undefined ? everyRow : { [relatedField.name]: joinConditions };
+
+    const relatedFilter = allOf([related.filter, related.access ?? everyRow, joinFilter]);
+    const decidingFields = [relatedField, ...listDecidingFields(relatedSpace, relatedFilter, spaces)];
+    const watch = new Watch(relatedSpace, { filter: relatedFilter, decidingFields, read: null });
+    return [watch, ...createRelatedWatches(relatedSpace, relatedFilter, spaces)];
   });
 }
 
-/** The filter if all of its relations hold, or if none does. Below a `not` it is the other way around. */
-function withoutRelations(filter: RowFilter, hold: boolean): RowFilter {
+/**
+ * Replaces each relation of a filter with the constant `assumeMatch`, and with its opposite below a `not`. With true, the result
+ * matches every row that the filter could match.
+ */
+function removeRelations(filter: RowFilter, { assumeMatch }: { assumeMatch: boolean }): RowFilter {
   if (relationsIn(filter).length === 0) return filter;
-  const { $and = [], $or, $not, $related, ...plain } = filter;
-  const inner = (part: RowFilter) => withoutRelations(part, hold);
+  const { $and = [], $or, $not, $related, ...fieldConditions } = filter;
+  const convert = (subfilter: RowFilter) => removeRelations(subfilter, { assumeMatch });
   return allOf([
-    plain,
-    ...$and.map(inner),
-    $or ? anyOf($or.map(inner)) : everyRow,
-    $not ? notOf(withoutRelations($not, !hold)) : everyRow,
-    $related && !hold ? noRow : everyRow,
+    fieldConditions,
+    ...$and.map(convert),
+    $or ? anyOf($or.map(convert)) : everyRow,
+    $not ? notOf(removeRelations($not, { assumeMatch: !assumeMatch })) : everyRow,
+    $related && !assumeMatch ? noRow : everyRow,
   ]);
 }
