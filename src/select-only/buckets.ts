@@ -1,4 +1,3 @@
-/* vshard's buckets, as the space `_bucket` of a node lists them. Functions reject like the session. */
 import { luaTextOf } from '../records/store/sharded/bucket-of.js';
 import { BucketSet } from '../shards/bucket-set.js';
 import { bucketOfText } from '../shards/hash.js';
@@ -8,75 +7,97 @@ import type { BucketStatus } from '../tarantool/node-status.js';
 import { parseTuples } from '../tarantool/plain-requests.js';
 import type { Session } from './session.js';
 
+/*
+ * Tarantool's sharding module, vshard, hashes the sharding key of each row to a bucket, and moves whole buckets between shards.
+ * Each node lists its buckets and their statuses in the space `_bucket`.
+ */
+
 export const bucketSpace = '_bucket';
 
 export interface StoredBuckets {
-  /** Also those that are arriving, or have left. */
+  /** Every listed bucket, including those that are arriving or have left. */
   readonly all: BucketSet;
+  /** The buckets for which the node serves reads. */
   readonly readable: BucketSet;
-  /** Those of which the node has every row: it has not begun to remove them. */
+  /** The buckets of which the node still has every row: the readable buckets, and sent buckets that it has not begun to remove. */
   readonly intact: BucketSet;
   readonly counts: Pick<BucketStatus, 'active' | 'sending' | 'receiving' | 'garbage'>;
 }
 
-const [active, sending] = [
-  ['active', 'pinned'],
-  ['readonly', 'sending'],
-];
+const activeStatuses = ['active', 'pinned'];
+const sendingStatuses = ['readonly', 'sending'];
+const readableStatuses = [...activeStatuses, ...sendingStatuses];
+const intactStatuses = [...readableStatuses, 'sent'];
+
+const noLimit = 2 ** 31;
 
 /** Reads the buckets of one node. They rarely change, so an equal reply is not parsed again. */
 export class BucketReader {
-  #last: { readonly body: Buffer; readonly buckets: StoredBuckets } | null = null;
+  #lastReply: { readonly body: Buffer; readonly buckets: StoredBuckets } | null = null;
 
-  /** `space` is the id of `_bucket`. */
-  async read(space: number, session: Session): Promise<StoredBuckets> {
-    // One request is a snapshot. The connection limits the size of its reply.
-    const body = await session.selectBody({ space, index: 0, iterator: 'ALL', key: [], limit: 2 ** 31 });
-    if (this.#last === null || !this.#last.body.equals(body))
-      this.#last = { body: Buffer.from(body), buckets: parseBuckets(parseTuples(body)) };
-    return this.#last.buckets;
+  async read(bucketSpaceId: number, session: Session): Promise<StoredBuckets> {
+    // A single request sees all buckets at one moment. The connection limits the size of the reply.
+    const body = await session.selectBody({
+      space: bucketSpaceId,
+      index: 0,
+      iterator: 'ALL',
+      key: [],
+      limit: noLimit,
+    });
+    if (this.#lastReply === null || !this.#lastReply.body.equals(body))
+      this.#lastReply = { body: Buffer.from(body), buckets: parseBuckets(parseTuples(body)) };
+    return this.#lastReply.buckets;
   }
 }
 
 function parseBuckets(tuples: readonly Tuple[]): StoredBuckets {
-  const rows = tuples.map(([id, status]) => ({ id: Number(decodeValue(id)), status: decodeValue(status) }));
-  const idsOf = (...statuses: readonly unknown[]): number[] =>
-    rows.filter(({ status }) => statuses.includes(status)).map(({ id }) => id);
+  const buckets = tuples.map(([id, status]) => ({
+    id: Number(decodeValue(id)),
+    status: decodeValue(status),
+  }));
+  const findIds = (statuses: readonly unknown[]): number[] =>
+    buckets.filter(({ status }) => statuses.includes(status)).map(({ id }) => id);
+
   return {
-    all: BucketSet.of(rows.map(({ id }) => id)),
-    readable: BucketSet.of(idsOf(...active, ...sending)),
-    intact: BucketSet.of(idsOf(...active, ...sending, 'sent')),
+    all: BucketSet.of(buckets.map(({ id }) => id)),
+    readable: BucketSet.of(findIds(readableStatuses)),
+    intact: BucketSet.of(findIds(intactStatuses)),
     counts: {
-      active: idsOf(...active).length,
-      sending: idsOf(...sending).length,
-      receiving: idsOf('receiving').length,
-      garbage: idsOf('sent', 'garbage').length,
+      active: findIds(activeStatuses).length,
+      sending: findIds(sendingStatuses).length,
+      receiving: findIds(['receiving']).length,
+      garbage: findIds(['sent', 'garbage']).length,
     },
   };
 }
 
-/** `key` and `bucketField` are positions in a tuple. */
+/** How the rows of a space are assigned to buckets. */
 export interface Placement {
+  /** The positions of the fields of the sharding key in a tuple. */
   readonly key: readonly number[];
+  /** The position of the bucket id in a tuple. */
   readonly bucketField: number;
   readonly bucketCount: number;
 }
 
-export const bucketIn = (tuple: Tuple, field: number): number => Number(decodeValue(tuple[field]));
+export const bucketIn = (tuple: Tuple, bucketField: number): number =>
+  Number(decodeValue(tuple[bucketField]));
 
-/** True if the row is in the bucket that vshard's `bucket_id_strcrc32` makes of its key. */
+/** True if the row is in the bucket that vshard's `bucket_id_strcrc32` computes from its sharding key. */
 export function isPlacedBy({ key, bucketField, bucketCount }: Placement, tuple: Tuple): boolean {
-  const texts = key.flatMap((field) => hashedTextOf(tuple[field]) ?? []);
-  return (
-    texts.length === key.length && bucketOfText(texts.join(''), bucketCount) === bucketIn(tuple, bucketField)
-  );
+  const hashInputs = key.map((position) => toHashInput(tuple[position]));
+  if (hashInputs.includes(null)) return false;
+
+  const expectedBucket = bucketOfText(hashInputs.join(''), bucketCount);
+  return expectedBucket === bucketIn(tuple, bucketField);
 }
 
-/** Null if a sharding key cannot have the value. */
-function hashedTextOf(field: Buffer | undefined): string | null {
+/** Returns the string that vshard hashes for an encoded field. Null if a sharding key cannot have the value. */
+function toHashInput(field: Buffer | undefined): string | null {
   const value = decodeValue(field);
   if (typeof value === 'string' || Buffer.isBuffer(value)) return String(value);
   if (value instanceof Extension) return value.text;
   if (typeof value === 'bigint') return luaTextOf(String(value), { type: 'integer' });
-  return typeof value === 'number' ? luaTextOf(value, { type: 'number' }) : null;
+  if (typeof value === 'number') return luaTextOf(value, { type: 'number' });
+  return null;
 }

@@ -1,15 +1,19 @@
-/* Spaces as Tarantool describes them in `_vspace` and `_vindex`, which list those that the user has any privilege on. */
 import { decodeValue, encodeValue, type Tuple, type Value } from '../tarantool/msgpack.js';
-import { isComparable, type Part } from './order.js';
-import { PrivilegeMissing, type Session } from './session.js';
+import { hasKnownCollation, type IndexPart } from './order.js';
+import { PrivilegeMissingError, type Session } from './session.js';
+
+/* Reads the definitions of spaces (tables) from Tarantool's system views `_vspace` and `_vindex`. They list the spaces on which the user has any privilege. */
 
 export interface StoredIndex {
   readonly id: number;
   readonly name: string;
-  /** `other`: bitsets, R-trees, and indexes with a function, a path, a descending part, a local collation, or without nulls. */
+  /**
+   * `other` is an index that the gateway cannot use: a bitset, an R-tree, or an index with a function, a JSON path, a descending
+   * part, a locale's collation, or without nulls.
+   */
   readonly kind: 'tree' | 'hash' | 'other';
   readonly isUnique: boolean;
-  readonly parts: readonly Part[];
+  readonly parts: readonly IndexPart[];
 }
 
 export interface StoredField {
@@ -19,10 +23,10 @@ export interface StoredField {
 }
 
 export interface ForeignKey {
-  /** The id of the space that it refers to. */
+  /** The id of the referenced space. */
   readonly space: number;
-  /** Each own field with the one that it refers to, by name or position. */
-  readonly pairs: readonly (readonly [Value, Value])[];
+  /** The fields of the key, each given by its name or its position. */
+  readonly pairs: readonly (readonly [referencingField: Value, referencedField: Value])[];
 }
 
 export interface StoredSpace {
@@ -32,143 +36,161 @@ export interface StoredSpace {
   readonly isSync: boolean;
   /** False for temporary and local spaces: each node has its own rows. */
   readonly isReplicated: boolean;
+  /** False if the user lacks the privilege to read the rows. */
   readonly isReadable: boolean;
   readonly format: readonly StoredField[];
-  /** The first is the primary one. */
+  /** The indexes, beginning with the primary index. */
   readonly indexes: readonly StoredIndex[];
   readonly foreignKeys: readonly ForeignKey[];
 }
 
-const [spacesView, indexesView] = [281, 289];
-const firstUserSpace = 512;
-/** A declaration cannot have more. */
+// The fixed ids of `_vspace`, `_vindex` and their indexes.
+const spacesById = { space: 281, index: 0 };
+const spacesByName = { space: 281, index: 2 };
+const indexesBySpaceId = { space: 289, index: 0 };
+
+const firstUserSpaceId = 512;
+/** The replication group of the spaces that are not replicated. */
+const localGroupId = 1;
+/** The gateway's configuration cannot declare more spaces. */
 const maxSpaces = 5_000;
+/** Tarantool's limit for one space. */
 const maxIndexes = 128;
 
+/** Reads all spaces that the user can see, except for system spaces. */
 export async function readStoredSpaces(session: Session): Promise<readonly StoredSpace[]> {
-  const key = [encodeValue(firstUserSpace)];
-  const { tuples } = await session.select({
-    space: spacesView,
-    index: 0,
-    iterator: 'GE',
-    key,
-    limit: maxSpaces,
-  });
+  const key = [encodeValue(firstUserSpaceId)];
+  const { tuples } = await session.select({ ...spacesById, iterator: 'GE', key, limit: maxSpaces });
   const spaces: StoredSpace[] = [];
-  for (const tuple of tuples) spaces.push(await describe(tuple, session));
+  for (const tuple of tuples) spaces.push(await readSpaceDetails(tuple, session));
   return spaces;
 }
 
+/** Resolves to null if the space does not exist, or the user cannot see it. */
 export async function readStoredSpace(name: string, session: Session): Promise<StoredSpace | null> {
   const key = [encodeValue(name)];
-  const { tuples } = await session.select({ space: spacesView, index: 2, iterator: 'EQ', key, limit: 1 });
-  return tuples[0] === undefined ? null : describe(tuples[0], session);
+  const { tuples } = await session.select({ ...spacesByName, iterator: 'EQ', key, limit: 1 });
+  return tuples[0] === undefined ? null : readSpaceDetails(tuples[0], session);
 }
 
-const option = (map: Value | undefined, key: string): Value =>
-  map instanceof Map ? (map.get(key) ?? null) : null;
-const listOf = (value: Value | undefined): Value[] => (Array.isArray(value) ? value : []);
-const textOf = (value: Value | undefined): string => (typeof value === 'string' ? value : '');
+/** Returns null if the option is not set, or `options` is no map. */
+const getOption = (options: Value | undefined, name: string): Value =>
+  options instanceof Map ? (options.get(name) ?? null) : null;
+const asList = (value: Value | undefined): Value[] => (Array.isArray(value) ? value : []);
+const asString = (value: Value | undefined): string => (typeof value === 'string' ? value : '');
 
-const decodeAll = (tuple: Tuple): Value[] => tuple.map((field) => decodeValue(field));
+const decodeTuple = (tuple: Tuple): Value[] => tuple.map((field) => decodeValue(field));
 
-async function describe(tuple: Tuple, session: Session): Promise<StoredSpace> {
-  const [id, , name, engine, , flags, format] = decodeAll(tuple);
-  const key = tuple.slice(0, 1);
-  const { tuples } = await session.select({
-    space: indexesView,
-    index: 0,
+/** Parses a tuple of `_vspace`, reads the indexes of that space, and tries whether the user can read it. */
+async function readSpaceDetails(spaceTuple: Tuple, session: Session): Promise<StoredSpace> {
+  const [id, _owner, name, engine, _fieldCount, flags, format] = decodeTuple(spaceTuple);
+  const spaceId = Number(id);
+  const idAsKey = spaceTuple.slice(0, 1);
+  const { tuples: indexTuples } = await session.select({
+    ...indexesBySpaceId,
     iterator: 'EQ',
-    key,
+    key: idAsKey,
     limit: maxIndexes,
   });
+  // A space without indexes allows no SELECT that could test the privilege.
+  const isReadable = indexTuples.length === 0 || (await canRead(spaceId, session));
+
   const isTemporary =
-    option(flags, 'temporary') === true || textOf(option(flags, 'type')).endsWith('temporary');
+    getOption(flags, 'temporary') === true || asString(getOption(flags, 'type')).endsWith('temporary');
+  const fields = asList(format);
   return {
-    id: Number(id),
-    name: textOf(name),
-    engine: textOf(engine),
-    isSync: option(flags, 'is_sync') === true,
-    isReplicated: !isTemporary && option(flags, 'group_id') !== 1,
-    isReadable: tuples.length === 0 || (await canRead(Number(id), session)),
-    format: listOf(format).map((field) => ({
-      name: textOf(option(field, 'name')),
-      // A constraint keeps the type of a field that was added to a large space: catalog/formats.lua.
-      type: typeOf(option(field, 'checked_as') ?? option(field, 'type')),
-      isNullable: option(field, 'is_nullable') === true,
-    })),
-    indexes: tuples.map(parseIndex),
+    id: spaceId,
+    name: asString(name),
+    engine: asString(engine),
+    isSync: getOption(flags, 'is_sync') === true,
+    isReplicated: !isTemporary && getOption(flags, 'group_id') !== localGroupId,
+    isReadable,
+    format: fields.map(parseField),
+    indexes: indexTuples.map(parseIndex),
     foreignKeys: [
-      ...listOf(format).flatMap((field, position) => parseForeignKeys(field, { id, position })),
-      ...parseForeignKeys(flags, { id, position: null }),
+      ...fields.flatMap((field, position) => parseForeignKeys(field, { spaceId, position })),
+      ...parseForeignKeys(flags, { spaceId, position: null }),
     ],
   };
 }
 
-/** A key of a field names the other field; one in the options of a space maps fields. Both omit their own space. */
+function parseField(field: Value): StoredField {
+  // A field that was added to a large space has its real type in `checked_as`, which a constraint enforces (catalog/formats.lua).
+  const type = getOption(field, 'checked_as') ?? getOption(field, 'type');
+  return {
+    name: asString(getOption(field, 'name')),
+    type: normalizeTypeName(type),
+    isNullable: getOption(field, 'is_nullable') === true,
+  };
+}
+
+/** Parses the foreign keys in the options of the field at `position`, or in the options of the space if `position` is null. */
 function parseForeignKeys(
   options: Value | undefined,
-  { id, position }: { id: Value | undefined; position: number | null },
+  { spaceId, position }: { spaceId: number; position: number | null },
 ): readonly ForeignKey[] {
-  const keys = option(options, 'foreign_key');
-  return [...(keys instanceof Map ? keys.values() : [])].map((key) => {
-    const field = option(key, 'field');
-    return {
-      space: Number(option(key, 'space') ?? id),
-      pairs: field instanceof Map ? [...field] : [[position, field]],
-    };
+  const keysByName = getOption(options, 'foreign_key');
+  if (!(keysByName instanceof Map)) return [];
+
+  return [...keysByName.values()].map((key) => {
+    // A key that refers to its own space omits `space`.
+    const space = Number(getOption(key, 'space') ?? spaceId);
+    // The key of a space maps its fields to the referenced fields. The key of a field only names the referenced field.
+    const field = getOption(key, 'field');
+    return { space, pairs: field instanceof Map ? [...field] : [[position, field]] };
   });
 }
 
-async function canRead(space: number, session: Session): Promise<boolean> {
+async function canRead(spaceId: number, session: Session): Promise<boolean> {
   try {
-    await session.select({ space, index: 0, iterator: 'ALL', key: [], limit: 0 });
+    await session.select({ space: spaceId, index: 0, iterator: 'ALL', key: [], limit: 0 });
     return true;
   } catch (error) {
-    if (error instanceof PrivilegeMissing) return false;
+    if (error instanceof PrivilegeMissingError) return false;
     throw error;
   }
 }
 
-function parseIndex(tuple: Tuple): StoredIndex {
-  const [, id, name, type, options, given] = decodeAll(tuple);
-  const parts = listOf(given).map(parsePart);
-  const isSpecial =
-    option(options, 'func') !== null ||
-    !parts.every(isComparable) ||
-    listOf(given).some(
-      (part) =>
-        option(part, 'path') !== null ||
-        option(part, 'exclude_null') === true ||
-        option(part, 'sort_order') === 'desc',
-    );
-  const kind = textOf(type).toLowerCase();
+function parseIndex(indexTuple: Tuple): StoredIndex {
+  const [_spaceId, id, name, type, options, rawParts] = decodeTuple(indexTuple);
+  const parts = asList(rawParts).map(parsePart);
+  const kind = asString(type).toLowerCase();
+
+  const isTreeOrHash = kind === 'tree' || kind === 'hash';
+  const isFunctional = getOption(options, 'func') !== null;
+  const hasUsableParts = parts.every(hasKnownCollation) && !asList(rawParts).some(hasUnsupportedOption);
   return {
     id: Number(id),
-    name: textOf(name),
-    kind: !isSpecial && (kind === 'tree' || kind === 'hash') ? kind : 'other',
-    isUnique: option(options, 'unique') !== false,
+    name: asString(name),
+    kind: isTreeOrHash && !isFunctional && hasUsableParts ? kind : 'other',
+    isUnique: getOption(options, 'unique') !== false,
     parts,
   };
 }
 
-/** A part without options can be a list. */
-function parsePart(part: Value): Part {
-  const [field = option(part, 'field'), type = option(part, 'type')] = listOf(part);
+const hasUnsupportedOption = (part: Value): boolean =>
+  getOption(part, 'path') !== null ||
+  getOption(part, 'exclude_null') === true ||
+  getOption(part, 'sort_order') === 'desc';
+
+/** Parses a part of an index, which is stored as a map of options or as the list `[field, type]`. */
+function parsePart(part: Value): IndexPart {
+  const [listedField, listedType] = asList(part);
   return {
-    field: Number(field),
-    type: typeOf(type),
-    collation: Number(option(part, 'collation')),
-    isNullable: option(part, 'is_nullable') === true,
+    field: Number(listedField ?? getOption(part, 'field')),
+    type: normalizeTypeName(listedType ?? getOption(part, 'type')),
+    collation: Number(getOption(part, 'collation')),
+    isNullable: getOption(part, 'is_nullable') === true,
   };
 }
 
-/** Replaces the names of Tarantool 1.6, and those of numbers with a fixed size. */
-const typeOf = (name: Value): string =>
-  textOf(name)
-    .toLowerCase()
-    .replace(/^(num|uint\d+)$/, 'unsigned')
-    .replace(/^int\d*$/, 'integer')
-    .replace(/^float\d+$/, 'double')
-    .replace(/^str$/, 'string')
-    .replace(/^\*?$/, 'any');
+/** Replaces the type names of Tarantool 1.6, and those of fixed-size numbers such as `uint8`, `int32` and `float64`. */
+function normalizeTypeName(rawName: Value): string {
+  const name = asString(rawName).toLowerCase();
+  if (name === 'num' || /^uint\d+$/.test(name)) return 'unsigned';
+  if (/^int\d*$/.test(name)) return 'integer';
+  if (/^float\d+$/.test(name)) return 'double';
+  if (name === 'str') return 'string';
+  if (name === '*' || name === '') return 'any';
+  return name;
+}

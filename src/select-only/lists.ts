@@ -1,203 +1,213 @@
-/* Pages and counts. An index selects the candidates, and the gateway tests each against the filter. */
 import { rowClassOf } from '../records/model/row.js';
-import type { Space, SpaceField } from '../records/model/space.js';
+import type { Space } from '../records/model/space.js';
 import type { Scan } from '../records/protocol/reads.js';
 import { matcherOf, type RowFilter } from '../records/query/filter.js';
-import type { Key } from '../records/query/order.js';
 import { encodeValue, type Tuple } from '../tarantool/msgpack.js';
 import { bucketIn } from './buckets.js';
-import { choicesOf, narrowestOf, type Ranges } from './choices.js';
-import { readFew, scanAll, scanEach } from './many-ranges.js';
-import { comparatorOf } from './order.js';
-import { scanRange } from './range-scan.js';
-import { narrownessOf, type Range } from './ranges.js';
-import { Refusal } from './session.js';
-import { readSorted } from './sorted-list.js';
-import { withSpellings } from './spellings.js';
+import { findNarrowestRanges } from './index-choice.js';
+import { readAllIfFew, scanDistinctTuples, scanRangesInSequence } from './many-ranges.js';
+import { createTupleComparator } from './order.js';
+import { scanRange, type RangeScan } from './range-scan.js';
+import { createFullRange, estimateNarrowness, type IndexRange, type IndexRanges } from './ranges.js';
+import {
+  findOrderedRanges,
+  listNamedOrderFields,
+  listSortKeyFields,
+  needsSorting,
+  prefixToTuple,
+  sortKeyToTuple,
+} from './scan-order.js';
+import { CallRefusedError } from './session.js';
+import { readSortedPage } from './sorted-list.js';
+import { expandSpellings } from './spellings.js';
 import type { TableReader } from './table-reader.js';
-import { createIndex, orderOf, type Table } from './table.js';
-import { canUseIndex } from './then-by.js';
-import { toKeyPart, toRow } from './wire.js';
+import { formatCreateIndex, listOrderingParts } from './table.js';
+import { toWireRow } from './wire.js';
 
-/** Up to this many rows of another index are read and sorted. With more, the index of the order is likely to fill a page sooner. */
-const maxSorted = 2_000;
+/*
+ * Reads pages and counts with SELECT requests alone. Ranges of an index supply candidate rows, and the gateway tests each candidate
+ * against the filter. For a scan (a request for a page), two sets of ranges compete: the narrowest ranges have the fewest
+ * candidates, and the ordered ranges have them in the requested order. All functions reject if the reader fails or reaches a limit.
+ */
 
-/** Rejects like the reader. */
-export async function readList(reader: TableReader, scan: Scan): Promise<readonly Tuple[]> {
-  const matches = tupleMatcherOf(reader.table.space, scan.filter);
-  const found: Tuple[] = [];
-  reader.limitFor(scan.filter);
-  for await (const tuple of candidatesOf(reader, scan, matches)) {
-    if (matches(tuple) && found.push(tuple) === scan.limit) break;
+/** The narrowest ranges are read whole and sorted up to the larger of these sizes. With more rows, the ordered ranges are likely to fill a page sooner. */
+const sortLimits = { rows: 2_000, pages: 3 };
+
+export async function readPageTuples(reader: TableReader, scan: Scan): Promise<readonly Tuple[]> {
+  const matches = createTupleMatcher(reader.table.space, scan.filter);
+  reader.setLimitFor(scan.filter);
+
+  const page: Tuple[] = [];
+  for await (const tuple of scanCandidates(reader, scan, matches)) {
+    if (!matches(tuple)) continue;
+    page.push(tuple);
+    if (page.length === scan.limit) break;
   }
-  return found;
+  return page;
 }
 
-/** In no order. Rejects like the reader. */
-export async function* matchesOf(reader: TableReader, filter: RowFilter): AsyncGenerator<Tuple> {
-  const matches = tupleMatcherOf(reader.table.space, filter);
-  reader.limitFor(filter);
-  const ranges = narrowestOf(reader.table, await withSpellings(reader, filter));
-  for await (const tuple of scanAll(reader, ranges)) if (matches(tuple)) yield tuple;
+/** Yields all rows that match a filter, in no particular order. */
+export async function* scanMatchingTuples(reader: TableReader, filter: RowFilter): AsyncGenerator<Tuple> {
+  const matches = createTupleMatcher(reader.table.space, filter);
+  reader.setLimitFor(filter);
+
+  const ranges = findNarrowestRanges(reader.table, await expandSpellings(reader, filter));
+  for await (const tuple of scanDistinctTuples(reader, ranges)) {
+    if (matches(tuple)) yield tuple;
+  }
 }
 
-/** Rejects like the reader. */
-export async function countRows(reader: TableReader, filter: RowFilter): Promise<number> {
-  if (isEmpty(filter)) return countAll(reader);
+export async function countMatchingTuples(reader: TableReader, filter: RowFilter): Promise<number> {
+  if (isEmptyFilter(filter)) return countAllTuples(reader);
   let count = 0;
-  for await (const _ of matchesOf(reader, filter)) count += 1;
+  for await (const _ of scanMatchingTuples(reader, filter)) count += 1;
   return count;
 }
 
-/** Ranges of buckets are counted apart, so rows that arrive or leave do not shift the offsets. */
-async function countAll(reader: TableReader): Promise<number> {
+/** Counts by probing offsets, without fetching all rows. */
+async function countAllTuples(reader: TableReader): Promise<number> {
   const { space, indexes } = reader.table;
   if (reader.buckets === null || space.bucketField === null)
     return reader.countWhile({ index: 0, iterator: 'ALL', key: [] }, () => true);
-  const field = space.bucketField.index;
-  const index = indexes.find(({ kind, parts }) => kind === 'tree' && parts[0]?.field === field);
-  if (index === undefined)
-    throw new Refusal(`A count needs a tree index: run ${createIndex(space, [space.bucketField])}`);
+
+  const bucketField = space.bucketField.index;
+  const bucketIndex = indexes.find(({ kind, parts }) => kind === 'tree' && parts[0]?.field === bucketField);
+  if (bucketIndex === undefined)
+    throw new CallRefusedError(
+      `A count needs a tree index: run ${formatCreateIndex(space, [space.bucketField])}`,
+    );
+
+  // On a shard, each range of buckets is counted separately, so that the rows of buckets that arrive or leave do not shift the offsets.
   let count = 0;
   for (const { first, last } of reader.buckets.ranges) {
-    const search = { index: index.id, iterator: 'GE', key: [encodeValue(first)] } as const;
-    count += await reader.countWhile(search, (tuple) => bucketIn(tuple, field) <= last);
+    const search = { index: bucketIndex.id, iterator: 'GE', key: [encodeValue(first)] } as const;
+    count += await reader.countWhile(search, (tuple) => bucketIn(tuple, bucketField) <= last);
   }
   return count;
 }
 
-function tupleMatcherOf(space: Space, filter: RowFilter): (tuple: Tuple) => boolean {
-  if (isEmpty(filter)) return () => true;
-  const [matches, Row] = [matcherOf(space, filter), rowClassOf(space)];
-  return (tuple) => matches(new Row(toRow(space, tuple)));
+function createTupleMatcher(space: Space, filter: RowFilter): (tuple: Tuple) => boolean {
+  if (isEmptyFilter(filter)) return () => true;
+  const matches = matcherOf(space, filter);
+  const Row = rowClassOf(space);
+  return (tuple) => matches(new Row(toWireRow(space, tuple)));
 }
 
-const isEmpty = (filter: RowFilter): boolean =>
-  Object.entries(filter).every(
-    ([key, conditions]) => (key === '$and' || !key.startsWith('$')) && Object.keys(conditions).length === 0,
-  );
+/** True if the filter has no condition. An empty `$or` or `$not` is a condition, which no row meets. */
+function isEmptyFilter(filter: RowFilter): boolean {
+  return Object.entries(filter).every(([key, conditions]) => {
+    const isField = !key.startsWith('$');
+    return (isField || key === '$and') && Object.keys(conditions).length === 0;
+  });
+}
 
-/** The rows between the cursors that can match, in the order of the scan. */
-async function* candidatesOf(
+/** Yields the rows between the cursors that can match, in the order of the scan. */
+async function* scanCandidates(
   reader: TableReader,
-  given: Scan,
+  requestedScan: Scan,
   matches: (tuple: Tuple) => boolean,
 ): AsyncGenerator<Tuple> {
   const { table } = reader;
-  const scan = { ...given, filter: await withSpellings(reader, given.filter) };
-  const narrowest = narrowestOf(table, scan.filter);
-  if (narrowest.length === 0) return;
-  const ordered = orderedRangesOf(table, scan);
-  // An index has the order only within each spelling.
-  const isSplit = ordered === undefined && orderedRangesOf(table, given) !== undefined;
-  if (isSplit || needsSorting(table, scan, ordered))
-    yield* await readSorted(reader, { ...sortedListOf(table, scan), narrowest, matches });
-  else if (ordered !== undefined || narrownessOf(narrowest) > 0)
-    yield* readInOrder(reader, { ordered, narrowest }, scan);
-  else yield* scanHash(reader, scan);
-}
+  const scan = { ...requestedScan, filter: await expandSpellings(reader, requestedScan.filter) };
+  const narrowestRanges = findNarrowestRanges(table, scan.filter);
+  if (narrowestRanges.length === 0) return;
 
-/** The primary index is a hash, which has an order of its own, and another on each shard. */
-function scanHash(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
-  const { space, primary } = reader.table;
-  if (scan.descending || scan.before !== null || reader.buckets !== null) throw needsTree(space);
-  const range = { index: primary, prefix: [] };
-  const after = scan.after && positionOf(scan.after, { fields: space.key, range });
-  return scanRange(reader, { ...range, descending: false, after, wanted: scan.limit });
-}
+  const orderedRanges = findOrderedRanges(table, scan);
+  // One string of the filter can match several spellings that an index keeps apart. The index then has the order only within each spelling.
+  const isSplitBySpellings =
+    orderedRanges === undefined && findOrderedRanges(table, requestedScan) !== undefined;
 
-/** Sorts the rows of the narrowest ranges if they are few, and scans the ordered ones otherwise. */
-async function* readInOrder(
-  reader: TableReader,
-  { ordered, narrowest }: { ordered: Ranges | undefined; narrowest: Ranges },
-  scan: Scan,
-): AsyncGenerator<Tuple> {
-  const { table } = reader;
-  const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
-  const [after = null, before = null] = [scan.after, scan.before].map(
-    (key) => key && positionOf(key, { fields: orderFieldsOf(table.space, scan), range }),
-  );
-  const compare = comparatorOf(orderOf(table, range.index), scan);
-  const isWider = ordered === undefined || narrownessOf(ordered) < narrownessOf(narrowest);
-  const few = isWider ? await readFew(reader, narrowest, Math.max(maxSorted, 3 * scan.limit)) : null;
-  const rows = few?.toSorted(compare) ?? (ordered && scanInOrder(reader, ordered, { ...scan, after }));
-  if (rows === undefined) throw needsTree(table.space);
-  for await (const tuple of rows) {
-    if (before !== null && compare(tuple, before) >= 0) return;
-    if (after === null || few === null || compare(tuple, after) > 0) yield tuple;
+  if (isSplitBySpellings || needsSorting(table, scan, orderedRanges)) {
+    const fields = listNamedOrderFields(table.space, scan);
+    const cursors = cursorsToTuples(scan, { space: table.space, range: createFullRange(table.primary) });
+    yield* await readSortedPage(reader, { scan, fields, ...cursors, narrowestRanges, matches });
+  } else if (orderedRanges !== undefined || estimateNarrowness(narrowestRanges) > 0) {
+    yield* scanInIndexOrder(reader, scan, { orderedRanges, narrowestRanges });
+  } else {
+    yield* scanPrimaryHash(reader, scan);
   }
 }
 
-function scanInOrder(
+/** Scans a primary index that is a hash. Its order is arbitrary, so it cannot be reversed, bounded by `before`, or merged across shards. */
+function scanPrimaryHash(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
+  const { space, primary } = reader.table;
+  if (scan.descending || scan.before !== null || reader.buckets !== null) throw createNeedsTreeError(space);
+
+  const range = createFullRange(primary);
+  const after = scan.after && sortKeyToTuple(scan.after, { fields: space.key, range });
+  return scanRange(reader, { ...range, descending: false, after, batchSize: scan.limit });
+}
+
+/**
+ * Sorts the rows of the narrowest ranges if they are few, and scans the ordered ranges otherwise. `orderedRanges` is undefined if
+ * the scan is ordered by a primary key whose index is a hash.
+ */
+async function* scanInIndexOrder(
   reader: TableReader,
-  ranges: Ranges,
+  scan: Scan,
+  {
+    orderedRanges,
+    narrowestRanges,
+  }: { orderedRanges: IndexRanges | undefined; narrowestRanges: IndexRanges },
+): AsyncGenerator<Tuple> {
+  const { table } = reader;
+  const range = orderedRanges?.[0] ?? createFullRange(table.primary);
+  const { after, before } = cursorsToTuples(scan, { space: table.space, range });
+  const compare = createTupleComparator(listOrderingParts(table, range.index), scan);
+
+  const isWorthSorting =
+    orderedRanges === undefined || estimateNarrowness(orderedRanges) < estimateNarrowness(narrowestRanges);
+  const maxRows = Math.max(sortLimits.rows, sortLimits.pages * scan.limit);
+  const fewTuples = isWorthSorting ? await readAllIfFew(reader, narrowestRanges, maxRows) : null;
+
+  let tuples: Iterable<Tuple> | AsyncIterable<Tuple>;
+  if (fewTuples !== null) {
+    tuples = fewTuples.toSorted(compare).filter((tuple) => after === null || compare(tuple, after) > 0);
+  } else if (orderedRanges !== undefined) {
+    tuples = scanOrderedRanges(reader, orderedRanges, { ...scan, after });
+  } else {
+    throw createNeedsTreeError(table.space);
+  }
+
+  for await (const tuple of tuples) {
+    if (before !== null && compare(tuple, before) >= 0) return;
+    yield tuple;
+  }
+}
+
+/** Scans ranges in the direction of the scan. Skips the ranges before the cursor `after`, and starts inside the range that has it. */
+function scanOrderedRanges(
+  reader: TableReader,
+  ranges: IndexRanges,
   { descending, limit, after }: Pick<Scan, 'descending' | 'limit'> & { after: Tuple | null },
 ): AsyncGenerator<Tuple> {
-  const scans = (descending ? ranges.toReversed() : ranges).flatMap((range) => {
-    const compare = comparatorOf(range.index.parts.slice(0, range.prefix.length), { descending });
-    const distance = after === null ? 1 : compare(positionOf([], { fields: [], range }), after);
-    return distance < 0 ? [] : { ...range, descending, after: distance === 0 ? after : null, wanted: limit };
+  const rangesInScanOrder = descending ? ranges.toReversed() : ranges;
+  const scans = rangesInScanOrder.flatMap((range): RangeScan[] => {
+    const wholeRange = { ...range, descending, after: null, batchSize: limit };
+    if (after === null) return [wholeRange];
+
+    const prefixParts = range.index.parts.slice(0, range.prefix.length);
+    const comparePrefixes = createTupleComparator(prefixParts, { descending });
+    const comparison = comparePrefixes(prefixToTuple(range), after);
+    if (comparison < 0) return [];
+    return comparison === 0 ? [{ ...wholeRange, after }] : [wholeRange];
   });
-  return scanEach(reader, scans);
+  return scanRangesInSequence(reader, scans);
 }
 
-/** True if no index has the order. Without `ordered` ranges, that of the primary key is a hash. */
-export const needsSorting = (table: Table, scan: Scan, ordered: Ranges | undefined): boolean =>
-  ordered === undefined ? orderFieldsOf(table.space, scan) !== table.space.key : !canUseIndex(table, scan);
-
-function sortedListOf({ space, primary }: Table, scan: Scan) {
-  const place = { fields: orderFieldsOf(space, scan), range: { index: primary, prefix: [] } };
-  const [after = null, before = null] = [scan.after, scan.before].map((key) => key && positionOf(key, place));
-  return { scan, fields: namedFieldsOf(space, scan), after, before };
+/** Converts the cursors of a scan to tuples that can be compared with the rows of a range. An absent cursor stays null. */
+function cursorsToTuples(
+  scan: Scan,
+  { space, range }: { space: Space; range: IndexRange },
+): { after: Tuple | null; before: Tuple | null } {
+  const fields = listSortKeyFields(space, scan);
+  return {
+    after: scan.after ? sortKeyToTuple(scan.after, { fields, range }) : null,
+    before: scan.before ? sortKeyToTuple(scan.before, { fields, range }) : null,
+  };
 }
 
-export const namedFieldsOf = (
-  { fields }: Space,
-  { order, then = [], then_by: thenBy = [] }: Scan,
-): readonly SpaceField[] =>
-  [order, ...then, ...thenBy.map(({ field }) => field)].flatMap((name) =>
-    fields.filter((field) => field.name === name),
+const createNeedsTreeError = (space: Space): CallRefusedError =>
+  new CallRefusedError(
+    `This order of ${space.name} needs a tree index: run ${formatCreateIndex(space, space.key)}`,
   );
-
-/** The fields whose values a key of the scan has. */
-export const orderFieldsOf = (space: Space, scan: Scan): readonly SpaceField[] =>
-  scan.order === space.key[0].name && !scan.then_by
-    ? space.key
-    : [...namedFieldsOf(space, scan), ...space.key];
-
-const needsTree = (space: Space): Refusal =>
-  new Refusal(`This order of ${space.name} needs a tree index: run ${createIndex(space, space.key)}`);
-
-export function orderedRangesOf(table: Table, scan: Scan): Ranges | undefined {
-  const fields = orderFieldsOf(table.space, scan);
-  return choicesOf(table, scan.filter).find((ranges) => isOrderedBy(fields, { ranges, table }));
-}
-
-/** Parts with the same value in all ranges have no effect on the order. */
-function isOrderedBy(
-  fields: readonly SpaceField[],
-  { ranges, table }: { ranges: Ranges; table: Table },
-): boolean {
-  const [first] = ranges;
-  if (first?.index.kind !== 'tree') return false;
-  const fixed = first.index.parts.filter((_, at) =>
-    ranges.every(({ prefix }) => at < prefix.length && prefix[at] === first.prefix[at]),
-  );
-  const varying = (positions: readonly number[]): string =>
-    [...new Set(positions)].filter((position) => !fixed.some(({ field }) => field === position)).join();
-  return (
-    varying(orderOf(table, first.index).map(({ field }) => field)) ===
-    varying(fields.map(({ index }) => index))
-  );
-}
-
-/** A tuple with the values of a key, and with the prefix of the range in its other fields. */
-export function positionOf(
-  key: Key,
-  { fields, range }: { fields: readonly SpaceField[]; range: Range },
-): Tuple {
-  const tuple: (Buffer | undefined)[] = [];
-  for (const [at, { field }] of range.index.parts.entries()) tuple[field] = range.prefix[at];
-  for (const [at, field] of fields.entries()) tuple[field.index] = toKeyPart(key[at] ?? null, field);
-  return tuple;
-}

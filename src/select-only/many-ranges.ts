@@ -1,45 +1,83 @@
-/* Reads several ranges. A list of ids has one for each, so their first requests are sent together. */
 import type { Tuple } from '../tarantool/msgpack.js';
-import type { Ranges } from './choices.js';
 import { scanRange, type RangeScan } from './range-scan.js';
+import type { IndexRanges } from './ranges.js';
 import type { TableReader } from './table-reader.js';
 
-/** Requests in flight. The node also serves its own application, with 768 at a time by default. */
-const maxAtOnce = 32;
+/* Reads the rows of several index ranges. All functions reject if the reader fails or reaches a limit. */
 
-/** One range after the other. Rejects like the reader. */
-export async function* scanEach(reader: TableReader, scans: readonly RangeScan[]): AsyncGenerator<Tuple> {
-  for (let [at, size] = [0, 1]; at < scans.length; at += size, size = Math.min(2 * size, maxAtOnce)) {
-    // Together no more than one batch: the caller may never take them.
-    const wanted = Math.max(2, Math.floor(reader.batchRows / size));
-    const group = scans
-      .slice(at, at + size)
-      .map((scan) => scanRange(reader, { ...scan, wanted: Math.min(scan.wanted, wanted) }));
-    const firsts = await Promise.all(group.map((rows) => rows.next()));
-    for (const [place, rows] of group.entries()) {
-      const first = firsts[place];
-      if (first === undefined || first.done === true) continue;
-      yield first.value;
-      yield* rows;
+/** The node also serves its own application, and by default handles only 768 requests at a time. */
+const maxRequestsInFlight = 32;
+/** A batch of two shows that a range has only one row, without a further request. */
+const minBatchSize = 2;
+/** The size of the first batch of a range that is read to its end. */
+const fullScanBatchSize = 100;
+
+/**
+ * Yields the rows of one range after the other. A filter with a list of ids has a small range for each id, so ranges are started in
+ * groups that send their first requests together. The groups begin small and double, because the caller may stop early.
+ */
+export async function* scanRangesInSequence(
+  reader: TableReader,
+  scans: readonly RangeScan[],
+): AsyncGenerator<Tuple> {
+  let groupStart = 0;
+  let groupSize = 1;
+  while (groupStart < scans.length) {
+    // The whole group prefetches about one batch of rows.
+    const rowsPerRange = Math.max(minBatchSize, Math.floor(reader.rowsPerBatch / groupSize));
+    const generators = scans
+      .slice(groupStart, groupStart + groupSize)
+      .map((scan) => scanRange(reader, { ...scan, batchSize: Math.min(scan.batchSize, rowsPerRange) }));
+    const firstResults = await Promise.all(generators.map((generator) => generator.next()));
+
+    for (const [index, generator] of generators.entries()) {
+      const firstResult = firstResults[index];
+      if (firstResult === undefined || firstResult.done === true) continue;
+      yield firstResult.value;
+      yield* generator;
     }
+
+    groupStart += groupSize;
+    groupSize = Math.min(2 * groupSize, maxRequestsInFlight);
   }
 }
 
-/** Each row once, also if ranges overlap. Rejects like the reader. */
-export async function* scanAll(reader: TableReader, ranges: Ranges): AsyncGenerator<Tuple> {
-  const seen = new Set<string>();
-  const isNew = (tuple: Tuple): boolean => {
-    const key = reader.table.primary.parts.map(({ field }) => tuple[field]?.toString('latin1')).join();
-    return seen.size < seen.add(key).size;
-  };
-  const scans = ranges.map((range) => ({ ...range, descending: false, after: null, wanted: 100 }));
-  for await (const tuple of scanEach(reader, scans)) if (ranges.length === 1 || isNew(tuple)) yield tuple;
+/** Yields each row of the ranges once, even if the ranges overlap. */
+export async function* scanDistinctTuples(reader: TableReader, ranges: IndexRanges): AsyncGenerator<Tuple> {
+  const scans = ranges.map((range) => ({
+    ...range,
+    descending: false,
+    after: null,
+    batchSize: fullScanBatchSize,
+  }));
+  const canOverlap = ranges.length > 1;
+  const seenKeys = new Set<string>();
+
+  for await (const tuple of scanRangesInSequence(reader, scans)) {
+    if (canOverlap) {
+      // Latin-1 turns each byte into one character, without loss.
+      const primaryKey = reader.table.primary.parts
+        .map(({ field }) => tuple[field]?.toString('latin1'))
+        .join();
+      if (seenKeys.has(primaryKey)) continue;
+      seenKeys.add(primaryKey);
+    }
+    yield tuple;
+  }
 }
 
-/** Null if there are more than `max`. Rejects like the reader. */
-export const readFew = (reader: TableReader, ranges: Ranges, max: number): Promise<readonly Tuple[] | null> =>
-  reader.attempt(async () => {
-    const found: Tuple[] = [];
-    for await (const tuple of scanAll(reader, ranges)) if (found.push(tuple) > max) return null;
-    return found;
+/** Reads all rows of the ranges. With more than `maxRows`, resolves to null, and the rows do not count against the reader's limit. */
+export function readAllIfFew(
+  reader: TableReader,
+  ranges: IndexRanges,
+  maxRows: number,
+): Promise<readonly Tuple[] | null> {
+  return reader.attempt(async () => {
+    const tuples: Tuple[] = [];
+    for await (const tuple of scanDistinctTuples(reader, ranges)) {
+      tuples.push(tuple);
+      if (tuples.length > maxRows) return null;
+    }
+    return tuples;
   });
+}

@@ -1,27 +1,41 @@
-/* What the gateway needs to merge the pages of several shards, as in read/merging.lua. */
 import type { Scan } from '../records/protocol/reads.js';
 import type { Key } from '../records/query/order.js';
-import { namedFieldsOf, needsSorting, orderedRangesOf, orderFieldsOf, positionOf } from './lists.js';
-import { comparatorOf, isBinary } from './order.js';
-import { orderOf, type Table } from './table.js';
-import { thenByComparatorOf } from './then-by.js';
+import { createTupleComparator, hasBinaryOrder } from './order.js';
+import { createFullRange } from './ranges.js';
+import {
+  findOrderedRanges,
+  listNamedOrderFields,
+  listSortKeyFields,
+  needsSorting,
+  sortKeyToTuple,
+} from './scan-order.js';
+import { listOrderingParts, type ReadableTable } from './table.js';
+import { createThenByComparator } from './then-by.js';
 
-/** True if an index has a collation for the order, which the declaration need not mention. */
-export function isCollated({ space, indexes }: Table, scan: Scan): boolean {
-  const positions = new Set(orderFieldsOf(space, scan).map(({ index }) => index));
-  return indexes.some(({ parts }) => parts.some((part) => positions.has(part.field) && !isBinary(part)));
+/*
+ * Helps to merge the pages that several shards return for one scan (a request for a page). If the order depends on a collation, the
+ * gateway asks a node to sort the keys of the rows (read/merging.lua). These functions stand in for a node without that Lua code.
+ */
+
+/** True if an index has a collation on a field that orders the scan. config.yaml need not declare that collation. */
+export function hasCollatedOrder({ space, indexes }: ReadableTable, scan: Scan): boolean {
+  const orderPositions = new Set(listSortKeyFields(space, scan).map(({ index }) => index));
+  const allParts = indexes.flatMap(({ parts }) => parts);
+  return allParts.some((part) => orderPositions.has(part.field) && !hasBinaryOrder(part));
 }
 
-/** The places of the keys, in the order of the scan. */
-export function sortKeys(table: Table, scan: Scan, keys: readonly Key[]): number[] {
-  const ordered = orderedRangesOf(table, scan);
-  const [range = { index: table.primary, prefix: [] }] = ordered ?? [];
-  const compare = needsSorting(table, scan, ordered)
-    ? thenByComparatorOf(table, scan, namedFieldsOf(table.space, scan))
-    : comparatorOf(orderOf(table, range.index), scan);
-  const fields = orderFieldsOf(table.space, scan);
+/** Sorts keys as the scan would sort their rows. Returns the indexes into `keys`, in sorted order. */
+export function sortKeyIndexes(table: ReadableTable, scan: Scan, keys: readonly Key[]): number[] {
+  // The comparator must be the one by which the pages were read: that of the gateway's own sorting, or that of an index.
+  const orderedRanges = findOrderedRanges(table, scan);
+  const range = orderedRanges?.[0] ?? createFullRange(table.primary);
+  const compare = needsSorting(table, scan, orderedRanges)
+    ? createThenByComparator(table, scan, listNamedOrderFields(table.space, scan))
+    : createTupleComparator(listOrderingParts(table, range.index), scan);
+
+  const fields = listSortKeyFields(table.space, scan);
   return keys
-    .map((key, place) => ({ place, tuple: positionOf(key, { fields, range }) }))
+    .map((key, keyIndex) => ({ keyIndex, tuple: sortKeyToTuple(key, { fields, range }) }))
     .toSorted((a, b) => compare(a.tuple, b.tuple))
-    .map(({ place }) => place);
+    .map(({ keyIndex }) => keyIndex);
 }

@@ -4,79 +4,90 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import { BucketReader, bucketSpace, type StoredBuckets } from './buckets.js';
 import { readStoredSpace, type StoredSpace } from './catalog.js';
 import type { NodeInfo, Session } from './session.js';
-import { problemWithSharding } from './sharded-table.js';
-import { grantRead, openTable, type Table } from './table.js';
+import { findShardingMismatch } from './sharded-table.js';
+import { grantRead, openTable, type ReadableTable } from './table.js';
 
-export interface Read {
+/** A session, and what the node has reported about itself at its start. */
+export interface NodeSession {
   readonly session: Session;
   readonly node: NodeInfo;
 }
 
-interface Options {
+interface CatalogOptions {
   readonly clock: Clock;
+  /** The gateway's Tarantool user, for messages about missing privileges. */
   readonly user: string;
+  /** The number of buckets into which vshard divides the rows. Null if the cluster is not sharded. */
   readonly bucketCount: number | null;
 }
 
-/** A grant does not change the version of the schema, and is noticed after this time. */
-const ttlMs = 5_000;
+/** A grant of a privilege does not change the version of the schema, so the cache also expires by time. */
+const cacheTtlMs = 5_000;
 
-interface Cache {
+interface SchemaCache {
+  /** Identifies the connection and the version of the node's schema. */
   readonly version: string;
   readonly expiresAt: number;
-  readonly tables: Map<Space, Table | string>;
+  readonly tables: Map<Space, ReadableTable | string>;
+  /** The definition of vshard's space `_bucket`. Undefined before the first lookup, and null if it was not found. */
   bucketSpace?: StoredSpace | null;
 }
 
-/** The spaces and buckets of one node. A text says why a space cannot be read. Methods reject like the session. */
+/** Looks up how one node stores the declared spaces, with a cache, and which buckets it has. Methods reject if a request fails. */
 export class NodeCatalog {
   readonly #connection: TarantoolNode;
-  readonly #options: Options;
-  readonly #buckets = new BucketReader();
-  #cache: Cache | null = null;
+  readonly #options: CatalogOptions;
+  readonly #bucketReader = new BucketReader();
+  #cache: SchemaCache | null = null;
 
-  constructor(connection: TarantoolNode, options: Options) {
+  constructor(connection: TarantoolNode, options: CatalogOptions) {
     this.#connection = connection;
     this.#options = options;
   }
 
-  async table(space: Space, read: Read): Promise<Table | string> {
-    const { tables } = this.#cacheOf(read.node);
-    const table = tables.get(space) ?? (await this.#open(space, read));
-    tables.set(space, table);
-    return table;
+  /** Resolves to the table for a declared space, or to a message that says why the space cannot be read. */
+  async loadTable(space: Space, nodeSession: NodeSession): Promise<ReadableTable | string> {
+    const { tables } = this.#getOrRenewCache(nodeSession.node);
+    const tableOrProblem = tables.get(space) ?? (await this.#openAndCheckTable(space, nodeSession));
+    tables.set(space, tableOrProblem);
+    return tableOrProblem;
   }
 
-  async buckets({ session, node }: Read): Promise<StoredBuckets | string> {
+  /** Resolves to the current buckets of the node, or to a message that says why they cannot be used. */
+  async readBuckets({ session, node }: NodeSession): Promise<StoredBuckets | string> {
     const { user, bucketCount } = this.#options;
-    const stored = (this.#cacheOf(node).bucketSpace ??= await readStoredSpace(bucketSpace, session));
-    if (stored?.isReadable !== true)
+    const cache = this.#getOrRenewCache(node);
+    cache.bucketSpace ??= await readStoredSpace(bucketSpace, session);
+    if (cache.bucketSpace === null || !cache.bucketSpace.isReadable)
       return `needs the buckets of vshard: run ${grantRead(user, bucketSpace)}`;
-    const buckets = await this.#buckets.read(stored.id, session);
-    const highest = buckets.all.ranges.at(-1)?.last ?? 0;
-    return highest > Number(bucketCount)
-      ? `has the bucket ${highest}: correct sharding.bucket_count`
-      : buckets;
+
+    const buckets = await this.#bucketReader.read(cache.bucketSpace.id, session);
+    const highestBucket = buckets.all.ranges.at(-1)?.last ?? 0;
+    if (highestBucket > (bucketCount ?? 0))
+      return `has the bucket ${highestBucket}: correct sharding.bucket_count`;
+    return buckets;
   }
 
-  async #open(space: Space, read: Read): Promise<Table | string> {
-    const [{ session }, { user, bucketCount }] = [read, this.#options];
-    const table = await openTable(space, { session, user });
-    if (bucketCount === null) return table;
-    const buckets = await this.buckets(read);
-    if (typeof buckets === 'string') return buckets;
-    if (typeof table === 'string') return table;
-    return (await problemWithSharding(table, { session, bucketCount })) ?? table;
+  async #openAndCheckTable(space: Space, nodeSession: NodeSession): Promise<ReadableTable | string> {
+    const { session } = nodeSession;
+    const { user, bucketCount } = this.#options;
+    const tableOrProblem = await openTable(space, { session, user });
+    if (bucketCount === null) return tableOrProblem;
+
+    const bucketsOrProblem = await this.readBuckets(nodeSession);
+    if (typeof bucketsOrProblem === 'string') return bucketsOrProblem;
+    if (typeof tableOrProblem === 'string') return tableOrProblem;
+
+    const shardingProblem = await findShardingMismatch(tableOrProblem, { session, bucketCount });
+    return shardingProblem ?? tableOrProblem;
   }
 
-  #cacheOf({ schemaVersion }: NodeInfo): Cache {
-    // A restart resets the schema version.
-    const [version, now] = [
-      JSON.stringify([this.#connection.phase, schemaVersion]),
-      this.#options.clock.now(),
-    ];
+  #getOrRenewCache({ schemaVersion }: NodeInfo): SchemaCache {
+    // A restart of the node resets its schema version, so the state of the connection counts too.
+    const version = JSON.stringify([this.#connection.phase, schemaVersion]);
+    const now = this.#options.clock.now();
     if (this.#cache?.version !== version || now >= this.#cache.expiresAt)
-      this.#cache = { version, expiresAt: now + ttlMs, tables: new Map() };
+      this.#cache = { version, expiresAt: now + cacheTtlMs, tables: new Map() };
     return this.#cache;
   }
 }

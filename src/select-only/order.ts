@@ -1,38 +1,47 @@
-/* The order of Tarantool's indexes. SELECT has a start and no end, so the gateway has to compare keys. */
 import { compareExactly } from '../records/values/exact-number.js';
 import { Extension, instantOf, isExtension } from '../tarantool/extensions.js';
 import { decodeScalar, nil, type Scalar, type Tuple } from '../tarantool/msgpack.js';
 
-/** A part of an index. */
-export interface Part {
-  /** The position in a tuple, from 0. */
+/* Reproduces the order of Tarantool's indexes. A SELECT has a start key but no end key, so the gateway has to compare keys itself. */
+
+/** One field of an index. */
+export interface IndexPart {
+  /** The position of the field in a tuple, from 0. */
   readonly field: number;
   readonly type: string;
-  /** Its id in `_collation`. */
+  /** The id of the collation in the system space `_collation`. */
   readonly collation: number;
   readonly isNullable: boolean;
 }
 
-const compareBytes = (a: string | Buffer, b: string | Buffer): number =>
-  Buffer.compare(Buffer.from(a), Buffer.from(b));
+export type TupleComparator = (a: Tuple, b: Tuple) => number;
 
-/** By id: none, `unicode`, `unicode_ci`, `binary`. Tarantool and Node.js both use ICU. */
-const collations = [null, 'variant', 'base', null] as const;
-export const unicodeCi = collations.indexOf('base');
+/** The collations that the gateway can reproduce. All other collations have higher ids. */
+export const collationIds = { none: 0, unicode: 1, unicodeCi: 2, binary: 3 };
+
+export const hasKnownCollation = ({ collation }: IndexPart): boolean => collation <= collationIds.binary;
+
+/** True if the part compares strings by their bytes. */
+export const hasBinaryOrder = ({ collation }: IndexPart): boolean =>
+  collation === collationIds.none || collation === collationIds.binary;
+
+/** True if the part ignores case and accents. */
+export const isUnicodeCi = ({ collation }: IndexPart): boolean => collation === collationIds.unicodeCi;
+
+/** The collators by collation id, each created on first use. Tarantool and Node.js both use ICU. */
 const collators: Intl.Collator[] = [];
 
-export const isComparable = ({ collation }: Part): boolean => collation < collations.length;
-export const isBinary = ({ collation }: Part): boolean => collations[collation] === null;
-export const isUnicodeCi = ({ collation }: Part): boolean => collations[collation] === 'base';
+function compareStrings(a: string | Buffer, b: string | Buffer, collation: number): number {
+  const isUnicode = collation === collationIds.unicode || collation === collationIds.unicodeCi;
+  if (!isUnicode) return Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-function compareTexts(a: string | Buffer, b: string | Buffer, collation: number): number {
-  const sensitivity = collations[collation];
-  if (sensitivity == null) return compareBytes(a, b);
-  return (collators[collation] ??= new Intl.Collator('en', { sensitivity })).compare(String(a), String(b));
+  const sensitivity = collation === collationIds.unicodeCi ? 'base' : 'variant';
+  collators[collation] ??= new Intl.Collator('en', { sensitivity });
+  return collators[collation].compare(String(a), String(b));
 }
 
-/** The order of the types in a part of the type `scalar`. */
-const ranks = {
+/** The order among values of different types, which a part of the type `scalar` can mix. `decimal` stands for all finite numbers. */
+const typeRanks = {
   null: 0,
   boolean: 1,
   nan: 2,
@@ -45,42 +54,57 @@ const ranks = {
   datetime: 9,
 };
 
-function rankOf(value: Scalar, { type }: Part): number {
-  if (value === null) return ranks.null;
-  if (value instanceof Extension) return ranks[value.type];
-  if (typeof value === 'string' || type === 'string') return ranks.string;
-  if (typeof value === 'object') return ranks.varbinary;
-  if (typeof value === 'boolean') return ranks.boolean;
-  if (typeof value === 'bigint' || Number.isFinite(value)) return ranks.decimal;
-  return Number.isNaN(value) ? ranks.nan : value < 0 ? ranks.minusInfinity : ranks.infinity;
+function getTypeRank(value: Scalar, part: IndexPart): number {
+  if (value === null) return typeRanks.null;
+  if (value instanceof Extension) return typeRanks[value.type];
+  if (typeof value === 'string' || part.type === 'string') return typeRanks.string;
+  if (typeof value === 'object') return typeRanks.varbinary;
+  if (typeof value === 'boolean') return typeRanks.boolean;
+  if (typeof value === 'bigint' || Number.isFinite(value)) return typeRanks.decimal;
+  if (Number.isNaN(value)) return typeRanks.nan;
+  return value < 0 ? typeRanks.minusInfinity : typeRanks.infinity;
 }
 
-const bare = (value: Scalar) => (value instanceof Extension ? value.text : (value ?? 0));
-const isText = (value: unknown): value is string | Buffer =>
+const isStringOrBytes = (value: unknown): value is string | Buffer =>
   typeof value === 'string' || Buffer.isBuffer(value);
 
-export function compareFields(first: Buffer = nil, second: Buffer = nil, part: Part): number {
-  // Times come last, and are not decoded.
-  if (isExtension(first, 'datetime'))
-    return isExtension(second, 'datetime') ? Number(instantOf(first) - instantOf(second)) : 1;
-  if (isExtension(second, 'datetime')) return -1;
-  const [one, other] = [decodeScalar(first), decodeScalar(second)];
-  const rank = rankOf(one, part);
-  if (rank !== rankOf(other, part)) return rank - rankOf(other, part);
-  const [a, b] = [bare(one), bare(other)];
-  if (rank === ranks.decimal && (isText(a) || isText(b))) return compareExactly(a, b);
-  return isText(a) && isText(b) ? compareTexts(a, b, part.collation) : Number(a > b) - Number(a < b);
+/** Compares two MessagePack values as an index part does. A missing value counts as null. */
+export function compareEncodedFields(first: Buffer = nil, second: Buffer = nil, part: IndexPart): number {
+  // Times sort after all other types, and are compared without decoding them to strings.
+  const isFirstTime = isExtension(first, 'datetime');
+  const isSecondTime = isExtension(second, 'datetime');
+  if (isFirstTime && isSecondTime) return Number(instantOf(first) - instantOf(second));
+  if (isFirstTime) return 1;
+  if (isSecondTime) return -1;
+
+  return compareScalars(decodeScalar(first), decodeScalar(second), part);
 }
 
-/** The order of a scan. */
-export function comparatorOf(
-  parts: readonly Part[],
+function compareScalars(first: Scalar, second: Scalar, part: IndexPart): number {
+  const firstRank = getTypeRank(first, part);
+  const secondRank = getTypeRank(second, part);
+  if (first === null || second === null || firstRank !== secondRank) return firstRank - secondRank;
+
+  // Decimals and UUIDs are MessagePack extensions, and are compared in their string form.
+  const a = first instanceof Extension ? first.text : first;
+  const b = second instanceof Extension ? second.text : second;
+  const hasDecimalString = firstRank === typeRanks.decimal && (isStringOrBytes(a) || isStringOrBytes(b));
+  if (hasDecimalString) return compareExactly(a, b);
+  if (isStringOrBytes(a) && isStringOrBytes(b)) return compareStrings(a, b, part.collation);
+
+  if (a < b) return -1;
+  return a > b ? 1 : 0;
+}
+
+/** Creates a comparator that orders tuples by the first of the parts in which they differ. */
+export function createTupleComparator(
+  parts: readonly IndexPart[],
   { descending }: { readonly descending: boolean },
-): (a: Tuple, b: Tuple) => number {
+): TupleComparator {
   return (a, b) => {
     for (const part of parts) {
-      const difference = compareFields(a[part.field], b[part.field], part);
-      if (difference !== 0) return descending ? -difference : difference;
+      const comparison = compareEncodedFields(a[part.field], b[part.field], part);
+      if (comparison !== 0) return descending ? -comparison : comparison;
     }
     return 0;
   };

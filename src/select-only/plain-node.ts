@@ -3,148 +3,184 @@ import { NodeError } from '../tarantool/errors.js';
 import type { BucketStatus, DeclarationProblem } from '../tarantool/node-status.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
-import { Coverage } from './coverage.js';
-import { answer, isReadCall } from './functions.js';
-import { NodeCatalog, type Read } from './node-catalog.js';
-import { addRole, type NodeInfo, Refusal, Session } from './session.js';
+import { BucketCoverage } from './bucket-coverage.js';
+import { NodeCatalog, type NodeSession } from './node-catalog.js';
+import { answerReadCall, isReadCall, type OpenTableReader } from './read-functions.js';
+import { addRoleAdvice, CallRefusedError, Session, type NodeInfo } from './session.js';
 import { TableReader } from './table-reader.js';
-import { missingIndexesOf } from './table.js';
+import { describeMissingIndexes } from './table.js';
 
-/** Makes the function that creates the connections to one replica set. */
+/*
+ * The gateway normally calls stored functions that its Lua role provides on the nodes. In select-only mode, the nodes do not run
+ * that role. The connection then emulates the functions that read, with SELECT requests, and rejects all other calls.
+ */
+
+interface NodeOpenerOptions {
+  /** True for select-only mode. */
+  readonly isPlain: boolean;
+  readonly spaces: readonly Space[];
+  /** The number of buckets into which vshard divides the rows. Null if the cluster is not sharded. */
+  readonly bucketCount: number | null;
+}
+
+/** Creates the function that opens the connections to the nodes of one replica set. */
 export function nodeOpenerOf({
   isPlain,
   spaces,
   bucketCount,
-}: {
-  isPlain: boolean;
-  spaces: readonly Space[];
-  bucketCount: number | null;
-}): (options: TarantoolNodeOptions) => TarantoolNode {
-  const master = new Master();
-  return (options) =>
-    isPlain ? new PlainNode(options, { spaces, bucketCount, master }) : new TarantoolNode(options);
+}: NodeOpenerOptions): (options: TarantoolNodeOptions) => TarantoolNode {
+  if (!isPlain) return (options) => new TarantoolNode(options);
+  const leader = new InferredLeader();
+  return (options) => new SelectOnlyNode(options, { spaces, bucketCount, leader });
 }
 
-/** Nodes tell only whether they are writable. The first that is counts as the leader while it stays so; each change is a term. */
-class Master {
+/**
+ * Infers a leader from the one fact that the nodes report: whether they are writable. The first writable node counts as the leader
+ * while it stays writable. Each new leader starts a new term.
+ */
+class InferredLeader {
+  /** Null while there is no leader. */
   name: string | null = null;
   term = 0;
 
-  observe(name: string, { isWritable }: Pick<NodeInfo, 'isWritable'>): void {
-    if (!isWritable && this.name === name) this.name = null;
-    if (!isWritable || this.name !== null) return;
-    this.name = name;
-    this.term += 1;
+  update(nodeName: string, { isWritable }: Pick<NodeInfo, 'isWritable'>): void {
+    if (isWritable && this.name === null) {
+      this.name = nodeName;
+      this.term += 1;
+    } else if (!isWritable && this.name === nodeName) {
+      this.name = null;
+    }
   }
 }
 
-interface Shared {
-  readonly spaces: readonly Space[];
-  readonly bucketCount: number | null;
-  readonly master: Master;
+/** The state that the connections to one replica set share. */
+interface ReplicaSetContext extends Pick<NodeOpenerOptions, 'spaces' | 'bucketCount'> {
+  readonly leader: InferredLeader;
 }
 
-function orRefusal<T extends object>(subject: string, result: T | string): T {
-  if (typeof result === 'string') throw new Refusal(`${subject} ${result}`);
-  return result;
-}
+/** The log sequence number in a status, which select-only mode does not read. */
+const unknownLsn = -1;
 
-/** A node without the role. The functions that read are answered here, with plain requests; all others are rejected. */
-class PlainNode extends TarantoolNode {
-  readonly #options: TarantoolNodeOptions & Shared;
+class SelectOnlyNode extends TarantoolNode {
+  readonly #options: TarantoolNodeOptions & ReplicaSetContext;
   readonly #catalog: NodeCatalog;
 
-  constructor(options: TarantoolNodeOptions, shared: Shared) {
+  constructor(options: TarantoolNodeOptions, context: ReplicaSetContext) {
     super({
       ...options,
       onPhase: (phase) => {
-        if (phase.phase !== 'ready') shared.master.observe(options.name, { isWritable: false });
+        // A disconnected node no longer counts as the leader.
+        if (phase.phase !== 'ready') context.leader.update(options.name, { isWritable: false });
         options.onPhase?.(phase);
       },
     });
-    this.#options = { ...options, ...shared };
+    this.#options = { ...options, ...context };
     this.#catalog = new NodeCatalog(this, this.#options);
   }
 
-  override async call(fn: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
+  override async call(functionName: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
     const session = new Session(this, deadlineAt);
     try {
-      return {
-        status: 'ok',
-        ...(await (fn === 'replicaset.status' ? this.#status(session) : this.#read([fn, ...args], session))),
-      };
+      const result =
+        functionName === 'replicaset.status'
+          ? await this.#emulateStatus(session)
+          : await this.#emulateRead([functionName, ...args], session);
+      return { status: 'ok', ...result };
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof CallRefusedError)) throw error;
       const { code, message, details } = error;
       return { status: 'rejected', code, message, ...details };
     }
   }
 
-  async #read(call: readonly unknown[], session: Session): Promise<object> {
-    if (!isReadCall(call)) throw new Refusal(`The gateway can only read this cluster: ${addRole}`);
-    const { consistency, bookmark } = call[2] ?? {};
+  async #emulateRead(call: readonly unknown[], session: Session): Promise<object> {
+    if (!isReadCall(call))
+      throw new CallRefusedError(`The gateway can only read this cluster: ${addRoleAdvice}`);
+    const [_functionName, _request, freshness] = call;
+    const { consistency, bookmark } = freshness ?? {};
     if (consistency === 'linearizable' || bookmark !== undefined)
-      throw new Refusal(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRole}`);
+      throw new CallRefusedError(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRoleAdvice}`);
+
     const node = await session.info();
     if (consistency === 'leader' && !node.isWritable)
-      throw session.failure('READ_ONLY', 'The node is read-only');
-    const coverage = new Coverage(async () =>
-      orRefusal('A space', await this.#catalog.buckets({ session, node })),
-    );
-    const result = await answer(call, async ({ space: name, buckets: wanted }) => {
-      const space = findSpace(name, this.#options.spaces);
-      const table = orRefusal(`The space ${name}`, await this.#catalog.table(space, { session, node }));
-      const buckets = wanted === undefined ? null : await coverage.add(wanted);
-      return new TableReader(table, { session, node, buckets });
+      throw session.createRetryableError('READ_ONLY', 'The node is read-only');
+
+    // The coverage detects buckets that move to another shard during the read.
+    const coverage = new BucketCoverage(async () => {
+      const bucketsOrProblem = await this.#catalog.readBuckets({ session, node });
+      if (typeof bucketsOrProblem === 'string') throw new CallRefusedError(`A space ${bucketsOrProblem}`);
+      return bucketsOrProblem;
     });
-    await coverage.confirm(session);
+    const openReader: OpenTableReader = async (target) => {
+      const space = findSpace(target.space, this.#options.spaces);
+      const tableOrProblem = await this.#catalog.loadTable(space, { session, node });
+      if (typeof tableOrProblem === 'string')
+        throw new CallRefusedError(`The space ${target.space} ${tableOrProblem}`);
+
+      const buckets = target.buckets === undefined ? null : await coverage.cover(target.buckets);
+      return new TableReader(tableOrProblem, { session, node, buckets });
+    };
+
+    const result = await answerReadCall(call, openReader);
+    await coverage.assertStillIntact(session);
     return result;
   }
 
-  async #status(session: Session): Promise<object> {
-    const { name, master, spaces } = this.#options;
+  /** Builds the reply of `replicaset.status`, and updates the inferred leader. */
+  async #emulateStatus(session: Session): Promise<object> {
+    const { name, leader, spaces } = this.#options;
     const node = await session.info();
-    const problems = await Promise.all(spaces.map((space) => this.#problemsOf(space, { session, node })));
-    const buckets = await this.#bucketStatus({ session, node });
-    master.observe(name, node);
+    const problems = await Promise.all(spaces.map((space) => this.#findProblems(space, { session, node })));
+    const buckets = await this.#readBucketStatus({ session, node });
+    leader.update(name, node);
+
     return {
       name,
       instance_uuid: node.uuid,
       boot_id: node.uuid,
       version: node.version,
       uptime: null,
-      role: master.name === name ? 'leader' : 'follower',
-      term: master.term,
-      leader: master.name,
+      role: leader.name === name ? 'leader' : 'follower',
+      term: leader.term,
+      leader: leader.name,
       writable: node.isWritable,
-      lsn: -1,
+      lsn: unknownLsn,
       replication: [],
       declaration_problems: problems.flat(),
       buckets,
     };
   }
 
-  async #problemsOf(space: Space, read: Read): Promise<readonly DeclarationProblem[]> {
+  /** Returns the reason why a declared space cannot be read on this node, or else the declared indexes that it lacks. */
+  async #findProblems(space: Space, nodeSession: NodeSession): Promise<readonly DeclarationProblem[]> {
     try {
-      const table = await this.#catalog.table(space, read);
-      const messages = typeof table === 'string' ? [table] : missingIndexesOf(table);
+      const tableOrProblem = await this.#catalog.loadTable(space, nodeSession);
+      const messages =
+        typeof tableOrProblem === 'string' ? [tableOrProblem] : describeMissingIndexes(tableOrProblem);
       return messages.map((message) => ({ space: space.name, path: `spaces.${space.name}`, message }));
     } catch (error) {
-      // A node whose schema is being changed is reachable.
+      // These errors occur while the schema is being changed. Failing the status would make the node look unreachable.
       if (error instanceof NodeError && (error.code === 'TRY_AGAIN' || error.code === 'NODE_FAILURE'))
         return [];
       throw error;
     }
   }
 
-  /** Null without sharding, or if the buckets cannot be read: each space reports that. */
-  async #bucketStatus(read: Read): Promise<BucketStatus | null> {
-    const { bucketCount: count } = this.#options;
-    if (count === null) return null;
-    const buckets = await this.#catalog.buckets(read);
-    if (typeof buckets === 'string') return null;
-    const { readable, counts } = buckets;
-    // Only the configuration of the nodes has the weights.
-    return { readable: String(readable), count, ...counts, target: counts.active, preparing: null };
+  /** Resolves to null without sharding, or if the buckets cannot be read, which `#findProblems` reports for each space. */
+  async #readBucketStatus(nodeSession: NodeSession): Promise<BucketStatus | null> {
+    const { bucketCount } = this.#options;
+    if (bucketCount === null) return null;
+    const bucketsOrProblem = await this.#catalog.readBuckets(nodeSession);
+    if (typeof bucketsOrProblem === 'string') return null;
+
+    const { readable, counts } = bucketsOrProblem;
+    // The number of buckets that a shard should have depends on weights that only the nodes know, so the present number stands in.
+    return {
+      readable: String(readable),
+      count: bucketCount,
+      ...counts,
+      target: counts.active,
+      preparing: null,
+    };
   }
 }

@@ -1,137 +1,180 @@
-/* Reads a range in batches. Each continues after the key of the last row, so concurrent writes neither skip nor repeat other rows. */
 import { nil, type Tuple } from '../tarantool/msgpack.js';
-import { comparatorOf, compareFields } from './order.js';
-import { isUniqueKey, type Bound, type Range } from './ranges.js';
-import { isAtLeast, Refusal } from './session.js';
-import type { Batch, Search, TableReader } from './table-reader.js';
-import { equalIteratorOf } from './table.js';
-import { hasMisplacedRow, inSpans } from './time-hints.js';
+import { compareEncodedFields, createTupleComparator } from './order.js';
+import { isUniqueKey, type IndexRange } from './ranges.js';
+import { CallRefusedError, isAtLeast } from './session.js';
+import type { IndexSearch, TableReader, TupleBatch } from './table-reader.js';
+import { chooseEqualityIterator } from './table.js';
+import { hasMisplacedTime, splitIntoTimeSpans } from './time-hints.js';
 
-export interface RangeScan extends Range {
+/*
+ * Reads an index range: the rows whose first index parts equal `prefix`, and whose next part is between `low` and `high`. Each batch
+ * continues after the last row of the previous batch, so concurrent writes neither skip nor repeat other rows. A SELECT has a start
+ * key but no end key, so the gateway detects the end of the range. The iterators EQ, GE and GT go forwards; REQ, LE and LT go backwards.
+ */
+
+export interface RangeScan extends IndexRange {
   readonly descending: boolean;
-  /** A position in the range: the fields of the index and of the primary key. */
+  /** The row after which the scan starts, with at least the fields of the index and of the primary key. Null scans the whole range. */
   readonly after: Tuple | null;
-  /** The size of the first batch. */
-  readonly wanted: number;
-  readonly isSpan?: boolean;
+  /** The number of rows to request next. */
+  readonly batchSize: number;
+  /** True if the range comes from `splitIntoTimeSpans`. */
+  readonly isTimeSpan?: boolean;
 }
 
-/** Rejects like the reader. */
+/** Batches grow, so that a long scan needs few requests. */
+const batchGrowthFactor = 4;
+
+/** Yields the rows of a range. Rejects if the reader fails or reaches a limit. */
 export async function* scanRange(reader: TableReader, scan: RangeScan): AsyncGenerator<Tuple> {
-  const { descending, after } = scan;
-  const spans = await inSpans(reader, scan);
+  // Tarantool keeps some times out of order, so an index of times is read in spans, each of which is in order (time-hints.ts).
+  const spans = await splitIntoTimeSpans(reader, scan);
   if (spans === null) {
     yield* scanBatches(reader, scan);
     return;
   }
+
+  const { descending, after } = scan;
   for (const span of descending ? spans.toReversed() : spans) {
-    const distance = after === null ? -1 : (descending ? -1 : 1) * placeOf(span, after);
-    if (distance <= 0)
-      yield* scanBatches(reader, { ...scan, ...span, isSpan: true, after: distance < 0 ? null : after });
+    const spanScan = { ...scan, ...span, isTimeSpan: true };
+    const cursorLocation = after === null ? 'before' : locateTuple(spanScan, after);
+    if (cursorLocation === 'before') yield* scanBatches(reader, { ...spanScan, after: null });
+    else if (cursorLocation === 'inside') yield* scanBatches(reader, spanScan);
   }
 }
 
-async function* scanBatches(reader: TableReader, first: RangeScan): AsyncGenerator<Tuple> {
-  for (let scan = first; ;) {
-    const { tuples, isLast } = await (scan.after === null
-      ? selectFirst(reader, scan)
-      : selectAfter(reader, scan, scan.after));
-    for (const [at, tuple] of tuples.entries()) {
-      if (isBeyond(scan, tuple)) {
-        reader.discard(tuples.length - at - 1);
+async function* scanBatches(reader: TableReader, initialScan: RangeScan): AsyncGenerator<Tuple> {
+  let scan = initialScan;
+  for (;;) {
+    const { tuples, isLast } =
+      scan.after === null
+        ? await selectFirstBatch(reader, scan)
+        : await selectBatchAfter(reader, scan, scan.after);
+
+    for (const [index, tuple] of tuples.entries()) {
+      if (isPastEnd(scan, tuple)) {
+        const unusedRows = tuples.length - index - 1;
+        reader.refundRows(unusedRows);
         return;
       }
-      if (reader.covers(tuple)) yield tuple;
+      if (reader.isInBuckets(tuple)) yield tuple;
     }
+
     if (isLast) return;
-    scan = { ...scan, after: tuples.at(-1) ?? scan.after, wanted: 4 * scan.wanted };
+    scan = { ...scan, after: tuples.at(-1) ?? scan.after, batchSize: batchGrowthFactor * scan.batchSize };
   }
 }
 
-/** Where EQ misses rows, REQ has them all if they are few. GE also reads rows after the range. */
-async function selectFirst(reader: TableReader, scan: RangeScan): Promise<Batch> {
-  const start = startOf(scan);
-  if (start.iterator !== 'EQ' || start.key.length === 0 || equalIteratorOf(reader.table, scan.index) === 'EQ')
-    return reader.select(start, scan.wanted);
-  const { tuples, isLast } = await reader.select({ ...start, iterator: 'REQ' }, scan.wanted);
+async function selectFirstBatch(reader: TableReader, scan: RangeScan): Promise<TupleBatch> {
+  const search = buildFirstSearch(scan);
+  const isEqualitySearch = search.iterator === 'EQ' && search.key.length > 0;
+  const canMissRows = isEqualitySearch && chooseEqualityIterator(reader.table, scan.index) !== 'EQ';
+  if (!canMissRows) return reader.select(search, scan.batchSize);
+
+  // EQ is unreliable in this index. REQ finds the same rows backwards, which serves if they fit one batch. GE is the second choice,
+  // because it also reads rows after the range.
+  const { tuples, isLast } = await reader.select({ ...search, iterator: 'REQ' }, scan.batchSize);
   if (isLast) return { tuples: tuples.toReversed(), isLast };
-  return reader.select({ ...start, iterator: 'GE' }, scan.wanted);
+  return reader.select({ ...search, iterator: 'GE' }, scan.batchSize);
 }
 
-function startOf({ index, prefix, low, high, descending }: RangeScan): Search {
+function buildFirstSearch({ index, prefix, low, high, descending }: RangeScan): IndexSearch {
   if (index.kind === 'hash')
     return { index: index.id, iterator: prefix.length > 0 ? 'EQ' : 'ALL', key: prefix };
-  const bound = descending ? high : low;
-  if (bound === undefined) return { index: index.id, iterator: descending ? 'REQ' : 'EQ', key: prefix };
-  const iterator = `${descending ? 'L' : 'G'}${bound.isExclusive ? 'T' : 'E'}` as const;
-  return { index: index.id, iterator, key: [...prefix, bound.value] };
+
+  const startBound = descending ? high : low;
+  if (startBound === undefined) return { index: index.id, iterator: descending ? 'REQ' : 'EQ', key: prefix };
+
+  const key = [...prefix, startBound.value];
+  if (startBound.isExclusive) return { index: index.id, iterator: descending ? 'LT' : 'GT', key };
+  return { index: index.id, iterator: descending ? 'LE' : 'GE', key };
 }
 
-/** Negative below the bounds of a range, positive above them. */
-function placeOf({ index, prefix, low, high }: Range, tuple: Tuple): number {
+/** Tells where a tuple is relative to the bounds of a range, in the direction of the scan. Ignores the prefix. */
+function locateTuple(
+  { index, prefix, low, high, descending }: RangeScan,
+  tuple: Tuple,
+): 'before' | 'inside' | 'after' {
   const part = index.parts[prefix.length];
-  const isOutside = (bound: Bound | undefined, sign: number): boolean => {
-    if (part === undefined || bound === undefined) return false;
-    const difference = compareFields(tuple[part.field], bound.value, part);
-    return difference === 0 ? bound.isExclusive : sign * difference > 0;
-  };
-  return isOutside(low, -1) ? -1 : Number(isOutside(high, 1));
-}
+  if (part === undefined) return 'inside';
 
-/** The row that follows a span of time-hints.ts can be on either side of it. */
-function isBeyond(scan: RangeScan, tuple: Tuple): boolean {
-  const { index, prefix, descending } = scan;
-  const hasPrefix = index.parts.every(
-    (part, at) => at >= prefix.length || compareFields(tuple[part.field], prefix[at], part) === 0,
-  );
-  const place = placeOf(scan, tuple);
-  return !hasPrefix || (scan.isSpan ? place !== 0 : place === (descending ? -1 : 1));
-}
-
-async function selectAfter(reader: TableReader, scan: RangeScan, after: Tuple): Promise<Batch> {
-  const { index, descending, wanted } = scan;
-  const key = index.parts.map(({ field }) => after[field] ?? nil);
-  const from = { index: index.id, iterator: descending ? 'LE' : 'GE', key } as const;
-  if (!isUniqueKey(index, key)) {
-    // In memtx, `after` searches without hints.
-    const isMisled = reader.table.stored.engine === 'memtx' && (await hasMisplacedRow(reader, index));
-    if (isAtLeast(reader.node, '2.11') && !isMisled) return reader.select({ ...from, after }, wanted);
-    return selectByOffset(reader, scan, { ...from, after });
+  if (low !== undefined) {
+    const comparison = compareEncodedFields(tuple[part.field], low.value, part);
+    const isBelow = low.isExclusive ? comparison <= 0 : comparison < 0;
+    if (isBelow) return descending ? 'after' : 'before';
   }
-  const batch = await reader.select({ ...from, iterator: descending ? 'LT' : 'GT' }, wanted);
-  // A hash index has nothing after a key that it lacks, which would look like the end of the list.
-  if (
-    index.kind === 'hash' &&
-    batch.tuples.length === 0 &&
-    (await reader.select({ ...from, iterator: 'EQ' }, 1)).isLast
-  )
-    throw new Refusal(
-      `The hash index of ${reader.table.space.name} cannot continue after a removed row: start the list again`,
-    );
+  if (high !== undefined) {
+    const comparison = compareEncodedFields(tuple[part.field], high.value, part);
+    const isAbove = high.isExclusive ? comparison >= 0 : comparison > 0;
+    if (isAbove) return descending ? 'before' : 'after';
+  }
+  return 'inside';
+}
+
+function isPastEnd(scan: RangeScan, tuple: Tuple): boolean {
+  const { index, prefix } = scan;
+  const hasPrefix = index.parts.every(
+    (part, partNumber) =>
+      partNumber >= prefix.length || compareEncodedFields(tuple[part.field], prefix[partNumber], part) === 0,
+  );
+  if (!hasPrefix) return true;
+
+  // Time spans are stored out of order, so the row that follows a span can have a value on either side of it.
+  const location = locateTuple(scan, tuple);
+  return scan.isTimeSpan ? location !== 'inside' : location === 'after';
+}
+
+async function selectBatchAfter(reader: TableReader, scan: RangeScan, after: Tuple): Promise<TupleBatch> {
+  const { index, descending, batchSize } = scan;
+  const key = index.parts.map(({ field }) => after[field] ?? nil);
+  const search = { index: index.id, iterator: descending ? 'LE' : 'GE', key } as const;
+
+  if (!isUniqueKey(index, key)) {
+    // The batch must start among rows with equal keys, for which Tarantool 2.11 has the option `after`. In the memtx engine, that
+    // option searches without hints, and so goes wrong if the index has a time out of order.
+    const isOptionUnreliable =
+      reader.table.stored.engine === 'memtx' && (await hasMisplacedTime(reader, index));
+    if (isAtLeast(reader.node, '2.11') && !isOptionUnreliable)
+      return reader.select({ ...search, after }, batchSize);
+    return selectByOffset(reader, scan, { search, after });
+  }
+
+  const batch = await reader.select({ ...search, iterator: descending ? 'LT' : 'GT' }, batchSize);
+  if (index.kind === 'hash' && batch.tuples.length === 0) {
+    // A hash index returns nothing after a key that it lacks, which would look like the end of the list.
+    const lookup = await reader.select({ ...search, iterator: 'EQ' }, 1);
+    if (lookup.tuples.length === 0)
+      throw new CallRefusedError(
+        `The hash index of ${reader.table.space.name} cannot continue after a removed row: start the list again`,
+      );
+  }
   return batch;
 }
 
-/** This many rows before the position can be added or removed between two requests without a need to repeat them. */
+/** A batch that is selected by offset starts up to this many rows early, to tolerate rows that are removed between two requests. */
 const maxOverlap = 32;
 
 /**
- * Without the option `after` of Tarantool 2.11, only an offset leads into rows with equal keys. Writes shift offsets, so the batch must begin with a row
- * that is not after the position. Otherwise it is returned empty, to be repeated.
+ * Selects the batch after a row by skipping the rows with the same key that the scan has passed. Concurrent writes shift offsets, so
+ * the batch must include a passed row, which proves that no other row was skipped. Otherwise the result is an empty batch, and the
+ * caller tries again.
  */
 async function selectByOffset(
   reader: TableReader,
   scan: RangeScan,
-  { after, ...from }: Search & { after: Tuple },
-): Promise<Batch> {
-  const [byIndex, byKey] = [
-    comparatorOf(scan.index.parts, scan),
-    comparatorOf(reader.table.primary.parts, scan),
-  ];
-  const isPassed = (tuple: Tuple): boolean => byIndex(tuple, after) === 0 && byKey(tuple, after) <= 0;
-  const passed = await reader.countWhile(from, isPassed);
-  const overlap = Math.min(maxOverlap, reader.batchRows >> 1);
-  const offset = Math.max(0, passed - overlap);
-  const { tuples, isLast } = await reader.select({ ...from, offset }, scan.wanted + overlap);
-  if (offset > 0 && !tuples.some(isPassed)) return { tuples: [], isLast: false };
+  { search, after }: { search: IndexSearch; after: Tuple },
+): Promise<TupleBatch> {
+  const compareIndexKeys = createTupleComparator(scan.index.parts, scan);
+  const comparePrimaryKeys = createTupleComparator(reader.table.primary.parts, scan);
+  const isPassed = (tuple: Tuple): boolean =>
+    compareIndexKeys(tuple, after) === 0 && comparePrimaryKeys(tuple, after) <= 0;
+
+  const passedCount = await reader.countWhile(search, isPassed);
+  const overlap = Math.min(maxOverlap, Math.floor(reader.rowsPerBatch / 2));
+  const offset = Math.max(0, passedCount - overlap);
+  const { tuples, isLast } = await reader.select({ ...search, offset }, scan.batchSize + overlap);
+
+  const canHaveSkippedRows = offset > 0 && !tuples.some(isPassed);
+  if (canHaveSkippedRows) return { tuples: [], isLast: false };
   return { tuples: tuples.filter((tuple) => !isPassed(tuple)), isLast };
 }

@@ -19,10 +19,12 @@ import {
   voteRequest,
 } from '../tarantool/plain-requests.js';
 
-/** A request that no retry helps. It becomes a reply with the status `rejected`. */
-export class Refusal extends Error {
+/* In select-only mode, the nodes do not run the gateway's Lua role, so the gateway sends only requests that are built into Tarantool. */
+
+/** A failure that a retry would not fix. It becomes a reply with the status `rejected`. */
+export class CallRefusedError extends Error {
   readonly code: string = 'NOT_AVAILABLE';
-  /** Further keys of the reply. */
+  /** Further keys for the reply. */
   readonly details: object;
 
   constructor(message: string, details: object = {}) {
@@ -31,35 +33,38 @@ export class Refusal extends Error {
   }
 }
 
-export class PrivilegeMissing extends Refusal {}
+export class PrivilegeMissingError extends CallRefusedError {}
 
-export class TooLarge extends Refusal {
+export class TooLarge extends CallRefusedError {
   override readonly code = replyTooLarge;
 
-  constructor(max: number) {
-    super(`The rows have more than ${max} bytes`, { max });
+  constructor(maxBytes: number) {
+    super(`The rows have more than ${maxBytes} bytes`, { max: maxBytes });
   }
 }
 
-export const addRole =
+/** The end of an error message about something that select-only mode cannot do. */
+export const addRoleAdvice =
   'add roles.records to the nodes and to the config.yaml of the gateway, by the steps that employee-gateway adopt prints';
 
-/** What a node tells every user about itself. */
+/** The facts that a node reveals about itself without any privilege. */
 export interface NodeInfo extends Ballot {
   readonly version: string;
   readonly uuid: string;
   readonly schemaVersion: number;
 }
 
-const versions = new Intl.Collator('en', { numeric: true });
+/** Compares digits as numbers, so that 2.11 is later than 2.6. */
+const versionCollator = new Intl.Collator('en', { numeric: true });
 
-export const isAtLeast = ({ version }: NodeInfo, wanted: string): boolean =>
-  versions.compare(version, wanted) >= 0;
+export const isAtLeast = ({ version }: NodeInfo, minVersion: string): boolean =>
+  versionCollator.compare(version, minVersion) >= 0;
 
-/** Plain requests to one node, with one deadline and one version of its schema. Methods reject with Refusal or NodeError. */
+/** A series of requests to one node that share a deadline, and must see one version of its schema. Methods reject with CallRefusedError or NodeError. */
 export class Session {
   readonly #node: TarantoolNode;
   readonly #deadlineAt: number;
+  /** The schema version of the first reply. Null before that reply. */
   #schemaVersion: number | null = null;
 
   constructor(node: TarantoolNode, deadlineAt: number) {
@@ -67,9 +72,11 @@ export class Session {
     this.#deadlineAt = deadlineAt;
   }
 
+  /** Asks the node about itself with a VOTE request. Its reply, the ballot, says whether the node is writable. */
   async info(): Promise<NodeInfo> {
     const { body, greeting, schemaVersion } = await this.#send(voteRequest);
-    const [, version = '', , uuid = ''] = greeting.split(' ');
+    // The greeting of a connection is "Tarantool <version> (Binary) <uuid>".
+    const [_product, version = '', _protocol, uuid = ''] = greeting.split(' ');
     return { ...parseBallot(body), version, uuid, schemaVersion };
   }
 
@@ -78,12 +85,14 @@ export class Session {
     return { tuples: parseTuples(body), bytes: body.length };
   }
 
+  /** Sends a SELECT, and resolves to the unparsed body of the reply. */
   async selectBody(select: Select): Promise<Buffer> {
-    return (await this.#send(selectRequest(select))).body;
+    const { body } = await this.#send(selectRequest(select));
+    return body;
   }
 
-  /** An error after which the router retries. */
-  failure(code: NodeErrorCode, message: string): NodeError {
+  /** Creates an error after which the whole call can be retried. */
+  createRetryableError(code: NodeErrorCode, message: string): NodeError {
     return new NodeError(code, { outcome: 'not-applied', node: this.#node.name, message });
   }
 
@@ -91,13 +100,16 @@ export class Session {
     const reply = await this.#node.request(request, this.#deadlineAt);
     if (reply.kind === 'too-large') throw new TooLarge(maxFrameLength);
     if (reply.kind === 'refused') {
-      if (reply.errorNumber === privilegeMissing) throw new PrivilegeMissing(reply.message);
-      throw this.failure(classifyTarantoolError(reply.errorNumber).code, reply.message);
+      if (reply.errorNumber === privilegeMissing) throw new PrivilegeMissingError(reply.message);
+      const { code } = classifyTarantoolError(reply.errorNumber);
+      throw this.createRetryableError(code, reply.message);
     }
+
     const { body, schemaVersion } = splitFrame(reply.frame);
-    // The number of a space or an index can stand for another one now.
-    if (schemaVersion !== (this.#schemaVersion ??= schemaVersion))
-      throw this.failure('TRY_AGAIN', 'The schema has changed during the read');
+    this.#schemaVersion ??= schemaVersion;
+    // After a change of the schema, the ids in a request can stand for another space or index.
+    if (schemaVersion !== this.#schemaVersion)
+      throw this.createRetryableError('TRY_AGAIN', 'The schema has changed during the read');
     return { body, schemaVersion, greeting: reply.greeting };
   }
 }

@@ -2,32 +2,52 @@ import { bucketFieldName, bucketTypes } from '../records/declaration/declared-sh
 import { isPlacedBy } from './buckets.js';
 import type { StoredSpace } from './catalog.js';
 import type { Session } from './session.js';
-import type { Table } from './table.js';
+import type { ReadableTable } from './table.js';
 
-/** With a wrong key, one row in `bucket_count` fits by chance. More rows might not fit a reply. */
+/*
+ * Checks that a space is sharded as config.yaml declares. With vshard, each row stores a bucket id: a hash of its sharding key,
+ * which decides its shard.
+ */
+
+/** The number of rows whose bucket is checked. With a wrong key, only one row in `bucket_count` fits by chance. More rows might not fit a reply. */
 const sampleSize = 4;
 
-/** The position of the bucket in the rows, or null. vshard goes by the name of the index, which its `shard_index` can change. */
+const advice = 'employee-gateway adopt prints its declaration';
+
+/** Returns the position of the bucket id in the rows of a space, or null if the space has no index of bucket ids. */
 export function bucketFieldOf({ indexes, format }: StoredSpace): number | null {
-  const numeric = indexes.filter(({ parts: [first] }) => first && bucketTypes.includes(first.type));
-  const index =
-    numeric.find(({ name }) => name === bucketFieldName) ??
-    numeric.find(({ parts: [first] }) => first && format[first.field]?.name === bucketFieldName);
-  return index?.parts[0]?.field ?? null;
+  const candidates = indexes.flatMap(({ name, parts }) => {
+    const [firstPart] = parts;
+    if (firstPart === undefined || !bucketTypes.includes(firstPart.type)) return [];
+    return [{ indexName: name, position: firstPart.field }];
+  });
+
+  // vshard finds the index by its name. Its option `shard_index` can change that name, so the name of the field is the fallback.
+  const match =
+    candidates.find(({ indexName }) => indexName === bucketFieldName) ??
+    candidates.find(({ position }) => format[position]?.name === bucketFieldName);
+  return match?.position ?? null;
 }
 
-/** Resolves to the reason why the gateway would look for rows on the wrong shard, or to null. Rejects like the session. */
-export async function problemWithSharding(
-  { space: { shardingKey, bucketField: declared }, stored }: Table,
+/** Resolves to the reason why the gateway would look for rows on the wrong shard, or to null if it would not. Rejects if a request fails. */
+export async function findShardingMismatch(
+  { space, stored }: ReadableTable,
   { session, bucketCount }: { session: Session; bucketCount: number },
 ): Promise<string | null> {
-  const [bucketField, advice] = [bucketFieldOf(stored), 'employee-gateway adopt prints its declaration'];
-  if (shardingKey === null)
+  const bucketField = bucketFieldOf(stored);
+  if (space.shardingKey === null)
     return bucketField === null ? null : `is sharded, and needs a sharding_key; ${advice}`;
-  if (bucketField !== declared?.index) return `has no index of buckets on the field bucket_id; ${advice}`;
-  const placement = { key: shardingKey.map(({ index }) => index), bucketField, bucketCount };
-  const first = { space: stored.id, index: 0, iterator: 'ALL', key: [], limit: sampleSize } as const;
-  return (await session.select(first)).tuples.every((tuple) => isPlacedBy(placement, tuple))
-    ? null
-    : `has rows whose bucket_id is not the strcrc32 of the sharding_key for ${bucketCount} buckets; ${advice}`;
+  if (bucketField !== space.bucketField?.index)
+    return `has no index of buckets on the field bucket_id; ${advice}`;
+
+  const placement = { key: space.shardingKey.map(({ index }) => index), bucketField, bucketCount };
+  const sample = await session.select({
+    space: stored.id,
+    index: 0,
+    iterator: 'ALL',
+    key: [],
+    limit: sampleSize,
+  });
+  if (sample.tuples.every((tuple) => isPlacedBy(placement, tuple))) return null;
+  return `has rows whose bucket_id is not the strcrc32 of the sharding_key for ${bucketCount} buckets; ${advice}`;
 }

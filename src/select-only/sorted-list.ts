@@ -1,78 +1,120 @@
-/* Pages in an order that no index has. The gateway keeps the first rows of all candidates. */
 import type { SpaceField } from '../records/model/space.js';
 import type { Scan } from '../records/protocol/reads.js';
 import { nil, type Tuple } from '../tarantool/msgpack.js';
-import type { Ranges } from './choices.js';
-import { readFew, scanAll, scanEach } from './many-ranges.js';
-import { comparatorOf, compareFields } from './order.js';
+import { readAllIfFew, scanDistinctTuples, scanRangesInSequence } from './many-ranges.js';
+import { compareEncodedFields, createTupleComparator } from './order.js';
 import type { RangeScan } from './range-scan.js';
-import { narrownessOf, rangesOf } from './ranges.js';
+import { estimateNarrowness, findIndexRanges, type IndexRanges } from './ranges.js';
 import type { TableReader } from './table-reader.js';
-import type { Table } from './table.js';
-import { canUseIndex, partOf, thenByComparatorOf } from './then-by.js';
+import type { ReadableTable } from './table.js';
+import { canIndexServeThenBy, createThenByComparator, findComparisonPart } from './then-by.js';
 
-/** With more candidates, an index of the first field is likely to fill a page sooner. */
+/* Reads a page in an order that no index has. The gateway goes through the candidate rows, and keeps those that sort first. */
+
+/** If the narrowest ranges have more rows, an index on the first field of the order is likely to fill a page sooner. */
 const maxCandidates = 8_000;
 
-export interface SortedList {
+interface SortedPageRequest {
+  /** The filter, direction and size of the page. */
   readonly scan: Scan;
-  /** Those of `order`, and of `then` or `then_by`. */
+  /** The fields that order the page, without the primary key that breaks ties. */
   readonly fields: readonly SpaceField[];
-  readonly narrowest: Ranges;
+  /** The index ranges that have all matching rows, with the fewest other rows. */
+  readonly narrowestRanges: IndexRanges;
+  /** The page has only rows that sort after this tuple. Null for no such bound. */
   readonly after: Tuple | null;
+  /** The page has only rows that sort before this tuple. Null for no such bound. */
   readonly before: Tuple | null;
   readonly matches: (tuple: Tuple) => boolean;
 }
 
-/** Rejects like the reader. */
-export async function readSorted(reader: TableReader, list: SortedList): Promise<readonly Tuple[]> {
-  const [{ table }, { scan, fields, narrowest, after, before, matches }] = [reader, list];
-  const byFirst = scansByFirstField(table, list);
-  if (byFirst === null) reader.limitFor(scan.filter, canUseIndex(table, scan) ? fields : fields.slice(0, 1));
-  const few =
-    byFirst !== null && narrownessOf(narrowest) > 0 ? await readFew(reader, narrowest, maxCandidates) : null;
-  const isGrouped = few === null && byFirst !== null;
-  const compare = thenByComparatorOf(table, scan, fields);
-  const compareFirst = comparatorOf(
-    fields.slice(0, 1).map((field) => partOf(table, field)),
-    scan,
-  );
-  let [kept, end]: [Tuple[], Tuple | null] = [[], before];
-  for await (const tuple of few ?? (isGrouped ? scanEach(reader, byFirst) : scanAll(reader, narrowest))) {
-    if (isGrouped && end !== null && compareFirst(tuple, end) > 0) break;
-    if ((end !== null && compare(tuple, end) >= 0) || (after !== null && compare(tuple, after) <= 0))
-      continue;
-    if (!matches(tuple) || kept.push(tuple) % scan.limit !== 0) continue;
-    kept = kept.toSorted(compare).slice(0, scan.limit);
-    end = kept.at(-1) ?? end;
-  }
-  return kept.toSorted(compare).slice(0, scan.limit);
+interface Candidates {
+  readonly tuples: Iterable<Tuple> | AsyncIterable<Tuple>;
+  /** True if the tuples come in the order of the first field, so that reading can stop early. */
+  readonly isOrderedByFirstField: boolean;
 }
 
-/** The rows in the order of the first field, from its value in `after` on. Null if no index begins with it. */
-function scansByFirstField(
-  table: Table,
-  { scan, fields: [first], after }: SortedList,
+/** Resolves to the rows of the page, in order. Rejects if the reader fails or reaches a limit. */
+export async function readSortedPage(
+  reader: TableReader,
+  request: SortedPageRequest,
+): Promise<readonly Tuple[]> {
+  const { table } = reader;
+  const { scan, fields, after, before, matches } = request;
+  const { tuples, isOrderedByFirstField } = await openCandidates(reader, request);
+
+  const compare = createThenByComparator(table, scan, fields);
+  const firstFieldParts = fields.slice(0, 1).map((field) => findComparisonPart(table, field));
+  const compareFirstField = createTupleComparator(firstFieldParts, scan);
+
+  let bestTuples: Tuple[] = [];
+  // No row from the cutoff on can enter the page. Once a page is full, its last row is the cutoff.
+  let cutoff = before;
+  for await (const tuple of tuples) {
+    if (cutoff !== null) {
+      if (isOrderedByFirstField && compareFirstField(tuple, cutoff) > 0) break;
+      if (compare(tuple, cutoff) >= 0) continue;
+    }
+    if (after !== null && compare(tuple, after) <= 0) continue;
+    if (!matches(tuple)) continue;
+
+    bestTuples.push(tuple);
+    // Sorts and trims only once for each page of new rows.
+    if (bestTuples.length % scan.limit === 0) {
+      bestTuples = bestTuples.toSorted(compare).slice(0, scan.limit);
+      cutoff = bestTuples.at(-1) ?? cutoff;
+    }
+  }
+  return bestTuples.toSorted(compare).slice(0, scan.limit);
+}
+
+/** Chooses between the narrowest ranges and an index on the first field. Without such an index, lowers the reader's limit on rows. */
+async function openCandidates(reader: TableReader, request: SortedPageRequest): Promise<Candidates> {
+  const { scan, fields, narrowestRanges } = request;
+  const firstFieldScans = planFirstFieldScans(reader.table, request);
+  if (firstFieldScans === null) {
+    const missingIndexFields = canIndexServeThenBy(reader.table, scan) ? fields : fields.slice(0, 1);
+    reader.setLimitFor(scan.filter, missingIndexFields);
+    return { tuples: scanDistinctTuples(reader, narrowestRanges), isOrderedByFirstField: false };
+  }
+
+  const isNarrowedByFilter = estimateNarrowness(narrowestRanges) > 0;
+  if (isNarrowedByFilter) {
+    const fewTuples = await readAllIfFew(reader, narrowestRanges, maxCandidates);
+    if (fewTuples !== null) return { tuples: fewTuples, isOrderedByFirstField: false };
+  }
+  return { tuples: scanRangesInSequence(reader, firstFieldScans), isOrderedByFirstField: true };
+}
+
+/** Returns scans that yield the rows in the order of the first field, from its value in `after` on. Null if no index begins with that field. */
+function planFirstFieldScans(
+  table: ReadableTable,
+  { scan, fields, after }: SortedPageRequest,
 ): readonly RangeScan[] | null {
-  const { descending, filter, limit: wanted } = scan;
-  const part = first && partOf(table, first);
+  const [firstField] = fields;
+  if (firstField === undefined) return null;
+  const part = findComparisonPart(table, firstField);
   const index = table.indexes.find(
-    ({ kind, parts: [leading] }) =>
-      kind === 'tree' && leading?.field === part?.field && leading?.collation === part?.collation,
+    ({ kind, parts }) =>
+      kind === 'tree' && parts[0]?.field === part.field && parts[0].collation === part.collation,
   );
-  if (part === undefined || index === undefined) return null;
-  const ranges = rangesOf(index, { space: table.space, filter });
-  const scans = (descending ? ranges.toReversed() : ranges).map((range) => ({
-    ...range,
-    descending,
-    after: null,
-    wanted,
-  }));
+  if (index === undefined) return null;
+
+  const { descending, filter, limit } = scan;
+  const ranges = findIndexRanges(index, { space: table.space, filter });
+  const rangesInScanOrder = descending ? ranges.toReversed() : ranges;
+  const scans = rangesInScanOrder.map((range) => ({ ...range, descending, after: null, batchSize: limit }));
   if (after === null) return scans;
+
   const start = { value: after[part.field] ?? nil, isExclusive: false };
-  return scans.flatMap((each) => {
-    const [value] = each.prefix;
-    if (value === undefined) return { ...each, [descending ? 'high' : 'low']: start };
-    return (descending ? -1 : 1) * compareFields(value, start.value, part) < 0 ? [] : each;
+  return scans.flatMap((rangeScan): RangeScan[] => {
+    // A range with a prefix has one value of the first field, and is kept or dropped whole. Any other range gets a new start.
+    const [fixedValue] = rangeScan.prefix;
+    if (fixedValue === undefined)
+      return descending ? [{ ...rangeScan, high: start }] : [{ ...rangeScan, low: start }];
+
+    const comparison = compareEncodedFields(fixedValue, start.value, part);
+    const isBeforeStart = descending ? comparison > 0 : comparison < 0;
+    return isBeforeStart ? [] : [rangeScan];
   });
 }

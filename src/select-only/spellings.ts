@@ -1,4 +1,3 @@
-/* The spellings of a text that a filter finds, and an index keeps apart. read/spellings.lua does the same with the role. */
 import type { SpaceField } from '../records/model/space.js';
 import { combined, type Conditions, type RowFilter } from '../records/query/filter.js';
 import {
@@ -10,75 +9,111 @@ import {
 } from '../records/values/collation.js';
 import { maxListLength } from '../records/values/filter-operators.js';
 import { decodeScalar, encodeValue } from '../tarantool/msgpack.js';
-import { rangesOf } from './ranges.js';
+import { findIndexRanges, type IndexRanges } from './ranges.js';
 import type { TableReader } from './table-reader.js';
 
-type CanStart = (start: string) => Promise<boolean>;
+/*
+ * On a field with a collation, filters ignore a few differences that an index keeps: "I" also matches the dotless "ı". So the matches
+ * of one string can be in several places of the index, one for each spelling. Every such letter doubles the possible spellings, so
+ * only those are followed that the index has. read/spellings.lua does the same on nodes that run the gateway's Lua role.
+ */
 
-/** The filter that chooses the ranges: it has the spellings that the indexes have. Rejects like the reader. */
-export async function withSpellings(reader: TableReader, filter: RowFilter): Promise<RowFilter> {
-  const { $and, $or } = filter;
-  const inner = (parts: readonly RowFilter[]) =>
-    Promise.all(parts.map((part) => withSpellings(reader, part)));
-  const fields: Record<string, Conditions> = { ...filter };
+/** Resolves to false if no stored string starts with this prefix. */
+type PrefixProbe = (prefix: string) => Promise<boolean>;
+
+/**
+ * Rewrites the conditions on collated fields to cover all stored spellings. The result can match more rows than `filter`, and serves
+ * only to choose index ranges. Rejects if the reader fails or reaches a limit.
+ */
+export async function expandSpellings(reader: TableReader, filter: RowFilter): Promise<RowFilter> {
+  const conditionsByField: Record<string, Conditions> = { ...filter };
   for (const field of reader.table.space.fields) {
-    const given = filter[field.name];
-    if (field.collation !== null && given !== undefined)
-      fields[field.name] = await spelled(given, probeOf(reader, field, { ...fields, [field.name]: {} }));
+    const conditions = filter[field.name];
+    if (field.collation === null || conditions === undefined) continue;
+
+    const otherConditions = { ...conditionsByField, [field.name]: {} };
+    const probe = createPrefixProbe(reader, field, otherConditions);
+    conditionsByField[field.name] = await expandConditions(conditions, probe);
   }
-  return combined(
-    { ...($and && { $and: await inner($and) }), ...($or && { $or: await inner($or) }) },
-    fields,
-  );
+
+  const expandAll = (subfilters: readonly RowFilter[]) =>
+    Promise.all(subfilters.map((subfilter) => expandSpellings(reader, subfilter)));
+  const combinations: { $and?: RowFilter[]; $or?: RowFilter[] } = {};
+  if (filter.$and) combinations.$and = await expandAll(filter.$and);
+  if (filter.$or) combinations.$or = await expandAll(filter.$or);
+  return combined(combinations, conditionsByField);
 }
 
-async function spelled(given: Conditions, canStart: CanStart): Promise<Conditions> {
-  const [listed, prefix] = [given['eq'] ?? given['in'], given['starts_with']];
-  if (listed !== undefined) {
-    const values = await spellingsOf([listed].flat().map(String), canStart);
-    return values === null ? {} : { in: values };
+/** Turns `eq` and `in` into a list of spellings, and `starts_with` into one range around all spellings. Too many spellings leave no condition. */
+async function expandConditions(conditions: Conditions, probe: PrefixProbe): Promise<Conditions> {
+  const valueOrList = conditions['eq'] ?? conditions['in'];
+  if (valueOrList !== undefined) {
+    const values = [valueOrList].flat().map(String);
+    const spellings = await findAllSpellings(values, probe);
+    return spellings === null ? {} : { in: spellings };
   }
-  if (typeof prefix !== 'string') return given;
-  const starts = await spellingsOf(
-    [prefix, ...continuationsOf(prefix).map((char) => prefix + char)],
-    canStart,
-  );
-  if (starts === null) return {};
-  const [gte] = starts.toSorted(compareCollated);
-  const lt = starts.map(endOfPrefix).toSorted(compareCollated).at(-1);
-  return gte === undefined || lt === undefined ? { in: [] } : { gte, lt };
+
+  const prefix = conditions['starts_with'];
+  if (typeof prefix !== 'string') return conditions;
+
+  // Some characters merge with the end of the prefix into a letter that sorts elsewhere: "и" with a breve is "й".
+  const continuedPrefixes = continuationsOf(prefix).map((char) => prefix + char);
+  const spellings = await findAllSpellings([prefix, ...continuedPrefixes], probe);
+  if (spellings === null) return {};
+
+  const lowestStart = spellings.toSorted(compareCollated).at(0);
+  const highestEnd = spellings.map(endOfPrefix).toSorted(compareCollated).at(-1);
+  // Without a stored spelling, no row matches.
+  if (lowestStart === undefined || highestEnd === undefined) return { in: [] };
+  return { gte: lowestStart, lt: highestEnd };
 }
 
-/** Null if there are too many. */
-async function spellingsOf(texts: readonly string[], canStart: CanStart): Promise<readonly string[] | null> {
-  const ofText = async (text: string): Promise<readonly string[] | null> => {
-    let found = [''];
-    for (const variants of piecesOf(text)) {
-      const longer = found.flatMap((start) => variants.map((variant) => start + variant));
-      const exist = variants.length === 1 ? null : await Promise.all(longer.map(canStart));
-      found = longer.filter((_, at) => exist?.[at] ?? true);
-      if (found.length > maxListLength) return null;
+/** Resolves to the spellings of all strings, or to null if one string has too many. */
+async function findAllSpellings(
+  texts: readonly string[],
+  probe: PrefixProbe,
+): Promise<readonly string[] | null> {
+  const spellingsByText = await Promise.all(texts.map((text) => findSpellings(text, probe)));
+  return spellingsByText.every((spellings) => spellings !== null) ? spellingsByText.flat() : null;
+}
+
+/** Builds the spellings of a string piece by piece. After a piece with several variants, drops what is not stored. Null if too many remain. */
+async function findSpellings(text: string, probe: PrefixProbe): Promise<readonly string[] | null> {
+  let spellings = [''];
+  for (const variants of piecesOf(text)) {
+    spellings = spellings.flatMap((start) => variants.map((variant) => start + variant));
+    if (variants.length > 1) {
+      const isStored = await Promise.all(spellings.map(probe));
+      spellings = spellings.filter((_, index) => isStored[index]);
     }
-    return found;
-  };
-  const all = await Promise.all(texts.map(ofText));
-  return all.every((found) => found !== null) ? all.flat() : null;
+    if (spellings.length > maxListLength) return null;
+  }
+  return spellings;
 }
 
-/** Asks a tree index whose earlier parts the `others` conditions fix. Without one, any start is possible. */
-function probeOf(reader: TableReader, field: SpaceField, others: RowFilter): CanStart {
+/**
+ * Creates a probe that searches a tree index in which `otherConditions` fix the values of all parts before the field. Without such an
+ * index, the probe is always true.
+ */
+function createPrefixProbe(reader: TableReader, field: SpaceField, otherConditions: RowFilter): PrefixProbe {
   const { space, indexes } = reader.table;
+  const continuesWithField = ([range]: IndexRanges): boolean => {
+    const firstFreePart = range?.index.parts[range.prefix.length];
+    return firstFreePart?.field === field.index;
+  };
   const ranges = indexes
     .filter(({ kind }) => kind === 'tree')
-    .map((index) => rangesOf(index, { space, filter: others }))
-    .find(([range]) => range?.index.parts[range.prefix.length]?.field === field.index);
-  return async (start) => {
-    for (const { index, prefix } of ranges ?? []) {
-      const key = [...prefix, encodeValue(start)];
-      const { tuples } = await reader.select({ index: index.id, iterator: 'GE', key }, 1);
-      const text = decodeScalar(tuples[0]?.[field.index]);
-      if (typeof text === 'string' && startsWith(text, start)) return true;
+    .map((index) => findIndexRanges(index, { space, filter: otherConditions }))
+    .find(continuesWithField);
+  if (ranges === undefined) return async () => true;
+
+  return async (textPrefix) => {
+    for (const range of ranges) {
+      const key = [...range.prefix, encodeValue(textPrefix)];
+      const { tuples } = await reader.select({ index: range.index.id, iterator: 'GE', key }, 1);
+      const storedText = decodeScalar(tuples[0]?.[field.index]);
+      if (typeof storedText === 'string' && startsWith(storedText, textPrefix)) return true;
     }
-    return ranges === undefined;
+    return false;
   };
 }

@@ -7,51 +7,68 @@ import { Extension, isExtension } from '../tarantool/extensions.js';
 import { decodeScalar, nil, type Tuple } from '../tarantool/msgpack.js';
 import type { Select } from '../tarantool/plain-requests.js';
 import { bucketIn } from './buckets.js';
-import { searchesTexts, unindexedFieldsOf } from './choices.js';
-import { addRole, isAtLeast, type NodeInfo, Refusal, type Session, TooLarge } from './session.js';
-import { createIndex, type Table } from './table.js';
+import { findUnindexedFields, searchesInsideStrings } from './index-choice.js';
+import {
+  addRoleAdvice,
+  CallRefusedError,
+  isAtLeast,
+  TooLarge,
+  type NodeInfo,
+  type Session,
+} from './session.js';
+import { formatCreateIndex, type ReadableTable } from './table.js';
 
-/** As for the role (read/query.lua): the rows and bytes of one reply, and the rows of one linearizable list. */
-const maxBatchRows = 500;
-const batchBytes = 2 ** 20;
-const maxExamined = 10_000;
-/** In memtx, if no further index would help. */
-const maxExaminedWithIndexes = 100_000;
-/** Until the size of the rows is known: Tarantool's default allows 1 MiB for each. */
-const firstBatchRows = 4;
+/** The size of one SELECT. Nodes that run the gateway's Lua role have the same limits for a reply (read/query.lua). */
+const batchLimits = { rows: 500, bytes: 2 ** 20 };
+/** The rows of a batch while their size is unknown: by default, Tarantool allows 1 MiB for each row. */
+const minBatchRows = 4;
+/** The rows that one read may examine, as for a linearizable list with the Lua role. */
+const maxExaminedRows = 10_000;
+/** The rows that one read may examine in the in-memory engine, memtx, if no further index would help. */
+const maxExaminedIndexedRows = 100_000;
+/** The rows that memtx may skip one by one for an offset. */
+const maxMemtxOffset = 100_000;
+const unlimitedOffset = 2 ** 31;
+/** The factor by which `countWhile` raises the offset until it has passed the end. */
+const probeGrowthFactor = 4;
 
-/** The number of rows that fit a batch, going by the last one. */
-const batchRows = new WeakMap<Table, number>();
+/** The number of rows that fit a batch, estimated from the last batch of each table. */
+const rowsPerBatchByTable = new WeakMap<ReadableTable, number>();
 
-/** An older Tarantool must not get such a key: version 2 does not check it. */
-const isLongDecimal = (part: Buffer = nil): boolean => {
-  const value = isExtension(part, 'decimal') ? decodeScalar(part) : null;
-  return value instanceof Extension && !isPortableDecimal(value.text);
-};
+/** Where a SELECT starts in an index, and in which direction it goes. */
+export type IndexSearch = Omit<Select, 'space' | 'limit'>;
 
-export type Search = Omit<Select, 'space' | 'limit'>;
-
-export interface Batch {
+export interface TupleBatch {
   readonly tuples: readonly Tuple[];
   /** True if no more rows follow. */
   readonly isLast: boolean;
 }
 
-/** One read of a table, with limits on its rows and bytes. Methods reject like the session. */
+/** True if an encoded value is a decimal with more digits than Tarantool supports before 3.5. */
+function isLongDecimal(encoded: Buffer = nil): boolean {
+  if (!isExtension(encoded, 'decimal')) return false;
+  const value = decodeScalar(encoded);
+  return value instanceof Extension && !isPortableDecimal(value.text);
+}
+
+/**
+ * Sends the SELECT requests for one read of a table, and limits their total rows and bytes. Methods reject with CallRefusedError
+ * beyond a limit, and with the errors of the session.
+ */
 export class TableReader {
-  readonly table: Table;
+  readonly table: ReadableTable;
   readonly node: NodeInfo;
-  /** The buckets whose rows count. Null for all rows. */
+  /** The buckets (vshard's groups of rows) to which the read is restricted. Null for all rows. */
   readonly buckets: BucketSet | null;
   readonly #session: Session;
-  #examined = 0;
-  #bytes = 0;
-  #maxExamined = maxExamined;
-  /** The fields of an index that would spare rows. */
-  #missingIndex: readonly SpaceField[] = [];
+  #examinedRows = 0;
+  #receivedBytes = 0;
+  #rowLimit = maxExaminedRows;
+  /** The fields of an index that would make this read cheaper. Empty if no index is missing. */
+  #missingIndexFields: readonly SpaceField[] = [];
 
   constructor(
-    table: Table,
+    table: ReadableTable,
     { session, node, buckets }: { session: Session; node: NodeInfo; buckets: BucketSet | null },
   ) {
     this.table = table;
@@ -60,102 +77,131 @@ export class TableReader {
     this.#session = session;
   }
 
-  get batchRows(): number {
-    return batchRows.get(this.table) ?? firstBatchRows;
+  get rowsPerBatch(): number {
+    return rowsPerBatchByTable.get(this.table) ?? minBatchRows;
   }
 
-  /** As in a reply of the role. */
-  get work() {
-    const fields = this.#missingIndex.map(({ name }) => name);
-    const index = { space: this.table.space.name, fields, is_order: fields.length > 1 };
-    return {
-      examined: this.#examined,
-      ...(fields.length > 0 && this.#examined > maxBatchRows && { missing_index: index }),
-    };
+  /** Returns the keys of a reply that report the cost of the read. A missing index is reported only after more rows than one batch. */
+  describeCost() {
+    const examined = this.#examinedRows;
+    const fields = this.#missingIndexFields.map(({ name }) => name);
+    if (fields.length === 0 || examined <= batchLimits.rows) return { examined };
+
+    // Only an order asks for an index of several fields.
+    const missingIndex = { space: this.table.space.name, fields, is_order: fields.length > 1 };
+    return { examined, missing_index: missingIndex };
   }
 
-  /** False for a row of another bucket, such as one that is being moved. */
-  covers(tuple: Tuple): boolean {
+  /** False for a row outside `buckets`, such as a row that is being moved between shards. */
+  isInBuckets(tuple: Tuple): boolean {
     const { bucketField } = this.table.space;
-    return (
-      this.buckets === null || bucketField === null || this.buckets.has(bucketIn(tuple, bucketField.index))
-    );
+    if (this.buckets === null || bucketField === null) return true;
+    return this.buckets.has(bucketIn(tuple, bucketField.index));
   }
 
-  /** Sets the limit for a list. Only a small space is read without the indexes of its filter, and that of an `order`. */
-  limitFor(filter: RowFilter, order: readonly SpaceField[] = []): void {
-    this.#missingIndex = order.length > 0 ? order : unindexedFieldsOf(this.table, filter).slice(0, 1);
-    const isServed = this.#missingIndex.length === 0 && !searchesTexts(this.table.space, filter);
-    this.#maxExamined =
-      isServed && this.table.stored.engine === 'memtx' ? maxExaminedWithIndexes : maxExamined;
+  /** Sets the limit on examined rows. It is low if the filter lacks an index, or the caller passes the fields of an order that does. */
+  setLimitFor(filter: RowFilter, unindexedOrder: readonly SpaceField[] = []): void {
+    if (unindexedOrder.length > 0) this.#missingIndexFields = unindexedOrder;
+    else this.#missingIndexFields = findUnindexedFields(this.table, filter).slice(0, 1);
+
+    const isServedByIndexes =
+      this.#missingIndexFields.length === 0 && !searchesInsideStrings(this.table.space, filter);
+    const isInMemory = this.table.stored.engine === 'memtx';
+    this.#rowLimit = isServedByIndexes && isInMemory ? maxExaminedIndexedRows : maxExaminedRows;
   }
 
-  /** Runs an attempt that has a limit of its own. If it gives up, its rows do not count. */
+  /** Runs a read that has a limit of its own, and resolves to null if it gives up. Its rows then do not count as examined. */
   async attempt<T>(read: () => Promise<T | null>): Promise<T | null> {
-    const before = this.#examined;
+    const examinedBefore = this.#examinedRows;
     const result = await read();
-    if (result === null) this.#examined = before;
+    if (result === null) this.#examinedRows = examinedBefore;
     return result;
   }
 
-  /** A SELECT has no end, so its last rows can be beyond the range. These do not count: many ranges would spend the limit on them. */
-  discard(rows: number): void {
-    this.#examined -= rows;
+  /** Stops counting rows that a SELECT has returned beyond the end of a range. A read of many ranges would spend its limit on them. */
+  refundRows(count: number): void {
+    this.#examinedRows -= count;
   }
 
-  /** Returns fewer rows than `wanted` if they are large. */
-  async select(search: Search, wanted: number): Promise<Batch> {
-    if (this.#examined > this.#maxExamined) throw this.#tooMany(this.#maxExamined);
-    if (this.#bytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
-    if ([...search.key, ...(search.after ?? [])].some(isLongDecimal) && !isAtLeast(this.node, '3.5')) {
-      if (search.iterator.endsWith('EQ')) return { tuples: [], isLast: true };
-      throw new Refusal(`A bound or cursor of more than ${maxPortableDigits} digits needs Tarantool 3.5`);
+  /** Selects one batch, which has fewer than `maxRows` rows if they are large. */
+  async select(search: IndexSearch, maxRows: number): Promise<TupleBatch> {
+    if (this.#examinedRows > this.#rowLimit) throw this.#createTooManyRowsError(this.#rowLimit);
+    if (this.#receivedBytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
+
+    if (this.#hasUnsupportedDecimal(search)) {
+      // No stored value can equal such a decimal.
+      if (search.iterator === 'EQ' || search.iterator === 'REQ') return { tuples: [], isLast: true };
+      throw new CallRefusedError(
+        `A bound or cursor of more than ${maxPortableDigits} digits needs Tarantool 3.5`,
+      );
     }
-    const limit = Math.min(wanted, this.batchRows);
+
+    const limit = Math.min(maxRows, this.rowsPerBatch);
     try {
       const { tuples, bytes } = await this.#session.select({ ...search, space: this.table.stored.id, limit });
-      this.#examined += tuples.length;
-      this.#bytes += bytes;
-      const fitting = Math.max(firstBatchRows, Math.floor((batchBytes * tuples.length) / bytes));
-      if (tuples.length > 0) batchRows.set(this.table, Math.min(fitting, maxBatchRows));
+      this.#recordBatch(tuples.length, bytes);
       return { tuples, isLast: tuples.length < limit };
     } catch (error) {
-      if (!(error instanceof TooLarge) || limit === 1) throw error;
-      return this.select(search, Math.min(firstBatchRows, limit >> 1));
+      const canRetrySmaller = error instanceof TooLarge && limit !== 1;
+      if (!canRetrySmaller) throw error;
+      return this.select(search, Math.min(minBatchRows, Math.floor(limit / 2)));
     }
   }
 
-  /** The number of rows at the start of a search for which `holds` is true. Bisects by offset, so few rows are sent. */
-  async countWhile(search: Search, holds: (tuple: Tuple) => boolean): Promise<number> {
-    const max = this.#maxOffset(search);
-    let [low, high] = [0, Infinity];
+  /**
+   * Counts the leading rows of a search for which `predicate` is true. It must be false for all later rows. Probes single rows at
+   * growing offsets and then bisects, so few rows are sent.
+   */
+  async countWhile(search: IndexSearch, predicate: (tuple: Tuple) => boolean): Promise<number> {
+    const maxOffset = this.#getMaxOffset(search);
+    // The count is always between `low` and `high`.
+    let low = 0;
+    let high = Infinity;
     while (low < high) {
-      if (low > max) throw this.#tooMany(max);
-      const offset = high === Infinity ? Math.min(4 * low, max) : Math.floor((low + high) / 2);
+      if (low > maxOffset) throw this.#createTooManyRowsError(maxOffset);
+      const offset =
+        high === Infinity ? Math.min(probeGrowthFactor * low, maxOffset) : Math.floor((low + high) / 2);
       const { tuples } = await this.select({ ...search, offset }, 1);
-      if (tuples.some(holds)) low = offset + 1;
+      if (tuples.some(predicate)) low = offset + 1;
       else high = offset;
     }
     return low;
   }
 
-  /** A node visits each row before an offset, except in the memtx trees of Tarantool 3.3. Vinyl reads them from disk. */
-  #maxOffset({ index }: Search): number {
-    const { stored, indexes } = this.table;
-    if (stored.engine !== 'memtx') return maxExamined;
-    const isTree = indexes.some(({ id, kind }) => id === index && kind === 'tree');
-    return isTree && isAtLeast(this.node, '3.3') ? 2 ** 31 : 10 * maxExamined;
+  /** True if the search has a decimal that is too long for the node. Such a key must not be sent: Tarantool 2 does not validate it. */
+  #hasUnsupportedDecimal({ key, after }: IndexSearch): boolean {
+    const values = [...key, ...(after ?? [])];
+    return values.some(isLongDecimal) && !isAtLeast(this.node, '3.5');
   }
 
-  #tooMany(max: number): Refusal {
+  /** Counts a batch against the limits, and adapts the size of later batches to the size of its rows. */
+  #recordBatch(rowCount: number, bytes: number): void {
+    this.#examinedRows += rowCount;
+    this.#receivedBytes += bytes;
+    if (rowCount === 0) return;
+
+    const fittingRows = Math.floor((batchLimits.bytes * rowCount) / bytes);
+    const rowsPerBatch = Math.min(Math.max(minBatchRows, fittingRows), batchLimits.rows);
+    rowsPerBatchByTable.set(this.table, rowsPerBatch);
+  }
+
+  /** Returns the highest affordable offset. A node visits each skipped row, except in memtx trees since Tarantool 3.3. Vinyl reads them from disk. */
+  #getMaxOffset({ index }: IndexSearch): number {
+    const { stored, indexes } = this.table;
+    if (stored.engine !== 'memtx') return maxExaminedRows;
+    const isTree = indexes.some(({ id, kind }) => id === index && kind === 'tree');
+    return isTree && isAtLeast(this.node, '3.3') ? unlimitedOffset : maxMemtxOffset;
+  }
+
+  #createTooManyRowsError(maxRows: number): CallRefusedError {
     const { space } = this.table;
-    const index =
-      this.#missingIndex.length > 0
-        ? `run ${createIndex(space, this.#missingIndex)}`
+    const indexAdvice =
+      this.#missingIndexFields.length > 0
+        ? `run ${formatCreateIndex(space, this.#missingIndexFields)}`
         : 'order by the filtered field';
-    return new Refusal(
-      `This read of ${space.name} examines more than ${max} rows: narrow the filter, ${index}, or ${addRole}`,
-      this.work,
+    return new CallRefusedError(
+      `This read of ${space.name} examines more than ${maxRows} rows: narrow the filter, ${indexAdvice}, or ${addRoleAdvice}`,
+      this.describeCost(),
     );
   }
 }

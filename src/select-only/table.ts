@@ -1,104 +1,133 @@
 import type { Space, SpaceField } from '../records/model/space.js';
 import { isTypeName, fieldTypes } from '../records/values/field-types.js';
 import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
-import { isUnicodeCi, type Part } from './order.js';
-import { PrivilegeMissing, type Session } from './session.js';
+import { isUnicodeCi, type IndexPart } from './order.js';
+import { PrivilegeMissingError, type Session } from './session.js';
 
-/** A declared space, and the space that a node has. */
-export interface Table {
+/** A space as config.yaml declares it, matched with the space that a node actually stores. */
+export interface ReadableTable {
   readonly space: Space;
   readonly stored: StoredSpace;
   readonly primary: StoredIndex;
-  /** Those that accept the values of the declared fields, and have their collations. */
+  /** The usable indexes, including the primary index: they accept the values of the declared fields, and have their collations. */
   readonly indexes: readonly StoredIndex[];
 }
 
+/** Returns the Lua statement that lets a user read a space. */
 export const grantRead = (user: string, space: string): string =>
   `box.schema.user.grant(${JSON.stringify(user)}, "read", "space", ${JSON.stringify(space)})`;
 
-/** Resolves to the table, or to the reason why the space cannot be read. Rejects like the session. */
+/** Resolves to the table, or to a message that follows the name of the space and says why it cannot be read. Rejects if a request fails. */
 export async function openTable(
   space: Space,
   { session, user }: { session: Session; user: string },
-): Promise<Table | string> {
-  const stored = await readStoredSpace(space.name, session).catch((error: unknown) => {
-    if (error instanceof PrivilegeMissing) return error.message;
-    throw error;
-  });
-  if (typeof stored === 'string')
-    return `${stored}: run ${grantRead(user, '_vspace')} ${grantRead(user, '_vindex')}`;
-  if (stored?.isReadable !== true)
+): Promise<ReadableTable | string> {
+  let stored: StoredSpace | null;
+  try {
+    stored = await readStoredSpace(space.name, session);
+  } catch (error) {
+    if (!(error instanceof PrivilegeMissingError)) throw error;
+    return `${error.message}: run ${grantRead(user, '_vspace')} ${grantRead(user, '_vindex')}`;
+  }
+
+  if (stored === null || !stored.isReadable)
     return `does not exist, or ${user} cannot read it: correct its name, or run ${grantRead(user, space.name)}`;
-  const unhashable = (index: StoredIndex | undefined) => index && unhashableIn(index, space.fields);
-  const ofKey = unhashable(stored.indexes[0]);
-  if (ofKey !== undefined) return `cannot be served: ${hashProblem(space.name, ofKey)}`;
-  const indexes = stored.indexes.filter(
-    (index) =>
-      index.kind !== 'other' &&
-      !unhashable(index) &&
-      index.parts.every((part) => accepts(part, space.fields[part.field])),
-  );
-  const [primary] = indexes;
-  if (
-    primary?.id === 0 &&
-    primary.parts.map(({ field }) => field).join() === space.key.map(({ index }) => index).join()
-  )
-    return { space, stored, primary, indexes };
-  const parts = stored.indexes[0]?.parts.map(({ field, type }) => `fields[${field}] (${type})`).join(', ');
-  return `has another primary key than declared: ${parts ?? 'none'}; employee-gateway adopt prints its declaration`;
+  return matchDeclaration(space, stored);
 }
 
-type Column = Pick<StoredField, 'name' | 'type'>;
+/** Returns the table, or a message if the stored primary index does not fit the declaration. */
+function matchDeclaration(space: Space, stored: StoredSpace): ReadableTable | string {
+  const [storedPrimary] = stored.indexes;
+  const unhashableField = storedPrimary && unhashableIn(storedPrimary, space.fields);
+  if (unhashableField !== undefined) return `cannot be served: ${hashProblem(space.name, unhashableField)}`;
 
-/** A time has a zone, and a decimal has a scale, so equal values can have different bytes. A hash index hashes the bytes. */
-export const unhashableIn = ({ kind, parts }: StoredIndex, fields: readonly Column[]): Column | undefined =>
-  parts
-    .flatMap(({ field }) => fields[field] ?? [])
-    .find(({ type }) => kind === 'hash' && isTypeName(type) && fieldTypes[type].isUnhashable);
+  const indexes = stored.indexes.filter((index) => isUsableIndex(index, space));
+  const [primary] = indexes;
+  if (primary !== undefined && isDeclaredPrimary(primary, space)) return { space, stored, primary, indexes };
 
-export const hashProblem = (space: string, { name, type }: Column): string =>
+  const storedKey = storedPrimary?.parts.map(({ field, type }) => `fields[${field}] (${type})`).join(', ');
+  return `has another primary key than declared: ${storedKey ?? 'none'}; employee-gateway adopt prints its declaration`;
+}
+
+const isDeclaredPrimary = (index: StoredIndex, { key }: Space): boolean =>
+  index.id === 0 && index.parts.length === key.length && beginsWithFields(index, key);
+
+const beginsWithFields = ({ parts }: StoredIndex, fields: readonly SpaceField[]): boolean =>
+  fields.every((field, partNumber) => parts[partNumber]?.field === field.index);
+
+function isUsableIndex(index: StoredIndex, { fields }: Space): boolean {
+  if (index.kind === 'other' || unhashableIn(index, fields) !== undefined) return false;
+  return index.parts.every((part) => {
+    const field = fields[part.field];
+    if (field === undefined) return false;
+    const hasDeclaredCollation = field.collation === null || isUnicodeCi(part);
+    return acceptsAllValues(part, field) && hasDeclaredCollation;
+  });
+}
+
+/** True if the type of an index part is the declared type of its field, or a wider type. */
+function acceptsAllValues(part: IndexPart, field: SpaceField): boolean {
+  const storedType = fieldTypes[field.type].storedAs ?? field.type;
+  if (part.type === storedType || part.type === 'scalar') return true;
+  if (part.type === 'number') return ['unsigned', 'integer', 'double', 'decimal'].includes(field.type);
+  return part.type === 'integer' && field.type === 'unsigned';
+}
+
+type TypedField = Pick<StoredField, 'name' | 'type'>;
+
+/**
+ * Returns a field in which a hash index can miss equal values, or undefined if there is none. The index hashes bytes, and equal
+ * values can have different bytes: a time has a zone, and a decimal has a scale.
+ */
+export function unhashableIn(
+  { kind, parts }: StoredIndex,
+  fields: readonly TypedField[],
+): TypedField | undefined {
+  if (kind !== 'hash') return undefined;
+  const indexedFields = parts.flatMap(({ field }) => fields[field] ?? []);
+  return indexedFields.find(({ type }) => isTypeName(type) && fieldTypes[type].isUnhashable);
+}
+
+export const hashProblem = (space: string, { name, type }: TypedField): string =>
   `a hash index misses equal values of the ${type} ${name}; run box.space['${space}'].index[0]:alter({type = 'tree'})`;
 
-/** The iterator type that finds all rows with a key. In vinyl, EQ asks bloom filters, which hash the bytes; REQ does not. */
-export const equalIteratorOf = ({ stored }: Table, { parts }: StoredIndex): 'EQ' | 'REQ' =>
-  stored.engine !== 'vinyl' || parts.every(({ type }) => isTypeName(type) && fieldTypes[type].hasOneEncoding)
-    ? 'EQ'
-    : 'REQ';
-
-/** From narrow to wide. */
-const numbers = ['unsigned', 'integer', 'number'];
-
-const accepts = (part: Part, field: SpaceField | undefined): boolean =>
-  field !== undefined && includesType(part, field) && (field.collation === null || isUnicodeCi(part));
-
-const includesType = ({ type }: Part, field: SpaceField): boolean =>
-  type === (fieldTypes[field.type].storedAs ?? field.type) ||
-  type === 'scalar' ||
-  (type === 'number' && (field.type === 'double' || field.type === 'decimal')) ||
-  numbers.slice(0, numbers.indexOf(type) + 1).includes(field.type);
-
-/** Tarantool orders the tuples with equal parts by their primary key. */
-export const orderOf = ({ primary }: Table, { parts }: StoredIndex): readonly Part[] => [
-  ...parts,
-  ...primary.parts,
-];
-
-/** The statement that creates an index. */
-export function createIndex({ name }: Space, fields: readonly SpaceField[]): string {
-  const parts = fields.map(({ index, type, isNullable, collation }) => {
-    const options = [isNullable && 'is_nullable = true', collation && `collation = '${collation}'`];
-    return `{${[index + 1, `'${type}'`, ...options.filter(Boolean)].join(', ')}}`;
-  });
-  const indexName = `by_${fields.map((field) => field.name + (field.collation ? '_ci' : '')).join('_')}`;
-  return `box.space['${name}']:create_index('${indexName}', {unique = false, parts = {${parts.join(', ')}}})`;
+/**
+ * Returns the iterator type that finds all rows with a key. In the vinyl engine, EQ asks bloom filters, which hash bytes and so miss
+ * equal values with another encoding. REQ, which is EQ in reverse order, does not ask them.
+ */
+export function chooseEqualityIterator({ stored }: ReadableTable, { parts }: StoredIndex): 'EQ' | 'REQ' {
+  if (stored.engine !== 'vinyl') return 'EQ';
+  const hasOneEncoding = parts.every(({ type }) => isTypeName(type) && fieldTypes[type].hasOneEncoding);
+  return hasOneEncoding ? 'EQ' : 'REQ';
 }
 
-/** The declared indexes that the space lacks. */
-export function missingIndexesOf({ space, indexes }: Table): readonly string[] {
-  const single = space.fields.filter(({ isIndexed }) => isIndexed).map((field) => [field]);
-  return [...single, ...space.indexes, ...space.unique]
-    .filter(
-      (fields) => !indexes.some(({ parts }) => fields.every(({ index }, at) => parts[at]?.field === index)),
-    )
-    .map((fields) => `lacks a declared index: run ${createIndex(space, fields)}`);
+/** Returns all parts that order the rows of an index: Tarantool orders rows with equal keys by their primary key. */
+export const listOrderingParts = (
+  { primary }: ReadableTable,
+  { parts }: StoredIndex,
+): readonly IndexPart[] => [...parts, ...primary.parts];
+
+/** Returns the Lua statement that creates an index on these fields. */
+export function formatCreateIndex({ name }: Space, fields: readonly SpaceField[]): string {
+  const nameParts = fields.map((field) => (field.collation ? `${field.name}_ci` : field.name));
+  const indexName = `by_${nameParts.join('_')}`;
+  const parts = fields.map(formatIndexPart).join(', ');
+  return `box.space['${name}']:create_index('${indexName}', {unique = false, parts = {${parts}}})`;
+}
+
+function formatIndexPart({ index, type, isNullable, collation }: SpaceField): string {
+  // Lua counts fields from 1.
+  const items = [String(index + 1), `'${type}'`];
+  if (isNullable) items.push('is_nullable = true');
+  if (collation) items.push(`collation = '${collation}'`);
+  return `{${items.join(', ')}}`;
+}
+
+/** Returns a message for each declared index that the stored space lacks. */
+export function describeMissingIndexes({ space, indexes }: ReadableTable): readonly string[] {
+  const singleFieldIndexes = space.fields.filter(({ isIndexed }) => isIndexed).map((field) => [field]);
+  const declaredIndexes = [...singleFieldIndexes, ...space.indexes, ...space.unique];
+  return declaredIndexes
+    .filter((fields) => !indexes.some((index) => beginsWithFields(index, fields)))
+    .map((fields) => `lacks a declared index: run ${formatCreateIndex(space, fields)}`);
 }

@@ -1,43 +1,73 @@
-/* Compares rows by fields that no index has in this sequence. */
 import type { SpaceField } from '../records/model/space.js';
 import type { Scan } from '../records/protocol/reads.js';
 import { nil, type Tuple } from '../tarantool/msgpack.js';
-import { comparatorOf, compareFields, unicodeCi, type Part } from './order.js';
-import type { Table } from './table.js';
-import { toKeyPart } from './wire.js';
+import {
+  collationIds,
+  compareEncodedFields,
+  createTupleComparator,
+  type IndexPart,
+  type TupleComparator,
+} from './order.js';
+import type { ReadableTable } from './table.js';
+import { encodeKeyPart } from './wire.js';
 
-/** An index has one direction, and no defaults. */
-export const canUseIndex = ({ space }: Table, { then_by: thenBy = [], descending }: Scan): boolean =>
-  thenBy.every(
-    (step) =>
-      step.descending === descending &&
-      space.fields.some((field) => field.name === step.field && field.default === null),
-  );
+/*
+ * Compares rows in the gateway when no index has the order of a scan (a request for a page). Rows with an equal first field are
+ * ordered by the fields of `then` or of `then_by`. A field of `then_by` has its own direction, and its nulls sort as its default.
+ */
 
-/** A field is compared as in its index. */
-export const partOf = ({ indexes }: Table, { index, type, collation }: SpaceField): Part =>
-  indexes.flatMap(({ parts }) => parts).find(({ field }) => field === index) ?? {
-    field: index,
-    type,
-    collation: collation === null ? 0 : unicodeCi,
-    isNullable: true,
-  };
+/** True if an index could have the order of `then_by`. An index has one direction, and knows nothing of defaults. */
+export function canIndexServeThenBy({ space }: ReadableTable, scan: Scan): boolean {
+  const hasNoDefault = (name: string) =>
+    space.fields.some((field) => field.name === name && field.default === null);
+  const steps = scan.then_by ?? [];
+  return steps.every((step) => step.descending === scan.descending && hasNoDefault(step.field));
+}
 
-/** `fields` are those of `order`, and of `then` or `then_by`. */
-export function thenByComparatorOf(
-  table: Table,
+/** Returns the index part that says how to compare a field: that of an existing index, or else one built from the declaration. */
+export function findComparisonPart({ indexes }: ReadableTable, field: SpaceField): IndexPart {
+  const storedPart = indexes.flatMap(({ parts }) => parts).find((part) => part.field === field.index);
+  if (storedPart !== undefined) return storedPart;
+
+  const collation = field.collation === null ? collationIds.none : collationIds.unicodeCi;
+  return { field: field.index, type: field.type, collation, isNullable: true };
+}
+
+/** Creates the comparator for a scan. `fields` has its first field, followed by those of `then` or `then_by`. The primary key breaks ties. */
+export function createThenByComparator(
+  table: ReadableTable,
   scan: Scan,
   fields: readonly SpaceField[],
-): (a: Tuple, b: Tuple) => number {
-  const steps = fields.map((field, at) => {
-    const { descending } = scan.then_by?.[at - 1] ?? scan;
-    const [part, otherwise] = [
-      partOf(table, field),
-      at === 0 || !scan.then_by ? nil : toKeyPart(field.default, field),
-    ];
-    const valueOf = ({ [field.index]: value = nil }: Tuple) => (value.equals(nil) ? otherwise : value);
-    return (a: Tuple, b: Tuple) => (descending ? -1 : 1) * compareFields(valueOf(a), valueOf(b), part);
+): TupleComparator {
+  const comparators = fields.map((field, fieldNumber) => {
+    const part = findComparisonPart(table, field);
+    const thenByStep = fieldNumber === 0 ? undefined : scan.then_by?.[fieldNumber - 1];
+    if (thenByStep === undefined) return createTupleComparator([part], scan);
+    return createComparatorWithDefault(field, { part, descending: thenByStep.descending });
   });
-  steps.push(comparatorOf(table.primary.parts, scan));
-  return (a, b) => steps.reduce((difference, compare) => difference || compare(a, b), 0);
+  comparators.push(createTupleComparator(table.primary.parts, scan));
+
+  return (a, b) => {
+    for (const compare of comparators) {
+      const comparison = compare(a, b);
+      if (comparison !== 0) return comparison;
+    }
+    return 0;
+  };
+}
+
+/** Creates a comparator for one field that takes a null or missing value as the default of the field. */
+function createComparatorWithDefault(
+  field: SpaceField,
+  { part, descending }: { part: IndexPart; descending: boolean },
+): TupleComparator {
+  const defaultValue = encodeKeyPart(field.default, field);
+  const readValue = (tuple: Tuple) => {
+    const value = tuple[field.index] ?? nil;
+    return value.equals(nil) ? defaultValue : value;
+  };
+  return (a, b) => {
+    const comparison = compareEncodedFields(readValue(a), readValue(b), part);
+    return descending ? -comparison : comparison;
+  };
 }

@@ -1,67 +1,102 @@
-/* An index that begins with a time is in order only within each of three spans: catalog/time_hints.lua has the reasons. */
 import { timeBytes } from '../tarantool/extensions.js';
 import type { StoredIndex } from './catalog.js';
-import { compareFields, type Part } from './order.js';
-import type { Bound, Range } from './ranges.js';
-import { isAtLeast, Refusal } from './session.js';
+import { compareEncodedFields, type IndexPart } from './order.js';
+import type { IndexRange, IndexRanges, RangeBound } from './ranges.js';
+import { CallRefusedError, isAtLeast } from './session.js';
 import type { TableReader } from './table-reader.js';
 
-const at = (seconds: number, nanoseconds: number): Bound => ({
+/*
+ * Works around a defect of Tarantool. A tree index compares a hint (a short digest) of its first part before the values, and the
+ * hint of a time overflows just before 1970. The times from 1969-12-31T23:59:59.000000256Z to the end of that second are misplaced:
+ * they come last in the index. So an index that begins with a time is read in three spans, each of which is in order.
+ * catalog/time_hints.lua does the same on the nodes.
+ */
+
+/** Creates an inclusive bound from a Unix time. */
+const createTimeBound = (seconds: number, nanoseconds: number): RangeBound => ({
   value: timeBytes(seconds, nanoseconds),
   isExclusive: false,
 });
 
 const lastNanosecond = 999_999_999;
-/** Of the year 5,879,611. */
+/** The latest time that Tarantool supports, in the year 5,879,611. */
 const lastSecond = 185_480_451_417_600;
 
-const earlier = { low: undefined, high: at(-1, 255) };
-const misplaced = { low: at(-1, 256), high: at(-1, lastNanosecond) };
-const later = { low: at(0, 0), high: at(lastSecond, lastNanosecond) };
+const earlierSpan = { low: undefined, high: createTimeBound(-1, 255) };
+const misplacedSpan = { low: createTimeBound(-1, 256), high: createTimeBound(-1, lastNanosecond) };
+const laterSpan = { low: createTimeBound(0, 0), high: createTimeBound(lastSecond, lastNanosecond) };
 
-const isMisplaced = (value: Buffer | undefined, part: Part): boolean =>
-  compareFields(value, misplaced.low.value, part) >= 0 &&
-  compareFields(value, misplaced.high.value, part) <= 0;
+const isMisplaced = (value: Buffer | undefined, part: IndexPart): boolean =>
+  compareEncodedFields(value, misplacedSpan.low.value, part) >= 0 &&
+  compareEncodedFields(value, misplacedSpan.high.value, part) <= 0;
 
-/** The first part of an index, if it is a time. */
-const timePartOf = ({ table }: TableReader, { parts: [part] }: StoredIndex): Part | undefined =>
-  part && table.space.fields[part.field]?.type === 'datetime' ? part : undefined;
-
-/** Rejects like the reader. */
-export async function hasMisplacedRow(reader: TableReader, index: StoredIndex): Promise<boolean> {
-  const part = timePartOf(reader, index);
-  if (part === undefined) return false;
-  const { tuples } = await reader.select({ index: index.id, iterator: 'LE', key: [] }, 1);
-  return tuples.some((last) => isMisplaced(last[part.field], part));
+/** Returns the first part of an index if its field is a time, and undefined otherwise. */
+function findLeadingTimePart({ table }: TableReader, index: StoredIndex): IndexPart | undefined {
+  const [part] = index.parts;
+  if (part === undefined) return undefined;
+  return table.space.fields[part.field]?.type === 'datetime' ? part : undefined;
 }
 
-/** Vinyl gets a misplaced key only if it has such rows. */
-async function canSeekMisplaced(reader: TableReader, index: StoredIndex): Promise<boolean> {
+/** Resolves to true if an index has a misplaced time. Reads only the last row, where such a time would be. */
+export async function hasMisplacedTime(reader: TableReader, index: StoredIndex): Promise<boolean> {
+  const part = findLeadingTimePart(reader, index);
+  if (part === undefined) return false;
+  const { tuples } = await reader.select({ index: index.id, iterator: 'LE', key: [] }, 1);
+  return tuples.some((lastTuple) => isMisplaced(lastTuple[part.field], part));
+}
+
+/**
+ * Resolves to false if the misplaced span is empty and must be skipped. In the vinyl engine, a search with a misplaced key can crash
+ * Tarantool 3.7 and later. So vinyl gets such a key only if it has such rows, and on these versions the read is refused then.
+ */
+async function shouldSearchMisplacedSpan(reader: TableReader, index: StoredIndex): Promise<boolean> {
   const { engine, name } = reader.table.stored;
   if (engine !== 'vinyl') return true;
-  const hasRows = await hasMisplacedRow(reader, index);
+
+  const hasRows = await hasMisplacedTime(reader, index);
   if (hasRows && isAtLeast(reader.node, '3.7'))
-    throw new Refusal(
+    throw new CallRefusedError(
       `Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969: change it in ${name}`,
     );
   return hasRows;
 }
 
-/** Cuts a range at the spans of its index. Null if it is in order as it is. Rejects like the reader. */
-export async function inSpans(reader: TableReader, range: Range): Promise<readonly Range[] | null> {
+/** Splits a range into its intersections with the spans, in ascending order. Resolves to null if the range can be read as it is. */
+export async function splitIntoTimeSpans(
+  reader: TableReader,
+  range: IndexRange,
+): Promise<IndexRanges | null> {
   const { index, prefix } = range;
-  const part = timePartOf(reader, index);
+  const part = findLeadingTimePart(reader, index);
   if (part === undefined) return null;
-  if (prefix.length > 0)
-    return isMisplaced(prefix[0], part) && !(await canSeekMisplaced(reader, index)) ? [] : null;
-  const inner = (sign: number, own?: Bound, other?: Bound) =>
-    own && (!other || sign * compareFields(own.value, other.value, part) >= 0) ? own : other;
-  return ((await canSeekMisplaced(reader, index)) ? [earlier, misplaced, later] : [earlier, later])
-    .map(({ low, high }) => ({
-      index,
-      prefix,
-      low: inner(1, range.low, low),
-      high: inner(-1, range.high, high),
-    }))
-    .filter(({ low, high }) => !low || !high || compareFields(low.value, high.value, part) <= 0);
+
+  // With a prefix, all rows of the range have the same time, and so are in one span.
+  if (prefix.length > 0) {
+    if (!isMisplaced(prefix[0], part)) return null;
+    const canHaveRows = await shouldSearchMisplacedSpan(reader, index);
+    return canHaveRows ? null : [];
+  }
+
+  const includesMisplaced = await shouldSearchMisplacedSpan(reader, index);
+  const spans = includesMisplaced ? [earlierSpan, misplacedSpan, laterSpan] : [earlierSpan, laterSpan];
+  return spans
+    .map((span) => intersect(range, { span, part }))
+    .filter((intersection) => intersection !== null);
+}
+
+/** Narrows the bounds of a range to a span. Returns null if the two do not overlap. An undefined bound is open. */
+function intersect(
+  range: IndexRange,
+  { span, part }: { span: { low: RangeBound | undefined; high: RangeBound }; part: IndexPart },
+): IndexRange | null {
+  const isEarlier = (a: RangeBound, b: RangeBound) => compareEncodedFields(a.value, b.value, part) < 0;
+
+  let low = range.low ?? span.low;
+  if (low !== undefined && span.low !== undefined && isEarlier(low, span.low)) low = span.low;
+
+  let high = range.high ?? span.high;
+  if (isEarlier(span.high, high)) high = span.high;
+
+  if (low !== undefined && isEarlier(high, low)) return null;
+  return { index: range.index, prefix: range.prefix, low, high };
 }

@@ -1,4 +1,3 @@
-/* Converts between the fields of tuples and the values that the role of the nodes would send and accept (values/types.lua). */
 import { parseJson } from '../base/json.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { keyOfValue } from '../records/model/values.js';
@@ -14,59 +13,81 @@ import {
   type Value,
 } from '../tarantool/msgpack.js';
 
-/** Fails its field when a client selects it. */
-const misfit = {};
+/*
+ * Converts between the MessagePack fields of stored tuples and wire values: the form in which the rest of the gateway exchanges
+ * values with nodes that run its Lua role (values/types.lua). On the wire, JSON, binary data, decimals, UUIDs and times are strings.
+ */
 
-export const toRow = ({ fields }: Space, tuple: Tuple): unknown[] =>
-  fields.map(({ index, type }) => {
+/** The wire value for a stored value that does not fit the declared type. A client that selects the field gets an error for it. */
+const invalidValue = {};
+
+/** Returns the wire values of the declared fields of a tuple. */
+export function toWireRow({ fields }: Space, tuple: Tuple): unknown[] {
+  return fields.map(({ index, type }) => {
     try {
-      return toWire(decodeValue(tuple[index]), type);
+      return toWireValue(decodeValue(tuple[index]), type);
     } catch (error) {
-      if (error instanceof RangeError) return misfit;
+      if (error instanceof RangeError) return invalidValue;
       throw error;
     }
   });
-
-function toWire(value: Value, type: TypeName): unknown {
-  if (value === null) return null;
-  if (fieldTypes[type].input === 'json') return toJson(value);
-  if (type === 'varbinary')
-    return typeof value === 'string' || Buffer.isBuffer(value)
-      ? Buffer.from(value).toString('base64')
-      : misfit;
-  if (!(value instanceof Extension)) return typeof value === 'object' ? misfit : value;
-  if (value.type === 'decimal' && type === 'number') return Number(value.text);
-  return value.type === type ? value.text : misfit;
 }
 
-/** @throws RangeError for a number that JSON does not have */
+function toWireValue(value: Value, type: TypeName): unknown {
+  if (value === null) return null;
+  if (fieldTypes[type].input === 'json') return toJson(value);
+
+  if (type === 'varbinary') {
+    const isBytes = typeof value === 'string' || Buffer.isBuffer(value);
+    return isBytes ? Buffer.from(value).toString('base64') : invalidValue;
+  }
+
+  // A MessagePack extension is a decimal, a UUID or a time.
+  if (value instanceof Extension) {
+    if (value.type === 'decimal' && type === 'number') return Number(value.text);
+    return value.type === type ? value.text : invalidValue;
+  }
+
+  return typeof value === 'object' ? invalidValue : value;
+}
+
+/** @throws RangeError for NaN or an infinity, which JSON cannot express */
 function toJson(value: Value): string {
   if (Array.isArray(value)) return `[${value.map(toJson).join()}]`;
-  if (value instanceof Map)
-    return `{${[...value].map(([key, item]) => `${toJsonKey(key)}:${toJson(item)}`).join()}}`;
+  if (value instanceof Map) {
+    const members = [...value].map(([key, item]) => `${toJsonKey(key)}:${toJson(item)}`);
+    return `{${members.join()}}`;
+  }
   if (value instanceof Extension) return JSON.stringify(value.text);
   if (Buffer.isBuffer(value)) return JSON.stringify(value.toString('base64'));
   if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`${value} is not JSON`);
   return typeof value === 'bigint' ? String(value) : JSON.stringify(value);
 }
 
+/** Quotes a key that is no string: MessagePack allows any key in a map, but JSON does not. */
 function toJsonKey(key: Value): string {
-  const text = toJson(key);
-  return text.startsWith('"') ? text : JSON.stringify(text);
+  const json = toJson(key);
+  return json.startsWith('"') ? json : JSON.stringify(json);
 }
 
-/** A value of an id, a cursor or a filter as a part of a key. Undefined if the field cannot have it. */
-export function toKeyPart(value: unknown, field: SpaceField): Buffer | undefined {
-  const { type } = field;
+/** Encodes a wire value from an id, a cursor or a filter for an index key. Returns undefined if the field cannot have the value. */
+export function encodeKeyPart(value: unknown, field: SpaceField): Buffer | undefined {
   if (value === null) return nil;
+  const { type } = field;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
-  if (type === 'unsigned' || type === 'integer' || type === 'number' || type === 'scalar') {
-    if (fieldTypes.unsigned.accepts(text) || (type !== 'unsigned' && fieldTypes.integer.accepts(text)))
-      return encodeInteger(BigInt(text));
-  }
+
+  if (isStorableInteger(text, type)) return encodeInteger(BigInt(text));
   if (isFloat(type)) return typeof value === 'number' ? encodeDouble(value) : undefined;
   if (!fieldTypes[type].accepts(value)) return undefined;
   return keyEncoders[type](value, text, field);
+}
+
+/** True if the string is a 64-bit integer that a field of this type can store. */
+function isStorableInteger(text: string, type: TypeName): boolean {
+  if (type === 'unsigned') return fieldTypes.unsigned.accepts(text);
+  const storesSignedIntegers = type === 'integer' || type === 'number' || type === 'scalar';
+  if (!storesSignedIntegers) return false;
+  return fieldTypes.unsigned.accepts(text) || fieldTypes.integer.accepts(text);
 }
 
 /** Encodes a valid value as MessagePack. `text` is the value itself if that is a string, and otherwise its JSON. */

@@ -1,0 +1,158 @@
+import { rowClassOf } from '../records/model/row.js';
+import type { ChangesRequest } from '../records/protocol/changes.js';
+import { partialGroupMakerOf, type PartialGroup } from '../records/protocol/groups.js';
+import type {
+  CountRequest,
+  Freshness,
+  ListRequest,
+  Replies,
+  RowsRequest,
+  Scan,
+  Target,
+} from '../records/protocol/reads.js';
+import { allOf } from '../records/query/filter.js';
+import { maxFrameLength } from '../tarantool/frames.js';
+import type { Tuple } from '../tarantool/msgpack.js';
+import { countMatchingTuples, readPageTuples, scanMatchingTuples } from './lists.js';
+import { hasCollatedOrder, sortKeyIndexes } from './merging.js';
+import { addRoleAdvice, CallRefusedError } from './session.js';
+import type { TableReader } from './table-reader.js';
+import { chooseEqualityIterator } from './table.js';
+import { encodeKeyPart, toWireRow } from './wire.js';
+
+/*
+ * Emulates the stored functions `records.get`, `records.pages` and `records.count` with SELECT requests, for nodes that do not run
+ * the gateway's Lua role. docs/architecture.md describes their requests and replies.
+ */
+
+/** Opens a reader for the space that a request names. */
+export type OpenTableReader = (target: Target) => Promise<TableReader>;
+
+type RowsReply = Replies['records.get'] & { readonly bytes: number };
+
+/** The concurrency of one call. The node also serves its own application, and by default handles only 768 requests at a time. */
+const maxInFlight = { lookups: 32, pages: 8 };
+
+/** A call of a stored function. No emulated reply stops in the middle of a page, so each cursor in a request was made by this gateway. */
+type ReadCall =
+  | readonly [functionName: 'records.get', request: RowsRequest | ChangesRequest, freshness?: Freshness]
+  | readonly [functionName: 'records.pages', request: readonly Scan[], freshness: Freshness]
+  | readonly [functionName: 'records.count', request: CountRequest, freshness: Freshness];
+
+/** True if the call is of a function that reads. Its arguments need no check, because this process has built them. */
+export function isReadCall(call: readonly unknown[]): call is ReadCall {
+  const [functionName] = call;
+  return (
+    functionName === 'records.get' || functionName === 'records.pages' || functionName === 'records.count'
+  );
+}
+
+/** Resolves to the reply of the stored function. Rejects with CallRefusedError or NodeError. */
+export function answerReadCall(
+  [functionName, request]: ReadCall,
+  openReader: OpenTableReader,
+): Promise<object> {
+  if (functionName === 'records.get') return readRowsById(request, openReader);
+  if (functionName === 'records.pages') return readPages(request, openReader);
+  return countOrAggregate(request, openReader);
+}
+
+async function readRowsById(
+  request: RowsRequest | ChangesRequest,
+  openReader: OpenTableReader,
+): Promise<RowsReply> {
+  if (!('ids' in request)) throw new CallRefusedError(`The nodes do not record changes: ${addRoleAdvice}`);
+  const reader = await openReader(request);
+  const { table } = reader;
+
+  const keys = request.ids.map((id) => {
+    // The id of a composite key is a list.
+    const values = [id].flat();
+    return table.space.key.map((field, partNumber) => encodeKeyPart(values[partNumber], field));
+  });
+  // No row has a key whose values do not fit their fields.
+  const remainingKeys = keys.filter((key) => !key.includes(undefined));
+
+  const iterator = chooseEqualityIterator(table, table.primary);
+  const foundTuples: Tuple[] = [];
+  while (remainingKeys.length > 0) {
+    const nextKeys = remainingKeys.splice(0, Math.min(maxInFlight.lookups, reader.rowsPerBatch));
+    const batches = await Promise.all(nextKeys.map((key) => reader.select({ index: 0, iterator, key }, 1)));
+    const tuples = batches.flatMap((batch) => batch.tuples);
+    foundTuples.push(...tuples.filter((tuple) => reader.isInBuckets(tuple)));
+  }
+  return buildRowsReply(reader, foundTuples);
+}
+
+/** Reads one page for each scan. Omits the last pages if the reply gets too large; the caller then asks for them again. */
+async function readPages(
+  scans: readonly Scan[],
+  openReader: OpenTableReader,
+): Promise<Replies['records.pages']> {
+  const pages: RowsReply[] = [];
+  let bytes = 0;
+  while (pages.length < scans.length && bytes < maxFrameLength) {
+    const nextScans = scans.slice(pages.length, pages.length + maxInFlight.pages);
+    const nextPages = await Promise.all(nextScans.map((scan) => readPage(scan, openReader)));
+    for (const page of nextPages) {
+      pages.push(page);
+      bytes += page.bytes;
+    }
+  }
+  return { pages };
+}
+
+async function readPage(scan: Scan, openReader: OpenTableReader) {
+  const reader = await openReader(scan);
+  const { table, buckets } = reader;
+  // A scan with `merge` asks for no rows, only for the order of the keys that several shards have returned.
+  if (scan.merge)
+    return { ...buildRowsReply(reader, []), merged: sortKeyIndexes(table, scan, scan.merge.flat()) };
+
+  const tuples = await readPageTuples(reader, addAccessRule(scan));
+  const page = { ...buildRowsReply(reader, tuples), ...reader.describeCost() };
+  const isSharded = buckets !== null;
+  return isSharded ? { ...page, is_collated: hasCollatedOrder(table, scan) } : page;
+}
+
+async function countOrAggregate(
+  request: CountRequest,
+  openReader: OpenTableReader,
+): Promise<Replies['records.count']> {
+  const reader = await openReader(request);
+  const { filter } = addAccessRule(request);
+  if (request.groups === undefined) {
+    const count = await countMatchingTuples(reader, filter);
+    return { ...describeBuckets(reader), count, ...reader.describeCost() };
+  }
+
+  // Each row becomes a partial group of its own. The caller merges the groups with equal keys.
+  const { space } = reader.table;
+  const toPartialGroup = partialGroupMakerOf(space, request.groups);
+  const Row = rowClassOf(space);
+  const groups: PartialGroup[] = [];
+  for await (const tuple of scanMatchingTuples(reader, filter)) {
+    const row = new Row(toWireRow(space, tuple));
+    groups.push(toPartialGroup(row));
+  }
+  return { ...describeBuckets(reader), groups, ...reader.describeCost() };
+}
+
+/** Returns the request with the caller's row-level rule added to its filter. Conditions on other spaces were resolved earlier in both. */
+function addAccessRule<Request extends ListRequest>(request: Request): Request {
+  if (request.access === undefined) return request;
+  return { ...request, filter: allOf([request.filter, request.access]) };
+}
+
+/** Returns the part of a reply that names the buckets (vshard's groups of rows) that it covers. Empty without sharding. */
+const describeBuckets = ({ buckets }: TableReader): { buckets?: string } =>
+  buckets === null ? {} : { buckets: String(buckets) };
+
+function buildRowsReply(reader: TableReader, tuples: readonly Tuple[]): RowsReply {
+  const rows = tuples.map((tuple) => toWireRow(reader.table.space, tuple));
+  let bytes = 0;
+  for (const tuple of tuples) {
+    for (const field of tuple) bytes += field?.length ?? 0;
+  }
+  return { ...describeBuckets(reader), rows, bytes };
+}
