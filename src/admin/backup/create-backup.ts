@@ -1,0 +1,115 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { OperatorError } from '../../base/errors.js';
+import type { Terminal } from '../../base/terminal.js';
+import { BucketSet } from '../../shards/bucket-set.js';
+import { nodesOf } from '../../shards/observed-shards.js';
+import type { NodeStatus } from '../../tarantool/node-status.js';
+import type { NodeSteps } from '../node-steps.js';
+import { type CopiedShard, copySnapshots } from './copy-snapshots.js';
+import { type Manifest, measureFile, readManifest, type ShardBackup, writeManifest } from './manifest.js';
+import { checkEngine, type Opening, openShard } from './scratch-copy.js';
+
+/*
+ * A backup is a folder with a snapshot of each shard (replica set), and a manifest that describes them. A snapshot is verified by
+ * opening a copy of it with the Tarantool of this machine. Its declaration is the spaces of config.yaml at that time.
+ */
+
+export interface BackupWorkspace extends Opening {
+  /** The temporary folder in which snapshots are opened. */
+  readonly scratch: string;
+  /** Shows the progress. */
+  readonly terminal: Terminal;
+}
+
+interface BackupSource {
+  readonly nodes: NodeSteps;
+  /** The number of buckets into which sharded rows are partitioned, or null without sharding. */
+  readonly bucketCount: number | null;
+}
+
+/** Copies and verifies a snapshot of each shard. Removes the new folder again if that fails. */
+export async function createBackup(
+  { nodes, bucketCount }: BackupSource,
+  workspace: BackupWorkspace,
+): Promise<Manifest> {
+  const { folder, terminal } = workspace;
+  const statuses = nodesOf(nodes.shards).flatMap(({ status }) => status ?? []);
+  assertLeadersSupportBackups(statuses);
+
+  // A node reports its version with a build suffix, such as 2.6.0-0-g47aa4e01e.
+  const versionOfNodes = statuses[0]?.version.split('-')[0];
+  const tarantoolVersion = versionOfNodes ?? workspace.tarantool.version;
+  checkEngine(workspace.tarantool, tarantoolVersion);
+
+  await createPrivateFolder(folder);
+  try {
+    // Keeps the data out of Git, even if the project's .gitignore does not list this folder.
+    await writeFile(join(folder, '.gitignore'), '*\n');
+    const copies = await terminal.during('Copying snapshots', copySnapshots(nodes, folder));
+
+    const shards = [];
+    for (const copy of copies) {
+      const sourceNode = statuses.find(({ name }) => name === copy.node);
+      const shard = await terminal.during(`Verifying ${copy.name}`, inspectCopy(copy, workspace));
+      shards.push({ ...shard, declaration: sourceNode?.declaration?.hash });
+    }
+
+    const manifest: Manifest = {
+      format: 1,
+      id: randomUUID(),
+      tarantool: tarantoolVersion,
+      bucketCount,
+      shards,
+    };
+    await writeManifest(folder, manifest);
+    return manifest;
+  } catch (error) {
+    await rm(folder, { recursive: true });
+    throw error;
+  }
+}
+
+/** A node whose status has no declaration is older than the Lua code that a backup needs. */
+function assertLeadersSupportBackups(statuses: readonly NodeStatus[]): void {
+  const outdatedLeader = statuses.find(({ writable, declaration }) => writable && declaration === undefined);
+  if (outdatedLeader === undefined) return;
+  throw new OperatorError(`${outdatedLeader.name} runs an older version of the package`, [
+    'see "By hand" in docs/backup.md',
+  ]);
+}
+
+/** Creates a folder that only this user can read. Rejects with OperatorError if it exists. */
+async function createPrivateFolder(folder: string): Promise<void> {
+  await mkdir(dirname(folder), { recursive: true });
+  await mkdir(folder, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'EEXIST') throw new OperatorError(`${folder} exists`, ['name a new folder']);
+    throw error;
+  });
+}
+
+/** Measures and opens the copied files of a shard. Resolves to the shard's entry in the manifest. */
+async function inspectCopy(
+  { shardIndex, ...shard }: CopiedShard,
+  workspace: BackupWorkspace,
+): Promise<ShardBackup> {
+  const files = [];
+  for (const name of shard.files) {
+    const sizeAndChecksum = await measureFile(join(workspace.folder, shard.name, name));
+    files.push({ name, ...sizeAndChecksum });
+  }
+
+  const { rows, buckets } = await openShard({ ...shard, files, shardIndex }, workspace);
+  return { ...shard, files, rows, buckets: String(BucketSet.of(buckets)) };
+}
+
+/** Opens each snapshot of an existing backup. Rejects with OperatorError if a snapshot is damaged. */
+export async function verifyBackup(workspace: BackupWorkspace): Promise<Manifest> {
+  const manifest = await readManifest(workspace.folder);
+  checkEngine(workspace.tarantool, manifest.tarantool);
+
+  for (const shard of manifest.shards)
+    await workspace.terminal.during(`Verifying ${shard.name}`, openShard(shard, workspace));
+  return manifest;
+}
