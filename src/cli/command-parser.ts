@@ -5,6 +5,8 @@ import type { CommandDefinition, OptionDefinition } from './command.js';
 /** No option begins with a digit, so a word such as `-5` or `-3Xk` is an id. Commander alone accepts only the number. */
 const dashAndDigit = /^-\d/;
 
+const longOption = /^--[a-z][a-z-]*(?=$|=)/;
+
 /** Parses the arguments of one command with the library commander, and has the command's help. */
 export class CommandParser extends Command {
   readonly #definition: CommandDefinition;
@@ -27,6 +29,7 @@ export class CommandParser extends Command {
 
   /** Commander calls this to separate operands from options. `unknown` begins at the first word that looks like an unknown option. */
   override parseOptions(words: string[]): ParseOptionsResult {
+    this.#refuseMisplacedOption(words);
     const { operands, unknown } = super.parseOptions(words);
     const [firstUnknown, ...laterWords] = unknown;
     if (firstUnknown === undefined) return { operands, unknown };
@@ -39,7 +42,34 @@ export class CommandParser extends Command {
     // Report only the name of `--name=value`: the value can be a secret, and prevents the suggestion of a similar name.
     const [name = ''] = firstUnknown.split('=');
     if (this.#isOption(name)) this.error(`error: option '${name}' takes no value`);
+
+    const canBeOperand = this.registeredArguments.length > 0 && !name.startsWith('--') && name !== '-h';
+    if (canBeOperand)
+      this.error(`error: unknown option '${name}'. If that is an id or a file, write -- before it`);
     return { operands, unknown: [name] };
+  }
+
+  /**
+   * After `--`, commander takes every word as an operand, so `erase sessions -- -Xk3 --help` would erase. Only the first of these words
+   * may look like an option, which leaves a way to name any id.
+   */
+  #refuseMisplacedOption(words: readonly string[]): void {
+    const separatorIndex = words.findIndex(
+      (word, index) => word === '--' && !this.#takesValue(words[index - 1]),
+    );
+    if (separatorIndex === -1) return;
+
+    for (const word of words.slice(separatorIndex + 2)) {
+      const option = longOption.exec(word)?.[0];
+      if (option !== undefined)
+        this.error(
+          `error: options such as '${option}' belong before --. If that is an id, write it directly after --`,
+        );
+    }
+  }
+
+  #takesValue(word = ''): boolean {
+    return this.#definition.options[word]?.placeholder !== undefined;
   }
 
   #declareOption(name: string, definition: OptionDefinition): void {

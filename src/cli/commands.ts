@@ -37,7 +37,8 @@ const developmentCommands: CommandDefinitions = {
   },
   start: {
     summary: 'Run the nodes and the gateway on this machine',
-    details: 'For development. Also reads the .env of the project.',
+    details:
+      'For development. Settings come from the environment and the .env of the project, such as PORT (default: 4000), and TARANTOOL, the program that runs the nodes.',
     options: {
       '--from': {
         placeholder: 'backup',

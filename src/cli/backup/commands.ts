@@ -19,7 +19,7 @@ export const backupCommands: CommandDefinitions = {
   },
   restore: {
     summary: 'Write the data of nodes from a backup into DATA_DIR',
-    details: 'Overwrites nothing.',
+    details: 'Overwrites nothing. DATA_DIR is an environment variable (default: .data).',
     operands: { '<backup>': 'The folder of the backup', '[node...]': 'The nodes to restore (default: all)' },
     options: { ...restoreOptions, ...environmentOption },
     example: 'restore backups/monday instance001',

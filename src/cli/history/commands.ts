@@ -10,7 +10,7 @@ import { defaultListLimit } from './limit.js';
 const selectionOptions: OptionDefinitions = {
   '--since': {
     placeholder: 'time',
-    description: 'From this time on, such as 2026-01-31T12:00Z, or 15m, 2h or 1d ago',
+    description: 'From this time on, such as 2026-01-31T12:00Z, or an age: 15m, 2h, 1d',
   },
   '--until': { placeholder: 'time', description: 'Up to this time' },
   '--subject': { placeholder: 'subject', description: 'Only the changes of this user' },
@@ -48,7 +48,8 @@ export const historyCommands: CommandDefinitions = {
       'Needs --since or --transaction. Without --apply, it only shows what it would do. Exit code 1: some rows stay as they are.',
     operands: {
       '<space>': 'The name of the space',
-      '[id]': 'Only this row. Write -- before an id that begins with a dash',
+      '[id]':
+        'Only the transactions that changed this row, with all their rows. Write -- before an id that begins with a dash',
     },
     options: {
       ...selectionOptions,
@@ -61,7 +62,8 @@ export const historyCommands: CommandDefinitions = {
   },
   erase: {
     summary: 'Erase the remaining copies of removed rows',
-    details: 'The copies are in the change log and in the stored results of writes.',
+    details:
+      'The copies are in the change log and in the stored results of writes. Erases at once, and for good.',
     operands: {
       '<space>': 'The name of the space',
       '<id...>': 'The removed rows. Write -- before ids that begin with a dash',

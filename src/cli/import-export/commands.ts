@@ -12,6 +12,8 @@ const formatOption: OptionDefinitions = {
 export const fileCommands: CommandDefinitions = {
   export: {
     summary: 'Print the rows of a space as CSV or JSON Lines',
+    details:
+      'In CSV, a string that a spreadsheet would take for a formula gets an apostrophe in front. An import removes it.',
     operands: { '<space>': 'The name of the space' },
     options: {
       '--output': {
@@ -21,18 +23,18 @@ export const fileCommands: CommandDefinitions = {
       ...formatOption,
       '--filter': {
         placeholder: 'json',
-        description: 'The filter of the list, such as {"name":{"startsWith":"A"}}',
+        description: `The filter of the list, such as '{"name":{"startsWith":"A"}}'`,
       },
       '--order-by': {
         placeholder: 'json',
-        description: 'The order of the list, such as {"field":"NAME","direction":"DESC"}',
+        description: `The order of the list, such as '{"field":"NAME","direction":"DESC"}'`,
       },
       '--columns': { placeholder: 'fields', description: 'Only these fields, such as id,name' },
       '--delimiter': { placeholder: 'name', description: 'comma, semicolon or tab', default: 'comma' },
       '--decimal': { placeholder: 'sign', description: 'point or comma', default: 'point' },
       ...environmentOption,
     },
-    example: 'export employees --columns id,name --output employees.csv',
+    example: 'export employees --output employees.csv',
     load: async () => (await import('./export.js')).runExportCommand,
   },
   import: {

@@ -39,8 +39,8 @@ describe('arguments', () => {
   });
 
   test('all words after -- are operands', () => {
-    const args = parseArguments('erase sessions -- -Xk3 --help --user=a');
-    expect(args).toMatchObject({ operands: ['sessions', '-Xk3', '--help', '--user=a'], options: [] });
+    const args = parseArguments('erase sessions -- --help -Xk3 --Yb4');
+    expect(args).toMatchObject({ operands: ['sessions', '--help', '-Xk3', '--Yb4'], options: [] });
   });
 
   test('an id that begins with a dash and a digit needs no --', () => {
@@ -105,7 +105,9 @@ describe('mistakes', () => {
     ['history employees --limt=500', '(Did you mean --limit?)'],
     ['serve --port 4000', "unknown option '--port'"],
     ['serve --version', "unknown option '--version'"],
-    ['erase sessions -Xk3', "unknown option '-Xk3'"],
+    ['erase sessions -Xk3', "unknown option '-Xk3'. If that is an id or a file, write -- before it"],
+    ['erase sessions -- -Xk3 --dry-run', "options such as '--dry-run' belong before --"],
+    ['undo sessions -- -Xk3 --since=1h', "options such as '--since' belong before --"],
     ['check --environment-file', "option '--environment-file <file>' argument missing"],
     ['import a b --state --dry-run', "option '--state <file>' argument missing"],
     ['undo employees --apply=false', "option '--apply' takes no value"],
