@@ -9,27 +9,32 @@ import { TopologyPanel } from './topology-panel.js';
 
 interface Props {
   readonly live: LiveState;
+  /** What the user may see and do. Null while it is loading. */
   readonly abilities: Abilities | null;
+  /** Passes a message to screen readers. */
   readonly onAnnounce: (message: string) => void;
 }
 
-/** All shards at a glance, and one replica set in detail. */
+/** The Cluster view: a summary of all shards, and the replica set of the selected shard in detail. */
 export function ClusterView({ live, abilities, onAnnounce }: Props) {
-  const [chosen, choose] = useState<string | null>(null);
-  const shown = ofShard(live, chosen);
-  const shard = shown.snapshot?.topology.shard;
+  // Null selects the first shard.
+  const [selectedShard, selectShard] = useState<string | null>(null);
+  const shardState = ofShard(live, selectedShard);
+  // The name is missing before the first snapshot, and in a cluster without sharding.
+  const shardName = shardState.snapshot?.topology.shard;
   const allNodes = live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? [];
+
   return (
     <div class="cluster-view">
-      {shard != null && <ShardsPanel live={live} chosen={shard} onChoose={choose} />}
+      {shardName != null && <ShardsPanel live={live} selectedShard={shardName} onSelect={selectShard} />}
       <TopologyPanel
-        key={shard ?? ''}
-        live={shown}
+        key={shardName ?? ''}
+        live={shardState}
         allNodes={allNodes}
         canManage={abilities?.canManage === true}
         onAnnounce={onAnnounce}
       />
-      <LeadershipPanel live={shown} />
+      <LeadershipPanel live={shardState} />
       {abilities?.seesOperations && <OperationsPanel />}
     </div>
   );

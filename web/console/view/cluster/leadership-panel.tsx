@@ -10,9 +10,10 @@ import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state
 import { describeWay, sicknessLabels } from '../../state/messages.js';
 import { useNow } from '../hooks.js';
 
-/** Number of changes in the list. */
-const listLength = 8;
+const maxListedChanges = 8;
+const stopwatchIntervalMs = 100;
 
+/** Shows the leadership history of one replica set: the time without a leader, a timeline, and the recent changes. */
 export function LeadershipPanel({ live }: { live: LiveState<ShardSnapshot> }) {
   const { snapshot, link } = live;
   return (
@@ -28,49 +29,40 @@ export function LeadershipPanel({ live }: { live: LiveState<ShardSnapshot> }) {
         <>
           <LeaderlessTime snapshot={snapshot} since={leaderlessSince(live)} />
           {snapshot.history.length > 0 && <Timeline snapshot={snapshot} />}
-          <ol class="changes" aria-label="Changes of leadership, newest first">
-            {snapshot.history
-              .slice(-listLength)
-              .toReversed()
-              .map((change) => (
-                <Entry key={change.sequence} change={change} now={snapshot.at} />
-              ))}
-          </ol>
+          <RecentChanges snapshot={snapshot} />
         </>
       )}
     </section>
   );
 }
 
-function LeaderlessTime({
-  snapshot: { topology, history },
-  since,
-}: {
-  snapshot: ShardSnapshot;
-  since: number | null;
-}) {
-  const now = useNow(since === null ? null : 100);
-  if (topology.leader === null) {
-    const duration = since === null ? { value: '–', unit: '' } : splitDuration(now - since);
-    return <Large {...duration} caption="No leader. Requests are queued." class="open" />;
-  }
-  const last = lastLeaderlessInterval(history);
-  if (last === null) {
-    return (
-      <Large
-        value="0"
-        unit="interruptions"
-        caption={`${topology.leader.name} leads. This gateway has seen no loss of a leader.`}
-      />
-    );
-  }
-  const { value, unit } = splitDuration(last.ms);
-  const isOtherLeader = last.from !== null && last.from !== last.to;
-  const nodes = isOtherLeader ? `${last.from} to ${last.to}` : `before ${last.to}`;
-  return <Large value={value} unit={unit} caption={`Last time without a leader (${nodes})`} />;
+interface LeaderlessTimeProps {
+  readonly snapshot: ShardSnapshot;
+  /** When the leader was lost, on the browser's clock. Null if there is a leader, or if the time is unknown. */
+  readonly since: number | null;
 }
 
-function Large(props: { value: string; unit: string; caption: string; class?: string }) {
+/** Shows a running stopwatch while there is no leader, and otherwise the duration of the last gap without a leader. */
+function LeaderlessTime({ snapshot: { topology, history }, since }: LeaderlessTimeProps) {
+  const now = useNow(since === null ? null : stopwatchIntervalMs);
+  if (topology.leader === null) {
+    const duration = since === null ? { value: '–', unit: '' } : splitDuration(now - since);
+    return <KeyFigure {...duration} caption="No leader. Requests are queued." class="open" />;
+  }
+
+  const lastGap = lastLeaderlessInterval(history);
+  if (lastGap === null) {
+    const caption = `${topology.leader.name} leads. This gateway has seen no loss of a leader.`;
+    return <KeyFigure value="0" unit="interruptions" caption={caption} />;
+  }
+
+  const { value, unit } = splitDuration(lastGap.ms);
+  const hasLeaderChanged = lastGap.from !== null && lastGap.from !== lastGap.to;
+  const transition = hasLeaderChanged ? `${lastGap.from} to ${lastGap.to}` : `before ${lastGap.to}`;
+  return <KeyFigure value={value} unit={unit} caption={`Last time without a leader (${transition})`} />;
+}
+
+function KeyFigure(props: { value: string; unit: string; caption: string; class?: string }) {
   return (
     <p class={`leaderless-time ${props.class ?? ''}`} data-testid="leaderless-time">
       <span class="large">
@@ -82,11 +74,15 @@ function Large(props: { value: string; unit: string; caption: string; class?: st
   );
 }
 
+/** Draws the terms of the leaders along a time axis, and on top of them the gaps without a leader. */
 function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
   const now = Date.parse(at);
   const intervals = leaderIntervalsOf(history);
   const spanMs = timelineSpanOf(intervals, now);
   const segments = timelineOf(intervals, now, spanMs);
+  const leaderSegments = segments.filter(({ leader }) => leader !== null);
+  const leaderlessSegments = segments.filter(({ leader }) => leader === null);
+
   return (
     <div class="timeline">
       <svg
@@ -96,23 +92,19 @@ function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
         aria-label="Leaders over time; the list below has the details"
       >
         <rect class="ground" width="100" height="10" />
-        {segments
-          .filter(({ leader }) => leader !== null)
-          .map((segment) => (
-            <g key={segment.from}>
-              <rect class="leader" x={segment.x} width={segment.width} height="10">
-                <title>{`${segment.leader}, term ${segment.term}`}</title>
-              </rect>
-              <rect class="divider" x={segment.x} width="0.3" height="10" />
-            </g>
-          ))}
-        {segments
-          .filter(({ leader }) => leader === null)
-          .map((segment) => (
-            <rect key={segment.from} class="leaderless" x={segment.x} width={segment.width} height="10">
-              <title>No leader</title>
+        {leaderSegments.map((segment) => (
+          <g key={segment.from}>
+            <rect class="leader" x={segment.x} width={segment.width} height="10">
+              <title>{`${segment.leader}, term ${segment.term}`}</title>
             </rect>
-          ))}
+            <rect class="divider" x={segment.x} width="0.3" height="10" />
+          </g>
+        ))}
+        {leaderlessSegments.map((segment) => (
+          <rect key={segment.from} class="leaderless" x={segment.x} width={segment.width} height="10">
+            <title>No leader</title>
+          </rect>
+        ))}
       </svg>
       <p class="scale muted" aria-hidden="true">
         <span>{formatDuration(spanMs)} ago</span>
@@ -122,36 +114,48 @@ function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
   );
 }
 
-function Entry({ change, now }: { change: Change; now: string }) {
-  const { kind, leader, previousLeader, term, at, leaderlessMs, isElection, via, reason } = change;
-  const time = <time dateTime={at}>{formatTime(at, now)}</time>;
-  if (kind === 'LOST') {
-    return (
-      <li class="lost">
-        {time}
-        <span>
-          <strong>{previousLeader?.name ?? 'The leader'}</strong>{' '}
-          {reason === null ? 'lost' : `resigned: ${sicknessLabels[reason]}`}
-        </span>
-        <span class="muted">term {term}</span>
-      </li>
-    );
-  }
-  const hasPause = leaderlessMs !== null && (isElection || leaderlessMs > 0);
+function RecentChanges({ snapshot }: { snapshot: ShardSnapshot }) {
+  const newestFirst = snapshot.history.slice(-maxListedChanges).toReversed();
   return (
-    <li class="elected">
-      {time}
-      <span>
-        <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeWay(via)}{' '}
-        {hasPause && <span class="muted">after {formatDuration(leaderlessMs)}</span>}
-        {isElection && via !== null && <small class="cause">{describeWay(via)}</small>}
-        {reason !== null && (
-          <small class="cause">
-            {previousLeader?.name} resigned: {sicknessLabels[reason]}
-          </small>
-        )}
-      </span>
-      <span class="muted">term {term}</span>
-    </li>
+    <ol class="changes" aria-label="Changes of leadership, newest first">
+      {newestFirst.map((change) => (
+        <li key={change.sequence} class={change.kind === 'LOST' ? 'lost' : 'elected'}>
+          <time dateTime={change.at}>{formatTime(change.at, snapshot.at)}</time>
+          {change.kind === 'LOST' ? <LeaderLost change={change} /> : <LeaderFound change={change} />}
+          <span class="muted">term {change.term}</span>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+/** Describes the loss of a leader. `reason` is the health problem for which the leader has resigned, if any. */
+function LeaderLost({ change: { previousLeader, reason } }: { change: Change }) {
+  return (
+    <span>
+      <strong>{previousLeader?.name ?? 'The leader'}</strong>{' '}
+      {reason === null ? 'lost' : `resigned: ${sicknessLabels[reason]}`}
+    </span>
+  );
+}
+
+/**
+ * Describes an election, or a new route from the gateway to the same leader.
+ * `via` is the node through which the gateway reaches the leader, or null for a direct connection.
+ */
+function LeaderFound({ change }: { change: Change }) {
+  const { leader, previousLeader, leaderlessMs, isElection, via, reason } = change;
+  const followsGap = leaderlessMs !== null && (isElection || leaderlessMs > 0);
+  return (
+    <span>
+      <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeWay(via)}{' '}
+      {followsGap && <span class="muted">after {formatDuration(leaderlessMs)}</span>}
+      {isElection && via !== null && <small class="cause">{describeWay(via)}</small>}
+      {reason !== null && (
+        <small class="cause">
+          {previousLeader?.name} resigned: {sicknessLabels[reason]}
+        </small>
+      )}
+    </span>
   );
 }

@@ -5,25 +5,36 @@ import type { ShardSnapshot } from '../../state/live-state.js';
 import { describeWay, roleOf, sicknessLabels } from '../../state/messages.js';
 import { Button } from '../button.js';
 
-interface Actions {
-  /** The node with an action in progress. */
-  readonly busy: string | null;
-  readonly onMakeLeader: (to: string) => void;
-  readonly onAct: (name: string, action: LocalAction) => void;
+/** What the buttons of the table do. */
+export interface NodeActions {
+  /** True while an action is in flight. All buttons are disabled then. */
+  readonly isBusy: boolean;
+  readonly makeLeader: (nodeName: string) => void;
+  readonly controlProcess: (nodeName: string, action: LocalAction) => void;
 }
 
-/** The names of the nodes of all shards that differ from most others. */
-interface Deviating {
-  readonly deviating: Readonly<Record<'package' | 'declaration', readonly string[]>>;
+/** The names of the nodes, across all shards, that differ from most other nodes. */
+interface DeviatingNodes {
+  /** The nodes that run another version of the gateway's package. */
+  readonly package: readonly string[];
+  /** The nodes that have another declaration of the spaces (the schema in config.yaml). */
+  readonly declaration: readonly string[];
 }
 
-interface Props extends Actions, Deviating {
+interface Props {
   readonly snapshot: ShardSnapshot;
+  readonly deviating: DeviatingNodes;
+  /** True if the user may transfer the leadership. */
   readonly canManage: boolean;
+  /** The processes of the nodes, if `npm start` runs them on a developer's machine. Otherwise null. */
   readonly localNodes: readonly LocalNode[] | null;
+  readonly actions: NodeActions;
 }
 
-export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, ...rest }: Props) {
+/** Lists the nodes of one replica set, with buttons to transfer the leadership and to control local processes. */
+export function NodeTable({ snapshot, deviating, canManage, localNodes, actions }: Props) {
+  const { nodes, leader } = snapshot.topology;
+  const canTransferLeadership = canManage && leader !== null;
   return (
     <div class="scroll">
       <table class="nodes">
@@ -41,98 +52,124 @@ export function NodeTable({ snapshot: { topology, at }, localNodes, canManage, .
           </tr>
         </thead>
         <tbody>
-          {topology.nodes.map((node) => {
-            const local = localNodes?.find(({ name }) => name === node.name) ?? null;
-            const isHealthyFollower = node.reachable && !node.writable && node.health?.sickness == null;
-            const canLead = canManage && topology.leader !== null && isHealthyFollower;
-            return <Row key={node.name} node={node} now={at} local={local} canLead={canLead} {...rest} />;
-          })}
+          {nodes.map((node) => (
+            <NodeRow
+              key={node.name}
+              node={node}
+              now={snapshot.at}
+              processState={localNodes?.find(({ name }) => name === node.name)?.state}
+              canMakeLeader={canTransferLeadership && isHealthyFollower(node)}
+              deviating={deviating}
+              actions={actions}
+            />
+          ))}
         </tbody>
       </table>
     </div>
   );
 }
 
-/** Names the nodes that differ, which can be in another shard than the shown one. */
-export function Deviations({ deviating }: Deviating) {
-  const texts = Object.entries(deviating).flatMap(([what, names]) =>
-    names.length === 0 ? [] : `Another ${what} is on ${names.join(', ')}.`,
-  );
-  return texts.length === 0 ? null : <p class="notice deviations">{texts.join(' ')}</p>;
+const isHealthyFollower = (node: NodeState): boolean =>
+  node.reachable && !node.writable && node.health?.sickness == null;
+
+/** Names all deviating nodes. The table cannot mark them all, because it shows only one shard. */
+export function DeviationNotice({ deviating }: { deviating: DeviatingNodes }) {
+  const sentences = [];
+  for (const aspect of ['package', 'declaration'] as const) {
+    const nodeNames = deviating[aspect];
+    if (nodeNames.length > 0) sentences.push(`Another ${aspect} is on ${nodeNames.join(', ')}.`);
+  }
+  return sentences.length === 0 ? null : <p class="notice deviations">{sentences.join(' ')}</p>;
 }
 
-interface RowProps extends Actions, Deviating {
+interface NodeRowProps {
   readonly node: NodeState;
-  readonly local: LocalNode | null;
+  /** The time of the snapshot, in ISO 8601. */
   readonly now: string;
-  readonly canLead: boolean;
+  /** The state of the node's process. Undefined unless the node runs locally. */
+  readonly processState: LocalNode['state'] | undefined;
+  readonly canMakeLeader: boolean;
+  readonly deviating: DeviatingNodes;
+  readonly actions: NodeActions;
 }
 
-function Row({ node, now, local, canLead, deviating, busy, onMakeLeader, onAct }: RowProps) {
-  const { name, uri, version, uptimeSeconds, writable, via } = node;
-  const sickness = node.health?.sickness;
-  const marked = (names: readonly string[], value: string | null) =>
-    names.includes(name) ? <mark>≠ {value ?? 'none'}</mark> : value;
-  const kind = writable ? 'leader' : node.role.toLowerCase();
+function NodeRow(props: NodeRowProps) {
+  const { node, deviating } = props;
+  const { name, uri, version, uptimeSeconds } = node;
+  const roleClass = node.writable ? 'leader' : node.role.toLowerCase();
+  const versionWithoutBuild = version?.split('-')[0];
+  const markIfDeviating = (value: string | null, deviatingNames: readonly string[]) =>
+    deviatingNames.includes(name) ? <mark>≠ {value ?? 'none'}</mark> : value;
+
   return (
-    <tr class={kind} data-testid={`node-${name}`}>
+    <tr class={roleClass} data-testid={`node-${name}`}>
       <th scope="row">
         {name} <span class="muted">{uri}</span>
       </th>
-      <td>
-        <span class="role">{roleOf(node)}</span>{' '}
-        <span class="muted">{local?.state === 'frozen' ? 'frozen' : detailOf(node, now)}</span>
-        {sickness != null && <mark class="ailment">{sicknessLabels[sickness.reason]}</mark>}
-        {via !== null && <mark class="ailment">{describeWay(via)}</mark>}
-      </td>
-      <td class="version">{version?.split('-')[0] ?? '–'}</td>
+      <StateCell {...props} />
+      <td class="version">{versionWithoutBuild ?? '–'}</td>
       <td class="package">
-        {marked(deviating.package, node.packageVersion) ?? '–'}{' '}
+        {markIfDeviating(node.packageVersion, deviating.package) ?? '–'}{' '}
         <span class="muted" title="Hash of the declared spaces">
-          {marked(deviating.declaration, node.declarationHash)}
+          {markIfDeviating(node.declarationHash, deviating.declaration)}
         </span>
       </td>
       <td class="uptime">{uptimeSeconds === null ? '–' : formatUptime(uptimeSeconds)}</td>
-      <td class="actions">
-        {canLead && (
-          <Button kind="small" isDisabled={busy !== null} onPress={() => onMakeLeader(name)}>
-            Make leader<span class="visually-hidden"> {name}</span>
-          </Button>
-        )}
-        {local !== null &&
-          actionsOf[local.state].map(([action, label]) => (
-            <Button
-              key={action}
-              kind={action === 'kill' ? 'small danger' : 'small'}
-              isDisabled={busy !== null}
-              onPress={() => onAct(name, action)}
-            >
-              {label}
-              <span class="visually-hidden"> {name}</span>
-            </Button>
-          ))}
-      </td>
+      <ActionsCell {...props} />
     </tr>
   );
 }
 
-const actionsOf: Readonly<Record<LocalNode['state'], readonly (readonly [LocalAction, string])[]>> = {
-  running: [
-    ['freeze', 'Freeze'],
-    ['kill', 'Kill'],
-  ],
-  frozen: [
-    ['resume', 'Resume'],
-    ['kill', 'Kill'],
-  ],
-  ended: [['start', 'Start']],
-};
+/** Shows the role of a node. Warns if the node is unhealthy, or if the gateway reaches it only `via` another node. */
+function StateCell({ node, now, processState }: NodeRowProps) {
+  const sickness = node.health?.sickness;
+  return (
+    <td>
+      <span class="role">{roleOf(node)}</span>{' '}
+      <span class="muted">{processState === 'frozen' ? 'frozen' : describeAvailability(node, now)}</span>
+      {sickness != null && <mark class="ailment">{sicknessLabels[sickness.reason]}</mark>}
+      {node.via !== null && <mark class="ailment">{describeWay(node.via)}</mark>}
+    </td>
+  );
+}
 
-function detailOf(node: NodeState, now: string): string {
+function describeAvailability(node: NodeState, now: string): string {
   const { reachable, readOnlyReason, lastSeenAt, writable, health } = node;
   if (!reachable) {
     return lastSeenAt === null ? 'never reached' : `last seen ${formatTime(lastSeenAt, now)}`;
   }
   if (writable) return health?.sickness == null ? 'writable' : 'writes are slow or fail';
   return readOnlyReason === null ? '' : `read-only: ${readOnlyReason}`;
+}
+
+const actionsByProcessState: Readonly<Record<LocalNode['state'], readonly LocalAction[]>> = {
+  running: ['freeze', 'kill'],
+  frozen: ['resume', 'kill'],
+  ended: ['start'],
+};
+
+const actionLabels = { freeze: 'Freeze', resume: 'Resume', kill: 'Kill', start: 'Start' };
+
+function ActionsCell({ node: { name }, processState, canMakeLeader, actions }: NodeRowProps) {
+  return (
+    <td class="actions">
+      {canMakeLeader && (
+        <Button kind="small" isDisabled={actions.isBusy} onPress={() => actions.makeLeader(name)}>
+          Make leader<span class="visually-hidden"> {name}</span>
+        </Button>
+      )}
+      {processState !== undefined &&
+        actionsByProcessState[processState].map((action) => (
+          <Button
+            key={action}
+            kind={action === 'kill' ? 'small danger' : 'small'}
+            isDisabled={actions.isBusy}
+            onPress={() => actions.controlProcess(name, action)}
+          >
+            {actionLabels[action]}
+            <span class="visually-hidden"> {name}</span>
+          </Button>
+        ))}
+    </td>
+  );
 }

@@ -2,11 +2,16 @@ import { useEffect, useState } from 'preact/hooks';
 import { fetchExpensiveOperations, type OperationCost } from '../../api/expensive-operations.js';
 import { formatCount, formatLag } from '../../state/format.js';
 
-/** Loads only on request, so that rows stay in place while they are read. */
+/**
+ * Lists the most expensive GraphQL operations of this gateway.
+ * The list refreshes only on request, so that its rows stay in place while the user reads them.
+ */
 export function OperationsPanel() {
+  // Undefined until the first response; null if the request has failed.
   const [operations, setOperations] = useState<readonly OperationCost[] | null>();
   const load = () => void fetchExpensiveOperations().then(setOperations);
   useEffect(load, []);
+
   return (
     <section class="panel operations" aria-labelledby="operations-title">
       <div class="operations-head">
@@ -16,50 +21,58 @@ export function OperationsPanel() {
           Refresh
         </button>
       </div>
-      {operations === null && <p class="muted">The list could not be loaded.</p>}
-      {operations?.length === 0 && <p class="muted">No operations yet.</p>}
-      {operations?.[0] !== undefined && (
-        <div class="scroll" tabIndex={0} role="group" aria-labelledby="operations-title">
-          <table>
-            <thead>
-              <tr>
-                <th scope="col">Operation</th>
-                {['Runs', 'Total time', 'Average', 'Slowest', 'Rows examined'].map((title) => (
-                  <th key={title} scope="col" class="number">
-                    {title}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {operations.map((cost) => (
-                <OperationRow key={cost.signature} {...cost} />
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+      {operations !== undefined && <OperationTable operations={operations} />}
     </section>
   );
 }
 
+function OperationTable({ operations }: { operations: readonly OperationCost[] | null }) {
+  if (operations === null) return <p class="muted">The list could not be loaded.</p>;
+  if (operations.length === 0) return <p class="muted">No operations yet.</p>;
+
+  return (
+    <div class="scroll" tabIndex={0} role="group" aria-labelledby="operations-title">
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Operation</th>
+            {['Runs', 'Total time', 'Average', 'Slowest', 'Rows examined'].map((title) => (
+              <th key={title} scope="col" class="number">
+                {title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {operations.map((cost) => (
+            <OperationRow key={cost.signature} {...cost} />
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
 function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestRead }: OperationCost) {
-  const time = (ms: number) => <td class="number">{count === 0 ? '–' : formatLag(ms / 1_000)}</td>;
+  const hasFinishedRuns = count > 0;
+  const formatMs = (ms: number) => (hasFinishedRuns ? formatLag(ms / 1_000) : '–');
+
   return (
     <tr>
       <th scope="row">
         <code>{signature}</code>
         {largestRead !== null && <LargestRead {...largestRead} />}
       </th>
-      <td class="number">{count === 0 ? '–' : formatCount(count)}</td>
-      {time(totalMs)}
-      {time(totalMs / count)}
-      {time(maxMs)}
+      <td class="number">{hasFinishedRuns ? formatCount(count) : '–'}</td>
+      <td class="number">{formatMs(totalMs)}</td>
+      <td class="number">{formatMs(totalMs / count)}</td>
+      <td class="number">{formatMs(maxMs)}</td>
       <td class="number">{formatCount(rowsExamined)}</td>
     </tr>
   );
 }
 
+/** Describes the read of an operation that has examined the most rows, and the index that would speed it up, if any. */
 function LargestRead({
   space,
   filter,

@@ -7,17 +7,21 @@ import { HealthLabels } from '../health-labels.js';
 
 interface Props {
   readonly live: LiveState;
-  /** The shard that the panels below show. */
-  readonly chosen: string;
-  readonly onChoose: (shard: string | null) => void;
+  /** The name of the shard that the other panels show in detail. */
+  readonly selectedShard: string;
+  readonly onSelect: (shard: string | null) => void;
 }
 
+/**
+ * Shows a selectable card for each shard. Rows are assigned to buckets, and each bucket is stored on one shard.
+ * The home shard also stores the data that is not sharded.
+ */
 export function ShardsPanel(props: Props) {
   const topologies = props.live.snapshot?.topologies ?? [];
   return (
     <section class="panel shards" aria-labelledby="shards-title">
       <h2 id="shards-title">Shards</h2>
-      <Progress topologies={topologies} />
+      <RebalancingProgress topologies={topologies} />
       <div class="shard-cards" role="radiogroup" aria-label="The shard to show in detail">
         {topologies.map((topology) => (
           <ShardCard key={topology.shard} topology={topology} {...props} />
@@ -27,26 +31,29 @@ export function ShardsPanel(props: Props) {
   );
 }
 
-function Progress({ topologies }: { topologies: readonly TopologyState[] }) {
+/** Shows how many buckets are on their target shards. Renders nothing until every shard has reported its buckets. */
+function RebalancingProgress({ topologies }: { topologies: readonly TopologyState[] }) {
   const progress = progressOf(topologies);
   if (progress === null) return null;
+
   const { placed, total, isMoving } = progress;
+  const isUnbalanced = placed < total;
   return (
     <label class="moving muted" data-testid="moving">
-      {isMoving && placed < total && 'Moving data: '}
+      {isMoving && isUnbalanced && 'Moving data: '}
       {formatCount(placed)} of {formatCount(total)} buckets in place
-      {placed < total && <progress value={placed} max={total} />}
+      {isUnbalanced && <progress value={placed} max={total} />}
     </label>
   );
 }
 
-function ShardCard({ topology, live, chosen, onChoose }: Props & { topology: TopologyState }) {
+function ShardCard({ topology, live, selectedShard, onSelect }: Props & { topology: TopologyState }) {
   const { shard, buckets } = topology;
   const { tone, headline } = replicaSetStatusOf(topology, live.link);
   return (
     <label class={`shard ${tone}`} data-testid={`shard-${shard}`}>
       <strong>
-        <input type="radio" name="shard" checked={shard === chosen} onChange={() => onChoose(shard)} />
+        <input type="radio" name="shard" checked={shard === selectedShard} onChange={() => onSelect(shard)} />
         {shard}
         {buckets?.isHome && ' (home)'}
       </strong>

@@ -2,6 +2,7 @@ import type { LinkState, StreamState, TopologyState } from '../../graphql/operat
 import { formatLag } from '../../state/format.js';
 import { stateOf } from '../../state/topology-layout.js';
 
+/** A collapsible table of replication: for each node and each of its peers, the status of the streams in both directions. */
 export function StreamTable({ topology: { nodes } }: { topology: TopologyState }) {
   const rows = nodes.flatMap(({ name, replication }) => replication.map((link) => ({ name, link })));
   return (
@@ -23,10 +24,10 @@ export function StreamTable({ topology: { nodes } }: { topology: TopologyState }
                 <th scope="row">{name}</th>
                 <td>{link.peer}</td>
                 <td>
-                  <Stream stream={link.upstream} />
+                  <StreamStatus stream={link.upstream} />
                 </td>
                 <td>
-                  <Stream stream={link.downstream} />
+                  <StreamStatus stream={link.downstream} />
                   <ErrorMessage link={link} />
                 </td>
               </tr>
@@ -38,12 +39,15 @@ export function StreamTable({ topology: { nodes } }: { topology: TopologyState }
   );
 }
 
-function Stream({ stream }: { stream: StreamState | null }) {
+/** Shows the status that Tarantool reports for a stream. Only a healthy stream (status `follow`) has a meaningful lag. */
+function StreamStatus({ stream }: { stream: StreamState | null }) {
   if (stream === null) return <>–</>;
+
+  const lagSeconds = stream.status === 'follow' ? stream.lagSeconds : null;
   return (
     <span class={stateOf(stream)}>
       {stream.status}
-      {stream.status === 'follow' && stream.lagSeconds !== null && `, lag ${formatLag(stream.lagSeconds)}`}
+      {lagSeconds !== null && `, lag ${formatLag(lagSeconds)}`}
     </span>
   );
 }

@@ -13,14 +13,18 @@ import { useMedia, useNow } from '../hooks.js';
 
 interface Props {
   readonly topology: TopologyState;
+  /** When the leader was lost, on the browser's clock. Null if there is a leader, or if the time is unknown. */
   readonly leaderlessSince: number | null;
 }
 
+/** Draws one replica set: a box for each node, and an arrow for each replication stream from one node to another. */
 export function TopologyDrawing({ topology, leaderlessSince }: Props) {
   const { nodes } = topology;
-  const canvas = canvasFor(nodes.length, useMedia('(max-width: 640px)') ? 'narrow' : 'wide');
-  const centres = layOutNodes(nodes.length, canvas);
+  const isNarrowScreen = useMedia('(max-width: 640px)');
+  const canvas = canvasFor(nodes.length, isNarrowScreen ? 'narrow' : 'wide');
+  const centers = layOutNodes(nodes.length, canvas);
   const streams = layOutStreams(topology, canvas);
+
   return (
     <svg
       class="drawing"
@@ -29,63 +33,84 @@ export function TopologyDrawing({ topology, leaderlessSince }: Props) {
       aria-label={describeTopology(topology)}
       data-testid="drawing"
     >
-      <defs>
-        {['follows', 'broken', 'other', 'unknown', 'leading'].map((kind) => (
-          <marker key={kind} id={`tip-${kind}`} class={`tip ${kind}`} {...tip}>
-            <path d="M0 0 8 4 0 8Z" />
-          </marker>
-        ))}
-      </defs>
+      <ArrowheadMarkers />
       {streams.map((stream) => (
-        <Arrow key={`${stream.from} ${stream.to}`} stream={stream} />
+        <StreamArrow key={`${stream.from} ${stream.to}`} stream={stream} />
       ))}
       {streams.map((stream) => (
-        <Lag key={`${stream.from} ${stream.to}`} stream={stream} />
+        <StreamLabel key={`${stream.from} ${stream.to}`} stream={stream} />
       ))}
       {nodes.map((node, index) => {
-        const centre = centres[index];
-        return centre && <Node key={node.name} node={node} centre={centre} canvas={canvas} />;
+        const center = centers[index];
+        return center && <NodeBox key={node.name} node={node} center={center} canvas={canvas} />;
       })}
       {topology.leader === null && (
-        <NoLeaderNotice canvas={canvas} topology={topology} since={leaderlessSince} />
+        <NoLeaderNotice canvas={canvas} topology={topology} leaderlessSince={leaderlessSince} />
       )}
     </svg>
   );
 }
 
-const tip = {
-  viewBox: '0 0 8 8',
-  refX: 7,
-  refY: 4,
-  markerWidth: 7,
-  markerHeight: 7,
-  markerUnits: 'userSpaceOnUse',
-  orient: 'auto',
-} as const;
+/** The CSS classes of arrows: the state of the stream, or `leading` for a healthy stream from the leader. */
+const arrowKinds = ['follows', 'broken', 'other', 'unknown', 'leading'];
 
-function Arrow({ stream: { from, to, start, end, state, isFromLeader, isMinor } }: { stream: Stream }) {
+/** Defines an arrowhead for each kind of arrow, because an SVG marker does not inherit the color of its line. */
+function ArrowheadMarkers() {
+  return (
+    <defs>
+      {arrowKinds.map((kind) => (
+        <marker
+          key={kind}
+          id={`tip-${kind}`}
+          class={`tip ${kind}`}
+          viewBox="0 0 8 8"
+          refX={7}
+          refY={4}
+          markerWidth={7}
+          markerHeight={7}
+          markerUnits="userSpaceOnUse"
+          orient="auto"
+        >
+          <path d="M0 0 8 4 0 8Z" />
+        </marker>
+      ))}
+    </defs>
+  );
+}
+
+function StreamArrow({ stream }: { stream: Stream }) {
+  const { from, to, start, end, state, isFromLeader, isMinor } = stream;
   const kind = isFromLeader && state === 'follows' ? 'leading' : state;
-  const line = { x1: start.x, y1: start.y, x2: end.x, y2: end.y };
   return (
     <line
       class={`stream ${kind} ${isMinor ? 'minor' : ''}`}
       data-from={from}
       data-to={to}
-      {...line}
+      x1={start.x}
+      y1={start.y}
+      x2={end.x}
+      y2={end.y}
       marker-end={`url(#tip-${kind})`}
     />
   );
 }
 
-function Lag({ stream: { label, state, lag, isFromLeader } }: { stream: Stream }) {
-  const text =
-    lag === null ? { follows: '', broken: 'broken', other: 'joining', unknown: '' }[state] : formatLag(lag);
-  if (text === '' || label === null) return null;
+const streamStateLabels = { follows: '', broken: 'broken', other: 'joining', unknown: '' };
+
+/** The distance in pixels from the center of a label or a box down to the baseline of each text. */
+const baselineOffsets = { streamLabel: 4, nodeName: -5, nodeRole: 16 };
+
+/** Labels an arrow with the replication lag, or else with the state of the stream, if the layout has room for a label. */
+function StreamLabel({ stream }: { stream: Stream }) {
+  const { label: position, state, lag, isFromLeader } = stream;
+  const text = lag === null ? streamStateLabels[state] : formatLag(lag);
+  if (text === '' || position === null) return null;
+
   return (
     <text
       class={`lag ${state} ${isFromLeader ? 'leading' : ''}`}
-      x={label.x}
-      y={label.y + 4}
+      x={position.x}
+      y={position.y + baselineOffsets.streamLabel}
       text-anchor="middle"
     >
       {text}
@@ -93,63 +118,75 @@ function Lag({ stream: { label, state, lag, isFromLeader } }: { stream: Stream }
   );
 }
 
-/** Narrower nodes show only the role. */
-const minWidthForTerm = 130;
-
-function Node({ node, centre, canvas }: { node: NodeState; centre: Point; canvas: Canvas }) {
+function NodeBox({ node, center, canvas }: { node: NodeState; center: Point; canvas: Canvas }) {
   const { nodeWidth: width, nodeHeight: height } = canvas;
-  const kind = node.writable ? 'leader' : node.role.toLowerCase();
-  const isSick = node.health?.sickness != null;
-  const isWide = width >= minWidthForTerm;
+  const left = center.x - width / 2;
+  const top = center.y - height / 2;
+  const roleClass = node.writable ? 'leader' : node.role.toLowerCase();
+
   return (
     <g
-      class={isSick ? `node ${kind} sick` : `node ${kind}`}
+      class={isSick(node) ? `node ${roleClass} sick` : `node ${roleClass}`}
       data-node={node.name}
       data-role={node.role}
-      transform={`translate(${centre.x - width / 2} ${centre.y - height / 2})`}
+      transform={`translate(${left} ${top})`}
     >
       <title>{`${node.name}, ${node.uri}`}</title>
       <rect width={width} height={height} rx="10" />
-      <text class="name" x={width / 2} y={height / 2 - 5} text-anchor="middle">
+      <text class="name" x={width / 2} y={height / 2 + baselineOffsets.nodeName} text-anchor="middle">
         {shorten(node.name, canvas.nameLength)}
       </text>
-      <text class="role" x={width / 2} y={height / 2 + 16} text-anchor="middle">
-        {describe(node, isWide)}
+      <text class="role" x={width / 2} y={height / 2 + baselineOffsets.nodeRole} text-anchor="middle">
+        {formatNodeCaption(node, width)}
       </text>
     </g>
   );
 }
 
-function describe(node: NodeState, isWide: boolean): string {
-  const role = node.role === 'LEADER' && !node.writable ? 'Elected' : roleOf(node);
-  if (node.health?.sickness != null) return isWide ? `${role} · sick` : 'Sick';
-  return node.reachable && node.term !== null && isWide ? `${role} · term ${node.term}` : role;
+/** True if the node reports a health problem. */
+const isSick = (node: NodeState): boolean => node.health?.sickness != null;
+
+/** The width in pixels that a box needs to show the election term or the health beside the role. */
+const minWidthForDetails = 130;
+
+function formatNodeCaption(node: NodeState, boxWidth: number): string {
+  const hasRoomForDetails = boxWidth >= minWidthForDetails;
+  const isReadOnlyLeader = node.role === 'LEADER' && !node.writable;
+  const role = isReadOnlyLeader ? 'Elected' : roleOf(node);
+  if (isSick(node)) return hasRoomForDetails ? `${role} · sick` : 'Sick';
+
+  const isTermKnown = node.reachable && node.term !== null;
+  return isTermKnown && hasRoomForDetails ? `${role} · term ${node.term}` : role;
 }
 
-function NoLeaderNotice({
-  canvas,
-  topology,
-  since,
-}: {
-  canvas: Canvas;
-  topology: TopologyState;
-  since: number | null;
-}) {
-  const now = useNow(100);
+const stopwatchIntervalMs = 100;
+const maxNarrowCanvasWidth = 500;
+const noticeLayout = { wideWidth: 230, narrowWidth: 190, height: 58, offsetBelowCenter: 14 };
+
+/** A badge in the middle of the drawing that says why there is no leader, and for how long. */
+function NoLeaderNotice({ canvas, topology, leaderlessSince }: Props & { canvas: Canvas }) {
+  const now = useNow(stopwatchIntervalMs);
   const isElecting = hasQuorum(topology);
-  const [width, height] = [canvas.width > 500 ? 230 : 190, 58];
+
+  const { wideWidth, narrowWidth, height, offsetBelowCenter } = noticeLayout;
+  const width = canvas.width > maxNarrowCanvasWidth ? wideWidth : narrowWidth;
+  const left = (canvas.width - width) / 2;
+  const top = (canvas.height - height) / 2 + offsetBelowCenter;
+
   return (
     <g
       class={`no-leader ${isElecting ? 'electing' : 'no-quorum'}`}
       data-testid="no-leader"
-      transform={`translate(${canvas.width / 2 - width / 2} ${canvas.height / 2 - height / 2 + 14})`}
+      transform={`translate(${left} ${top})`}
     >
-      <rect width={width} height={height} rx="29" />
+      <rect width={width} height={height} rx={height / 2} />
       <text class="status" x={width / 2} y="25" text-anchor="middle">
         {isElecting ? 'Election in progress' : 'Quorum lost'}
       </text>
       <text class="duration" x={width / 2} y="44" text-anchor="middle">
-        {since === null ? 'no leader yet' : `no leader for ${formatDuration(now - since)}`}
+        {leaderlessSince === null
+          ? 'no leader yet'
+          : `no leader for ${formatDuration(now - leaderlessSince)}`}
       </text>
     </g>
   );

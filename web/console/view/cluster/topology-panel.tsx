@@ -1,63 +1,36 @@
 import { useState } from 'preact/hooks';
-import { actOnNode, type LocalAction } from '../../api/local-nodes.js';
+import { actOnNode, type LocalAction, type LocalNode } from '../../api/local-nodes.js';
 import { query } from '../../api/query.js';
 import { type NodeState, TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
 import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError, listHealthNotices } from '../../state/messages.js';
 import { deviatingNodes } from '../../state/releases.js';
-import { useLocalNodes } from '../hooks.js';
-import { Deviations, NodeTable } from './node-table.js';
+import { DeviationNotice, type NodeActions, NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
+import { useLocalNodes } from './use-local-nodes.js';
 
 interface Props {
   readonly live: LiveState<ShardSnapshot>;
-  /** Of all shards. */
+  /** The nodes of all shards, which are compared to find nodes with another version or schema. */
   readonly allNodes: readonly NodeState[];
+  /** True if the user may transfer the leadership, and control the processes of a local development cluster. */
   readonly canManage: boolean;
+  /** Passes a message to screen readers. */
   readonly onAnnounce: (message: string) => void;
 }
 
-const done: Readonly<Record<LocalAction, string>> = {
-  kill: 'was killed',
-  freeze: 'was frozen',
-  resume: 'was resumed',
-  start: 'was started',
-};
-
+/** Shows the nodes of one replica set as a drawing and as tables, and lets the user act on them. */
 export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) {
   const { snapshot } = live;
-  const [busy, setBusy] = useState<string | null>(null);
-  const [problem, setProblem] = useState<string | null>(null);
-  const [localNodes, setLocalNodes] = useLocalNodes(canManage ? (snapshot?.topology ?? null) : null);
+  const managedTopology = canManage && snapshot !== null ? snapshot.topology : null;
+  const { localNodes, updateLocalNodes } = useLocalNodes(managedTopology);
+  const { actions, problem } = useNodeActions(onAnnounce, updateLocalNodes);
   const deviating = {
     package: deviatingNodes(allNodes, 'packageVersion'),
     declaration: deviatingNodes(allNodes, 'declarationHash'),
   };
-
-  async function run(name: string, action: () => Promise<string>): Promise<void> {
-    setBusy(name);
-    setProblem(null);
-    try {
-      onAnnounce(await action());
-    } catch (error) {
-      setProblem(error instanceof ApiError ? describeError(error) : String(error).replace(/^Error: /, ''));
-    } finally {
-      setBusy(null);
-    }
-  }
-
-  const makeLeader = (to: string) =>
-    run(to, async () => {
-      await query(TransferLeadership, { to });
-      return `Leadership was transferred to ${to}`;
-    });
-  const act = (name: string, action: LocalAction) =>
-    run(name, async () => {
-      setLocalNodes(await actOnNode(name, action));
-      return `${name} ${done[action]}`;
-    });
 
   return (
     <section class="panel topology" aria-labelledby="topology-title">
@@ -65,11 +38,7 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
         Topology{snapshot?.topology.shard != null && ` of ${snapshot.topology.shard}`}
       </h2>
       {snapshot === null ? (
-        live.link === 'forbidden' ? (
-          <p class="muted">No permission to view the nodes.</p>
-        ) : (
-          <div class="placeholder drawing" aria-hidden="true" />
-        )
+        <TopologyPlaceholder link={live.link} />
       ) : (
         <>
           <TopologyDrawing topology={snapshot.topology} leaderlessSince={leaderlessSince(live)} />
@@ -88,14 +57,70 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
             deviating={deviating}
             localNodes={localNodes}
             canManage={canManage}
-            busy={busy}
-            onMakeLeader={(to) => void makeLeader(to)}
-            onAct={(name, action) => void act(name, action)}
+            actions={actions}
           />
-          <Deviations deviating={deviating} />
+          <DeviationNotice deviating={deviating} />
           <StreamTable topology={snapshot.topology} />
         </>
       )}
     </section>
   );
+}
+
+/** Fills the panel while there is no snapshot. `link` is the state of the connection to the gateway. */
+function TopologyPlaceholder({ link }: { link: LiveState['link'] }) {
+  if (link === 'forbidden') return <p class="muted">No permission to view the nodes.</p>;
+  return <div class="placeholder drawing" aria-hidden="true" />;
+}
+
+const successPhrases: Readonly<Record<LocalAction, string>> = {
+  kill: 'was killed',
+  freeze: 'was frozen',
+  resume: 'was resumed',
+  start: 'was started',
+};
+
+/** Returns the handlers for the buttons of the node table, and in `problem` why the last action has failed, or null. */
+function useNodeActions(
+  onSuccess: (message: string) => void,
+  updateLocalNodes: (nodes: readonly LocalNode[]) => void,
+) {
+  const [isBusy, setIsBusy] = useState(false);
+  const [problem, setProblem] = useState<string | null>(null);
+
+  async function runAndReport(request: () => Promise<string>): Promise<void> {
+    setIsBusy(true);
+    setProblem(null);
+    try {
+      const successMessage = await request();
+      onSuccess(successMessage);
+    } catch (error) {
+      setProblem(describeActionFailure(error));
+    } finally {
+      setIsBusy(false);
+    }
+  }
+
+  function makeLeader(nodeName: string): void {
+    void runAndReport(async () => {
+      await query(TransferLeadership, { to: nodeName });
+      return `Leadership was transferred to ${nodeName}`;
+    });
+  }
+
+  function controlProcess(nodeName: string, action: LocalAction): void {
+    void runAndReport(async () => {
+      const nodes = await actOnNode(nodeName, action);
+      updateLocalNodes(nodes);
+      return `${nodeName} ${successPhrases[action]}`;
+    });
+  }
+
+  const actions: NodeActions = { isBusy, makeLeader, controlProcess };
+  return { actions, problem };
+}
+
+function describeActionFailure(error: unknown): string {
+  if (error instanceof ApiError) return describeError(error);
+  return String(error).replace(/^Error: /, '');
 }
