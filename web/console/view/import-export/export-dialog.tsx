@@ -1,138 +1,134 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { wordsOf } from '../../../spaces.js';
-import { download, type FileRequest } from '../../api/files.js';
+import { type FieldDescription, wordsOf } from '../../../spaces.js';
 import { ApiError } from '../../graphql/response.js';
-import { fromAddress } from '../../state/address.js';
 import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
 import { formatCount } from '../../state/format.js';
-import { type ListRequest, variablesOf } from '../../state/list-request.js';
-import { searchesOf } from '../../state/search.js';
+import type { ListRequest } from '../../state/list-request.js';
 import '../../style/files.css';
 import { Button } from '../button.js';
 import { Dialog } from '../dialog.js';
 import { columnsOf } from '../table/columns.js';
+import { downloadList, saveDownloadedFile } from './download-list.js';
 
 const formats = [
-  { label: 'CSV', ending: 'csv', parameters: {} },
+  { label: 'CSV', extension: 'csv', parameters: {} },
   {
     label: 'CSV with semicolons and decimal commas',
-    ending: 'csv',
+    extension: 'csv',
     parameters: { delimiter: 'semicolon', decimal: 'comma' },
   },
-  { label: 'JSON Lines', ending: 'jsonl', parameters: {} },
+  { label: 'JSON Lines', extension: 'jsonl', parameters: {} },
 ] as const;
 
+type FileFormat = (typeof formats)[number];
+
 interface Props extends ListRequest {
+  /** Closes the dialog. `message` reports a finished export. */
   readonly onClose: (message?: string) => void;
 }
 
-/** Like the list, it asks for a search that indexes serve if the other is refused. */
-async function downloadList(list: ListRequest, request: FileRequest, onBytes: (bytes: number) => void) {
-  const { space, address } = list;
-  let refusal: unknown;
-  for (const search of searchesOf(space).slice(0, address.search.trim() === '' ? 1 : undefined)) {
-    const { filter, orderBy } = variablesOf(list, search);
-    const rows =
-      address.id === ''
-        ? { filter: JSON.stringify(filter), 'order-by': JSON.stringify(orderBy) }
-        : { filter: JSON.stringify({ id: { eq: fromAddress(address.id) } }) };
-    try {
-      return await download({ ...request, parameters: { ...request.parameters, ...rows } }, onBytes);
-    } catch (error) {
-      if (!(error instanceof ApiError && ['FILTER_TOO_EXPENSIVE', 'NOT_AVAILABLE'].includes(error.code)))
-        throw error;
-      refusal = error;
-    }
-  }
-  throw refusal;
-}
-
-/** A link to the route itself could not send the token. */
-function save(file: Blob, name: string): void {
-  const href = URL.createObjectURL(file);
-  Object.assign(document.createElement('a'), { href, download: name }).click();
-  // Safari reads the address after the click has returned.
-  setTimeout(() => URL.revokeObjectURL(href), 60_000);
-}
-
+/** Exports the current list of rows to a file. `address` has the list's filter, order and columns, from the URL. */
 export function ExportDialog({ onClose, ...list }: Props) {
-  const { spaces, space, address } = list;
-  const [format, setFormat] = useState<(typeof formats)[number]>(formats[0]);
+  const { space, address } = list;
+  const [format, setFormat] = useState<FileFormat>(formats[0]);
   const [hasAllColumns, setHasAllColumns] = useState(false);
-  /** Null while nothing is downloaded. */
-  const [bytes, setBytes] = useState<number | null>(null);
-  const [problem, setProblem] = useState('');
-  const closed = useMemo(() => new AbortController(), []);
-  useEffect(() => () => closed.abort(), []);
-  const readable = space.fields.filter(({ isReadable }) => isReadable);
-  const shown = columnsOf(space, address).filter(({ isReadable }) => isReadable);
-  const isInvalid = address.filter.some(
-    (each) => problemOfCondition(filterFieldsOf(space, spaces), each) !== null,
-  );
-  const isFiltered = address.filter.length > 0 || address.search.trim() !== '' || address.id !== '';
+  const { receivedBytes, failure, exportFile } = useExport(list, onClose);
 
-  async function run(): Promise<void> {
-    const name = `${space.many}.${format.ending}`;
-    const columns = (hasAllColumns ? readable : shown).map((field) => field.name).join();
-    setProblem('');
-    setBytes(0);
-    try {
-      const parameters = { ...format.parameters, columns };
-      save(await downloadList(list, { name, parameters, signal: closed.signal }, setBytes), name);
-      onClose(`Exported ${name}`);
-    } catch (error) {
-      setBytes(null);
-      if (error instanceof ApiError) setProblem(`No file was saved. ${error.message}`);
-      else if (!closed.signal.aborted) throw error;
-    }
+  const allColumns = space.fields.filter(({ isReadable }) => isReadable);
+  const tableColumns = columnsOf(space, address).filter(({ isReadable }) => isReadable);
+  const isFiltered = address.filter.length > 0 || address.search.trim() !== '' || address.id !== '';
+  const isFilterInvalid = hasInvalidCondition(list);
+  const problem = isFilterInvalid ? 'The filter is invalid: correct it first.' : failure;
+  const isDownloading = receivedBytes !== null;
+  const canExport = !isDownloading && !isFilterInvalid;
+
+  function submit(event: Event): void {
+    event.preventDefault();
+    if (canExport) void exportFile(format, hasAllColumns ? allColumns : tableColumns);
   }
 
   return (
     <Dialog title={`Export ${wordsOf(space.many)}`} onClose={onClose}>
-      <form
-        class="file-form"
-        onSubmit={(event) => {
-          event.preventDefault();
-          if (bytes === null && !isInvalid) void run();
-        }}
-      >
+      <form class="file-form" onSubmit={submit}>
         <p class="muted">{isFiltered ? 'All matching rows' : 'All rows'}, in the order of the list.</p>
-        <fieldset>
-          <legend>Format</legend>
-          {formats.map((each) => (
-            <label key={each.label} class="option">
-              <input type="radio" name="format" checked={each === format} onChange={() => setFormat(each)} />
-              {each.label}
-            </label>
-          ))}
-        </fieldset>
-        {shown.length < readable.length && (
+        <FormatChoice value={format} onChange={setFormat} />
+        {tableColumns.length < allColumns.length && (
           <label class="option">
             <input
               type="checkbox"
               checked={hasAllColumns}
               onChange={() => setHasAllColumns(!hasAllColumns)}
             />
-            All {readable.length} columns, not only the {shown.length} of the table
+            All {allColumns.length} columns, not only the {tableColumns.length} of the table
           </label>
         )}
-        {(isInvalid || problem !== '') && (
+        {problem !== null && (
           <p class="problem" role="alert">
-            {isInvalid ? 'The filter is invalid: correct it first.' : problem}
+            {problem}
           </p>
         )}
-        {bytes !== null && (
+        {isDownloading && (
           <label class="progress">
-            Received {formatCount(Math.round(bytes / 1_000))} kB <progress />
+            Received {formatCount(Math.round(receivedBytes / 1_000))} kB <progress />
           </label>
         )}
         <div class="buttons">
           <Button onPress={onClose}>Cancel</Button>
-          <button type="submit" class="primary" aria-disabled={bytes !== null || isInvalid}>
+          <button type="submit" class="primary" aria-disabled={!canExport}>
             Export
           </button>
         </div>
       </form>
     </Dialog>
   );
+}
+
+function hasInvalidCondition({ spaces, space, address }: ListRequest): boolean {
+  return address.filter.some(
+    (condition) => problemOfCondition(filterFieldsOf(space, spaces), condition) !== null,
+  );
+}
+
+function FormatChoice({ value, onChange }: { value: FileFormat; onChange: (format: FileFormat) => void }) {
+  return (
+    <fieldset>
+      <legend>Format</legend>
+      {formats.map((format) => (
+        <label key={format.label} class="option">
+          <input type="radio" name="format" checked={format === value} onChange={() => onChange(format)} />
+          {format.label}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+/** Downloads and saves the file. `receivedBytes` is null unless a download is running. Unmounting aborts the download. */
+function useExport(list: ListRequest, onSuccess: (message: string) => void) {
+  const [receivedBytes, setReceivedBytes] = useState<number | null>(null);
+  const [failure, setFailure] = useState<string | null>(null);
+  const unmounted = useMemo(() => new AbortController(), []);
+  useEffect(() => {
+    return () => unmounted.abort();
+  }, []);
+
+  async function exportFile(format: FileFormat, fields: readonly FieldDescription[]): Promise<void> {
+    const name = `${list.space.many}.${format.extension}`;
+    const columns = fields.map((field) => field.name).join(',');
+    const parameters = { ...format.parameters, columns };
+
+    setFailure(null);
+    setReceivedBytes(0);
+    try {
+      const file = await downloadList(list, { name, parameters, signal: unmounted.signal }, setReceivedBytes);
+      saveDownloadedFile(file, name);
+      onSuccess(`Exported ${name}`);
+    } catch (error) {
+      setReceivedBytes(null);
+      if (error instanceof ApiError) setFailure(`No file was saved. ${error.message}`);
+      else if (!unmounted.signal.aborted) throw error;
+    }
+  }
+
+  return { receivedBytes, failure, exportFile };
 }

@@ -13,42 +13,77 @@ interface Props extends ListRequest {
   readonly onFinish: (message: string) => void;
 }
 
-/** Export, import and paste, for the list that the user looks at. */
-export const FileActions = (props: Props) =>
-  props.address.row === '' ? <Actions key={props.space.many} {...props} /> : null;
+type OpenDialog =
+  | { readonly kind: 'export' }
+  | {
+      readonly kind: 'import';
+      /** The initial text of the dialog. Null lets the user choose a file instead. */
+      readonly pastedText: string | null;
+      /** The table cell that had the focus during the paste, if any. */
+      readonly targetCell: Corner | null;
+    };
 
-function Actions({ onFinish, ...list }: Props) {
-  const [open, setOpen] = useState<'export' | { pasted: string | null; corner?: Corner | null } | null>(null);
-  const [ownCopy, setOwnCopy] = useState('');
+/** Matches the elements that handle a paste themselves: an open dialog, or a focused text input. */
+const pasteReceiverSelector = 'dialog[open], textarea:focus, input:not([type=checkbox], [type=radio]):focus';
+
+/** The buttons Export, Import and Paste above a list of rows, with their dialogs. */
+export function FileActions(props: Props) {
+  const isSingleRowPage = props.address.row !== '';
+  if (isSingleRowPage) return null;
+
+  // The key closes an open dialog when the user goes to another space (a Tarantool table).
+  return <ButtonsAndDialogs key={props.space.many} {...props} />;
+}
+
+function ButtonsAndDialogs({ onFinish, ...list }: Props) {
+  const [dialog, setDialog] = useState<OpenDialog | null>(null);
+  // The last pasted text if it was copied from this console, whose number format is known. Otherwise empty.
+  const [textFromConsole, setTextFromConsole] = useState('');
   const canImport = list.space.can.add;
+
+  /** Opens the import dialog when the user pastes text outside of inputs and dialogs. */
+  function handlePaste(event: ClipboardEvent): void {
+    const consoleText = event.clipboardData?.getData(ownCopyType) ?? '';
+    const plainText = event.clipboardData?.getData('text/plain') ?? '';
+    const pastedText = consoleText || plainText;
+    // This is recorded for every paste, because the user can also paste into the open import dialog.
+    setTextFromConsole(consoleText);
+
+    const hasOtherReceiver = document.querySelector(pasteReceiverSelector) !== null;
+    if (hasOtherReceiver || pastedText.trim() === '') return;
+
+    event.preventDefault();
+    setDialog({ kind: 'import', pastedText, targetCell: focusedCorner() });
+  }
+
   useLayoutEffect(() => {
     if (!canImport) return undefined;
-    function paste(event: ClipboardEvent): void {
-      const own = event.clipboardData?.getData(ownCopyType) ?? '';
-      const pasted = own || (event.clipboardData?.getData('text/plain') ?? '');
-      setOwnCopy(own);
-      const isTaken = document.querySelector(
-        'dialog[open], textarea:focus, input:not([type=checkbox], [type=radio]):focus',
-      );
-      if (isTaken !== null || pasted.trim() === '') return;
-      event.preventDefault();
-      setOpen({ pasted, corner: focusedCorner() });
-    }
-    document.addEventListener('paste', paste);
-    return () => document.removeEventListener('paste', paste);
+    document.addEventListener('paste', handlePaste);
+    return () => document.removeEventListener('paste', handlePaste);
   }, [canImport]);
-  function onClose(message?: string): void {
-    setOpen(null);
+
+  const openFileImport = () => setDialog({ kind: 'import', pastedText: null, targetCell: null });
+  const openTextImport = () => setDialog({ kind: 'import', pastedText: '', targetCell: null });
+
+  function closeDialog(message?: string): void {
+    setDialog(null);
     if (message !== undefined) onFinish(message);
   }
+
   return (
     <>
-      <Button onPress={() => setOpen('export')}>Export</Button>
-      {canImport && <Button onPress={() => setOpen({ pasted: null })}>Import</Button>}
-      {canImport && <Button onPress={() => setOpen({ pasted: '' })}>Paste</Button>}
-      {open === 'export' && <ExportDialog {...list} onClose={onClose} />}
-      {open !== null && open !== 'export' && (
-        <ImportDialog {...list} {...open} ownCopy={ownCopy} onClose={onClose} />
+      <Button onPress={() => setDialog({ kind: 'export' })}>Export</Button>
+      {canImport && <Button onPress={openFileImport}>Import</Button>}
+      {canImport && <Button onPress={openTextImport}>Paste</Button>}
+      {dialog?.kind === 'export' && <ExportDialog {...list} onClose={closeDialog} />}
+      {dialog?.kind === 'import' && (
+        <ImportDialog
+          {...list}
+          pastedText={dialog.pastedText}
+          targetCell={dialog.targetCell}
+          textFromConsole={textFromConsole}
+          onClose={closeDialog}
+        />
       )}
     </>
   );

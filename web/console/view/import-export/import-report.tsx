@@ -2,59 +2,100 @@ import type {
   ImportPreview,
   ImportProblem,
   ImportProgress,
+  ImportSummary,
   PreviewRow,
 } from '../../../../src/import-export/import/report.js';
 import type { SpaceDescription } from '../../../spaces.js';
 import { formatCount } from '../../state/format.js';
 import { fieldTitle } from '../../state/values.js';
 
-const phases = { read: 'Reading', check: 'Checking', write: 'Importing' };
+const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' };
 
-export function Progress({ progress }: { readonly progress: ImportProgress | null }) {
-  if (progress === null)
+/** Shows how far an import is. `progress` is null while the file is still being uploaded. */
+export function ImportProgressBar({ progress }: { readonly progress: ImportProgress | null }) {
+  if (progress === null) {
     return (
       <label class="progress">
         Sending <progress />
       </label>
     );
+  }
+
   const { phase, rows, total } = progress;
   return (
     <label class="progress">
-      {phases[phase]}: {formatCount(rows)} {total !== null && `of ${formatCount(total)} `}rows
+      {phaseLabels[phase]}: {formatCount(rows)} {total !== null && `of ${formatCount(total)} `}rows
       {total === null ? <progress /> : <progress value={rows} max={total} />}
     </label>
   );
 }
 
-interface Lines {
-  /** Those that the dialog has put in front of pasted rows. */
+interface ProblemTableProps {
+  readonly problems: readonly ImportProblem[];
+  /** The number of header lines that the dialog has put before pasted rows. Displayed line numbers do not count them. */
   readonly addedLines: number;
 }
 
-/** The advice of a problem can name a parameter of the request. The dialog has a control instead. */
-function textOf({ message, question }: ImportProblem): string {
-  if (question === undefined)
-    return message.replace(/the parameter (upsert|by)(=\S+)?$/, 'the choice "Rows" above');
-  return question.option === 'ignore'
-    ? message.replace(/ with the parameter ignore=.*$/s, ' above')
-    : message.replace(/^(.*): .*the parameter .*$/s, '$1: choose above');
+interface FindingsProps extends ProblemTableProps {
+  readonly space: SpaceDescription;
+  /** The result of the import or of its dry run. Null until the gateway has finished. */
+  readonly summary: ImportSummary | null;
 }
 
-export function Warnings({ warnings }: { readonly warnings: readonly string[] }) {
+/** Shows what the gateway has found in the uploaded rows: warnings, problems, and a preview of the first rows. */
+export function ImportFindings({ space, summary, problems, addedLines }: FindingsProps) {
+  const preview = summary?.preview;
+  return (
+    <>
+      {summary?.warnings !== undefined && <Warnings warnings={summary.warnings} />}
+      {problems.length > 0 && <ProblemTable problems={problems} addedLines={addedLines} />}
+      {preview !== undefined && preview.rows.length > 0 && (
+        <PreviewTable space={space} preview={preview} problems={problems} addedLines={addedLines} />
+      )}
+    </>
+  );
+}
+
+/** The gateway's messages advise setting a query parameter. Rewrites that advice to point to the dialog's controls. */
+function rewordProblem({ message, question }: ImportProblem): string {
+  if (question === undefined) {
+    // "… the parameter by=email" becomes "… the choice "Rows" above".
+    return message.replace(/the parameter (upsert|by)(=\S+)?$/, 'the choice "Rows" above');
+  }
+  if (question.option === 'ignore') {
+    // "… with the parameter ignore=notes" becomes "… above".
+    return message.replace(/ with the parameter ignore=.*$/s, ' above');
+  }
+  // "<problem>: … the parameter …" becomes "<problem>: choose above".
+  return message.replace(/^(.*): .*the parameter .*$/s, '$1: choose above');
+}
+
+/** Rewrites or removes the advice about query parameters in a warning, because the dialog has controls for them. */
+function rewordWarning(warning: string): string {
+  // "<guess>. If <condition>, … the parameter …" becomes "<guess>. If <condition>, choose above".
+  const reworded = warning.replace(/(\. If [^.]*), [^.,]*the parameter .*$/s, '$1, choose above');
+  return reworded.replace(/ for the parameter ignore=.*$/s, '');
+}
+
+function Warnings({ warnings }: { readonly warnings: readonly string[] }) {
   return (
     <div role="note" aria-label="Warnings">
       {warnings.map((warning) => (
         <div key={warning} class="muted">
-          {warning
-            .replace(/(\. If [^.]*), [^.,]*the parameter .*$/s, '$1, choose above')
-            .replace(/ for the parameter ignore=.*$/s, '')}
+          {rewordWarning(warning)}
         </div>
       ))}
     </div>
   );
 }
 
-export function Problems({ problems, addedLines }: Lines & { readonly problems: readonly ImportProblem[] }) {
+/** Returns the line number in the user's text. Empty for a problem of the whole file (null) or of the added header. */
+function formatLineNumber(line: number | null, addedLines: number): string {
+  if (line === null || line === addedLines) return '';
+  return String(line - addedLines);
+}
+
+function ProblemTable({ problems, addedLines }: ProblemTableProps) {
   return (
     <div class="file-table problems" role="region" aria-label="Problems" tabIndex={0}>
       <table>
@@ -66,11 +107,11 @@ export function Problems({ problems, addedLines }: Lines & { readonly problems: 
           </tr>
         </thead>
         <tbody>
-          {problems.map((problem, at) => (
-            <tr key={at}>
-              <td class="number">{(problem.line ?? addedLines) - addedLines || ''}</td>
+          {problems.map((problem, index) => (
+            <tr key={index}>
+              <td class="number">{formatLineNumber(problem.line, addedLines)}</td>
               <td>{problem.column}</td>
-              <td>{textOf(problem)}</td>
+              <td>{rewordProblem(problem)}</td>
             </tr>
           ))}
         </tbody>
@@ -79,34 +120,30 @@ export function Problems({ problems, addedLines }: Lines & { readonly problems: 
   );
 }
 
-interface PreviewProps extends Lines {
+interface PreviewTableProps extends ProblemTableProps {
   readonly space: SpaceDescription;
   readonly preview: ImportPreview;
-  readonly problems: readonly ImportProblem[];
 }
 
-export function Preview({ space, preview: { columns, rows }, problems, addedLines }: PreviewProps) {
-  const titleOf = (name: string) => space.fields.filter((field) => field.name === name).map(fieldTitle);
-  const isInvalid = (line: number, header: string) =>
-    problems.some((each) => each.line === line && each.column === header);
-  const hasStored = rows.some(({ changes }) => changes !== undefined);
-  function effectOf({ line, changes }: PreviewRow): string {
-    if (changes !== undefined) return changes.length > 0 ? 'update' : 'unchanged';
-    return problems.some((each) => each.line === line) ? 'problem' : 'add';
-  }
+function PreviewTable({ space, preview: { columns, rows }, problems, addedLines }: PreviewTableProps) {
+  // A row has `changes` only if it matches a stored row.
+  const matchesStoredRows = rows.some(({ changes }) => changes !== undefined);
+  const hasProblemAt = (line: number, header: string) =>
+    problems.some((problem) => problem.line === line && problem.column === header);
+
   return (
     <div class="file-table preview" role="region" aria-label="Preview" tabIndex={0}>
       <table>
         <caption class="caption">
-          The first rows, as they are understood{hasStored && '; changes first'}
+          The first rows, as they are understood{matchesStoredRows && '; changes first'}
         </caption>
         <thead>
           <tr>
             <th class="number">Line</th>
-            {hasStored && <th>Effect</th>}
+            {matchesStoredRows && <th>Effect</th>}
             {columns.map(({ field, changeCount }) => (
               <th key={field}>
-                {titleOf(field)}
+                {findColumnTitle(space, field)}
                 {changeCount !== undefined && ` (${formatCount(changeCount)} to change)`}
               </th>
             ))}
@@ -116,27 +153,49 @@ export function Preview({ space, preview: { columns, rows }, problems, addedLine
           {rows.map((row) => (
             <tr key={row.line}>
               <td class="number muted">{row.line - addedLines}</td>
-              {hasStored && <td class="muted">{effectOf(row)}</td>}
-              {columns.map(({ field, header }, at) => {
-                const [value, change] = [row.values[at], row.changes?.find((each) => each.field === field)];
-                if (isInvalid(row.line, header))
-                  return (
-                    <td key={at} class="invalid">
-                      {value ?? 'see the problem'}
-                    </td>
-                  );
-                if (change === undefined) return <td key={at}>{value ?? '–'}</td>;
-                return (
-                  <td key={at} class="differs">
-                    <del>{change.from === undefined ? 'unknown' : (change.from ?? '–')}</del> →{' '}
-                    <ins>{value ?? '–'}</ins>
-                  </td>
-                );
-              })}
+              {matchesStoredRows && <td class="muted">{describeEffect(row, problems)}</td>}
+              {columns.map(({ field, header }, index) => (
+                <PreviewCell
+                  key={index}
+                  value={row.values[index] ?? null}
+                  change={row.changes?.find((change) => change.field === field)}
+                  hasProblem={hasProblemAt(row.line, header)}
+                />
+              ))}
             </tr>
           ))}
         </tbody>
       </table>
     </div>
+  );
+}
+
+function findColumnTitle(space: SpaceDescription, fieldName: string): string | null {
+  const field = space.fields.find(({ name }) => name === fieldName);
+  return field === undefined ? null : fieldTitle(field);
+}
+
+function describeEffect({ line, changes }: PreviewRow, problems: readonly ImportProblem[]): string {
+  if (changes !== undefined) return changes.length > 0 ? 'update' : 'unchanged';
+  return problems.some((problem) => problem.line === line) ? 'problem' : 'add';
+}
+
+interface PreviewCellProps {
+  /** The imported value. Null if the cell is empty, hidden or invalid. */
+  readonly value: string | null;
+  /** Present if the value replaces a stored value. `from` is missing if the stored value is hidden or invalid. */
+  readonly change: { readonly from?: string | null } | undefined;
+  readonly hasProblem: boolean;
+}
+
+function PreviewCell({ value, change, hasProblem }: PreviewCellProps) {
+  if (hasProblem) return <td class="invalid">{value ?? 'see the problem'}</td>;
+  if (change === undefined) return <td>{value ?? '–'}</td>;
+
+  const storedValue = change.from === undefined ? 'unknown' : change.from;
+  return (
+    <td class="differs">
+      <del>{storedValue ?? '–'}</del> → <ins>{value ?? '–'}</ins>
+    </td>
   );
 }

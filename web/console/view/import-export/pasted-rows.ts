@@ -2,85 +2,154 @@ import { isSerialId, type FieldDescription } from '../../../spaces.js';
 import { cellOfText } from '../../state/copied-text.js';
 import { isNumber } from '../../state/values.js';
 
-/* Rows from a spreadsheet: lines with tabs between their cells. All functions are pure. */
+/*
+ * Pure functions for text that was copied from a spreadsheet: lines with tabs between their cells.
+ * They match the cells with the columns of the console's table, and prepare the text for an import.
+ */
 
-/** A cell with a tab or a line break has quotation marks around it. */
-const cellPattern = /("(?:[^"]|"")*"(?=[\t\r\n]|$)|[^\t\r\n]*)(\t|\r\n?|\n|$)/g;
+/** A cell in quotation marks, which can contain tabs, line breaks and doubled quotation marks. */
+const quotedCell = /"(?:[^"]|"")*"(?=[\t\r\n]|$)/;
+const plainCell = /[^\t\r\n]*/;
+/** A tab, a line break, or the end of the text. */
+const cellEnd = /\t|\r\n?|\n|$/;
+/** Captures a cell, and the separator after it. */
+const cellPattern = new RegExp(`(${quotedCell.source}|${plainCell.source})(${cellEnd.source})`, 'g');
 
-/** The cells of each line, also of the empty ones. A line break at the end begins no line. */
-export function* linesOf(text: string): Generator<readonly string[]> {
-  const cells = [];
-  for (const [whole, cell = '', end] of text.matchAll(cellPattern)) {
-    if (whole === '' && cells.length === 0) return;
+const leadingBlankLines = /^\s*\n/;
+
+/** Yields the cells of each line, with their quotation marks. Empty lines count, but a final line break begins no line. */
+export function* splitPastedLines(text: string): Generator<readonly string[]> {
+  let cells: string[] = [];
+  for (const [match, cell = '', separator] of text.matchAll(cellPattern)) {
+    const isEndOfText = match === '';
+    if (isEndOfText && cells.length === 0) return;
+
     cells.push(cell);
-    if (end !== '\t') yield cells.splice(0);
+    if (separator !== '\t') {
+      yield cells;
+      cells = [];
+    }
   }
 }
 
-/** Those of the first line that is not empty. */
+/** Returns the cells of the first line that is not blank, or one empty cell if there is no line. */
 export function firstCellsOf(text: string): readonly string[] {
-  const [cells = ['']] = linesOf(text.replace(/^\s*\n/, ''));
-  return cells;
+  const [firstLine] = splitPastedLines(text.replace(leadingBlankLines, ''));
+  return firstLine ?? [''];
 }
 
-const loosely = (name: string): string => name.toLowerCase().replaceAll(/\(.*\)|[^\p{L}\p{N}]/gu, '');
+/** Drops case, text in parentheses, and all but letters and digits: `Unit price (EUR)` becomes `unitprice`. */
+const normalizeName = (name: string): string => name.toLowerCase().replaceAll(/\(.*\)|[^\p{L}\p{N}]/gu, '');
 
-/** True if at least half of the cells name a field. A single one can be a line of CSV. */
+/** True if at least half of the non-empty cells name a field or its relation. */
 export function isHeader(cells: readonly string[], fields: readonly FieldDescription[]): boolean {
-  const names = new Set(fields.flatMap(({ name, relation }) => [name, relation?.name ?? name]).map(loosely));
-  const filled = (cells.length === 1 ? cells.join().split(/[,;]/) : cells)
-    .map(loosely)
-    .filter((each) => each !== '');
-  return filled.length > 0 && filled.filter((each) => names.has(each)).length * 2 >= filled.length;
+  const knownNames = new Set<string>();
+  for (const { name, relation } of fields) {
+    knownNames.add(normalizeName(name));
+    if (relation !== null) knownNames.add(normalizeName(relation.name));
+  }
+
+  // A line without tabs can be CSV, with commas or semicolons.
+  const titles = cells.length === 1 ? cells.flatMap((cell) => cell.split(/[,;]/)) : cells;
+  const names = titles.map(normalizeName).filter((name) => name !== '');
+  const matchCount = names.filter((name) => knownNames.has(name)).length;
+  return names.length > 0 && matchCount >= names.length / 2;
 }
 
-/** The field of each cell, from the columns of the table; empty for none. New rows usually come without their generated id. */
+/** True if the first line names fields. A text with only one line is always data. */
+export function beginsWithHeader(text: string, fields: readonly FieldDescription[]): boolean {
+  const hasSeveralLines = /[\r\n]/.test(text.trim());
+  return hasSeveralLines && isHeader(firstCellsOf(text), fields);
+}
+
+/** Assigns the columns to the cells of a line, from left to right. Returns each cell's field name, or '' if no column is left. */
 export function guessFields(
   cells: readonly string[],
   columns: readonly FieldDescription[],
 ): readonly string[] {
-  const hasId = cells.length >= columns.length || /^\d*$/.test(cells[columns.findIndex(isSerialId)] ?? '');
-  const left = columns.filter((field) => hasId || !isSerialId(field));
-  return cells.map((cell, at) => {
-    // If columns are left out, a number or a date passes those of texts: `2 4.49` is an id and a price.
-    const reachable = left.filter((_, skipped) => left.length - skipped >= cells.length - at);
-    if (left[0]?.input === 'text' && !left[0].isKey)
-      left.splice(
-        0,
-        reachable.findIndex((field) => looksLike(cell, field)),
-      );
-    return left.shift()?.name ?? '';
-  });
+  let remainingColumns = omitsGeneratedId(cells, columns)
+    ? columns.filter((field) => !isSerialId(field))
+    : columns;
+
+  const fieldNames: string[] = [];
+  for (const [cellIndex, cell] of cells.entries()) {
+    // Columns can be skipped only as long as each later cell still gets a column.
+    const remainingCellCount = cells.length - cellIndex;
+    const spareColumnCount = Math.max(0, remainingColumns.length - remainingCellCount);
+    const candidates = remainingColumns.slice(0, spareColumnCount + 1);
+
+    const columnIndex = chooseColumnIndex(cell, candidates);
+    fieldNames.push(candidates[columnIndex]?.name ?? '');
+    remainingColumns = remainingColumns.slice(columnIndex + 1);
+  }
+  return fieldNames;
 }
 
-const looksLike = (cell: string, field: FieldDescription): boolean =>
-  /^\d+([-./])\d\d?\1\d/.test(cell)
-    ? ['day', 'time'].includes(field.input)
-    : isNumber(field) && /^\P{L}*$/u.test(cell) && /\d/.test(cell);
+/** True if a line lacks the auto-incremented id, as new rows usually do: it is too short, and has no integer in the id's place. */
+function omitsGeneratedId(cells: readonly string[], columns: readonly FieldDescription[]): boolean {
+  const idCell = cells[columns.findIndex(isSerialId)] ?? '';
+  const hasNonDigit = /\D/.test(idCell);
+  return cells.length < columns.length && hasNonDigit;
+}
 
-/** The fields that a text covers from the column `name` on. Null if it is rows of its own: with a key, or too wide. */
+/**
+ * Returns the index of the column for a cell, normally 0. A number or a date skips a text column in favor of a column of its
+ * own type: with the columns id, title and price, the cells `2` and `4.49` are an id and a price.
+ */
+function chooseColumnIndex(cell: string, candidates: readonly FieldDescription[]): number {
+  const [nextColumn] = candidates;
+  const canSkip = nextColumn?.input === 'text' && !nextColumn.isKey;
+  if (!canSkip) return 0;
+
+  const matchIndex = candidates.findIndex((field) => fitsDateOrNumberField(cell, field));
+  return matchIndex === -1 ? 0 : matchIndex;
+}
+
+/** Three numbers with the same separator between them, as in `2024-03-01`, `1.3.2024` or `3/1/24`. */
+const datePattern = /^\d+([-./])\d\d?\1\d/;
+
+function fitsDateOrNumberField(cell: string, field: FieldDescription): boolean {
+  if (datePattern.test(cell)) return field.input === 'day' || field.input === 'time';
+
+  const hasDigit = /\d/.test(cell);
+  const hasLetter = /\p{L}/u.test(cell);
+  return isNumber(field) && hasDigit && !hasLetter;
+}
+
+/**
+ * Returns the names of the fields that a text overwrites if it is pasted on a cell of the column `startFieldName`.
+ * Null if the text would reach past the last column or overwrite the primary key: such a text is taken for whole rows.
+ */
 export function coveredFields(
   text: string,
   columns: readonly FieldDescription[],
-  name: string,
+  startFieldName: string,
 ): readonly string[] | null {
-  const cells = firstCellsOf(text);
-  const covered = columns.slice(columns.findIndex((field) => field.name === name)).slice(0, cells.length);
-  return covered.length < cells.length || covered.some(({ isKey }) => isKey)
-    ? null
-    : covered.map((field) => field.name);
+  const cellCount = firstCellsOf(text).length;
+  const startIndex = columns.findIndex((field) => field.name === startFieldName);
+  const availableColumns = columns.slice(startIndex);
+  if (availableColumns.length < cellCount) return null;
+
+  const coveredColumns = availableColumns.slice(0, cellCount);
+  if (coveredColumns.some(({ isKey }) => isKey)) return null;
+  return coveredColumns.map((field) => field.name);
 }
 
-/** Puts an id in front of each line. */
-export const withIds = (text: string, ids: readonly string[]): string =>
-  Array.from(linesOf(text), (cells, at) => [cellOfText(ids[at] ?? ''), ...cells].join('\t')).join('\n');
+/** Returns the text with a new first column that has one id for each line. */
+export function withIds(text: string, ids: readonly string[]): string {
+  const lines = [...splitPastedLines(text)].map((cells, index) => {
+    const idCell = cellOfText(ids[index] ?? '');
+    return [idCell, ...cells].join('\t');
+  });
+  return lines.join('\n');
+}
 
-/** A single line is a value, whatever it says. */
-export const beginsWithHeader = (text: string, fields: readonly FieldDescription[]): boolean =>
-  /[\r\n]/.test(text.trim()) && isHeader(firstCellsOf(text), fields);
-
-/** The text below a header, and the names in that header of the columns without a field. */
-export function withHeader(text: string, fields: readonly string[]) {
-  const names = fields.map((name, at) => name || `#${at + 1}`);
-  return { text: `${names.join('\t')}\n${text}`, skipped: names.filter((_, at) => fields[at] === '') };
+/**
+ * Returns the text with a header line of field names. A column whose field name is empty gets a placeholder such as `#3`.
+ * `skipped` lists these placeholders, so that the import can ignore their columns.
+ */
+export function withHeader(text: string, fieldNames: readonly string[]) {
+  const headerCells = fieldNames.map((name, index) => name || `#${index + 1}`);
+  const skipped = headerCells.filter((_, index) => fieldNames[index] === '');
+  return { text: `${headerCells.join('\t')}\n${text}`, skipped };
 }

@@ -1,71 +1,54 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { ListRequest } from '../../state/list-request.js';
-import { beginsWithHeader, firstCellsOf, guessFields, linesOf, withHeader, withIds } from './pasted-rows.js';
+import type { SpaceDescription } from '../../../spaces.js';
+import type { Address } from '../../state/address.js';
 import { fieldTitle } from '../../state/values.js';
-import { Select } from '../select.js';
+import { type Options, Select } from '../select.js';
 import { columnsOf } from '../table/columns.js';
-import { emptyAnswer } from './questions.js';
-import type { Source } from './use-import.js';
+import { emptyAnswer } from './import-answers.js';
+import {
+  beginsWithHeader,
+  firstCellsOf,
+  guessFields,
+  splitPastedLines,
+  withHeader,
+  withIds,
+} from './pasted-rows.js';
+import type { UploadSource } from './use-import.js';
 
 const typingPauseMs = 300;
 
-interface Props extends ListRequest {
-  readonly pasted: string;
-  /** The text that was pasted last, if a console has copied it. */
-  readonly ownCopy: string;
-  /** The fields from the cell on that the text was pasted on. */
-  readonly covered: readonly string[] | null;
-  /** The rows that the lines update; null if the lines are rows of their own. */
-  readonly ids: readonly string[] | null;
-  readonly onSource: (source: Source | null) => void;
+/** The import options for text that was copied from this console. Its format is known, so the user need not be asked. */
+const consoleFormat = { decimal: 'point', null: emptyAnswer, escapes: 'none' };
+
+interface Props {
+  readonly space: SpaceDescription;
+  readonly address: Address;
+  readonly initialText: string;
+  /** The last pasted text if it was copied from this console. Otherwise empty. */
+  readonly textFromConsole: string;
+  /** The fields of the table cells on which the text was pasted. Null if the text cannot overwrite cells. */
+  readonly targetFields: readonly string[] | null;
+  /** The ids of the rows whose cells the lines overwrite, in order. Null if the lines are imported as whole rows. */
+  readonly targetRowIds: readonly string[] | null;
+  /** Receives the text as a file to upload. Receives null as soon as an edit has made the previous file outdated. */
+  readonly onSource: (source: UploadSource | null) => void;
 }
 
-function sourceOf(text: string, fields: readonly string[] | null, known: Source['parameters']): Source {
-  if (fields === null) return { body: new Blob([text]), ending: 'csv', addedLines: 0, parameters: known };
-  const named = withHeader(text, fields);
-  const parameters = { ...known, delimiter: 'tab', ignore: named.skipped.join() };
-  return { body: new Blob([named.text]), ending: 'csv', addedLines: 1, parameters };
-}
-
-/** The text of the clipboard, which can be corrected here, and the fields of its columns. */
-export function PastedText({ space, address, pasted, ownCopy, covered, ids, onSource }: Props) {
-  const [text, setText] = useState(pasted);
-  const [chosenHeader, setChosenHeader] = useState<boolean | null>(null);
-  const [chosenFields, setChosenFields] = useState<readonly string[]>(covered ?? []);
-  const cells = firstCellsOf(text);
-  const hasHeader = ids === null && (chosenHeader ?? beginsWithHeader(text, space.fields));
-  const columns = columnsOf(space, address);
-  const start = columns.findIndex(({ name }) => name === covered?.[0]);
-  const guessed =
-    ids === null ? guessFields(cells, columns) : cells.map((_, at) => columns[start + at]?.name ?? '');
-  const fields = chosenFields.length === cells.length ? chosenFields : guessed;
-  const isTooLong = ids !== null && [...linesOf(text)].length > ids.length;
-  const [key, ...parts] = space.fields.filter(({ isKey }) => isKey);
-  const idName = key === undefined || parts.length > 0 ? 'id' : key.name;
+/** The part of the import dialog in which the user corrects text from a spreadsheet, and assigns its columns to fields. */
+export function PastedText(props: Props) {
+  const { space, initialText, targetRowIds, onSource } = props;
+  const { table, changeText, toggleHeader, assignField } = usePastedTable(props);
+  const { text, hasHeader, fieldNames } = table;
+  const overwritesCells = targetRowIds !== null;
+  const hasTooManyLines = overwritesCells && [...splitPastedLines(text)].length > targetRowIds.length;
   const isEmpty = text.trim() === '';
+
   useEffect(() => {
-    if (isEmpty || isTooLong) return undefined;
-    const known = text === ownCopy ? { decimal: 'point', null: emptyAnswer, escapes: 'none' } : {};
-    const timer = setTimeout(
-      () =>
-        onSource(
-          ids === null
-            ? sourceOf(text, hasHeader ? null : fields, known)
-            : sourceOf(withIds(text, ids), [idName, ...fields], known),
-        ),
-      text === pasted ? 0 : typingPauseMs,
-    );
+    if (isEmpty || hasTooManyLines) return undefined;
+    const delayMs = text === initialText ? 0 : typingPauseMs;
+    const timer = setTimeout(() => onSource(buildSource(table, props)), delayMs);
     return () => clearTimeout(timer);
-  }, [text, hasHeader, fields.join(), ids]);
-  /** What was checked is no longer what the dialog shows. */
-  function change<T>(set: (value: T) => void, value: T): void {
-    onSource(null);
-    set(value);
-  }
-  const options = [
-    ['', 'Skip'] as const,
-    ...space.fields.map((field) => [field.name, fieldTitle(field)] as const),
-  ];
+  }, [text, hasHeader, fieldNames.join(), targetRowIds]);
 
   return (
     <>
@@ -77,37 +60,118 @@ export function PastedText({ space, address, pasted, ownCopy, covered, ids, onSo
           spellcheck={false}
           placeholder="Copy the cells, and paste them here"
           value={text}
-          onInput={({ currentTarget: { value } }) => value !== text && change(setText, value)}
+          onInput={({ currentTarget }) => changeText(currentTarget.value)}
         />
       </label>
-      {isTooLong && (
+      {hasTooManyLines && (
         <p class="problem" role="alert">
-          The text has more lines than the page has rows from this cell on ({ids.length}). Remove lines,
-          choose a larger page, or paste them with their ids.
+          The text has more lines than the page has rows from this cell on ({targetRowIds.length}). Remove
+          lines, choose a larger page, or paste them with their ids.
         </p>
       )}
-      {!isEmpty && ids === null && (
+      {!isEmpty && !overwritesCells && (
         <label class="option">
-          <input type="checkbox" checked={hasHeader} onChange={() => change(setChosenHeader, !hasHeader)} />
+          <input type="checkbox" checked={hasHeader} onChange={toggleHeader} />
           The text has a header
         </label>
       )}
-      {!isEmpty && !hasHeader && (
-        <div class="field-choices">
-          {fields.map((name, at) => (
-            <label key={at}>
-              <span class="caption">
-                Column {at + 1}: {cells[at] || 'empty'}
-              </span>
-              <Select
-                value={name}
-                options={options}
-                onInput={(value) => value !== name && change(setChosenFields, fields.with(at, value))}
-              />
-            </label>
-          ))}
-        </div>
-      )}
+      {!isEmpty && !hasHeader && <FieldChoices space={space} table={table} onAssign={assignField} />}
     </>
+  );
+}
+
+/** The text, and how its columns are understood. */
+interface PastedTable {
+  readonly text: string;
+  readonly firstLineCells: readonly string[];
+  readonly hasHeader: boolean;
+  /** The field of each column, or '' to skip the column. Unused if the text has a header. */
+  readonly fieldNames: readonly string[];
+}
+
+/** Holds the user's edits. The header and the fields are guessed until the user chooses them. */
+function usePastedTable(props: Props) {
+  const { space, initialText, targetFields, targetRowIds, onSource } = props;
+  const [text, setText] = useState(initialText);
+  const [headerChoice, setHeaderChoice] = useState<boolean | null>(null);
+  const [chosenFields, setChosenFields] = useState<readonly string[]>(targetFields ?? []);
+
+  const canHaveHeader = targetRowIds === null;
+  const hasHeader = canHaveHeader && (headerChoice ?? beginsWithHeader(text, space.fields));
+  const firstLineCells = firstCellsOf(text);
+  const hasChoiceForEachColumn = chosenFields.length === firstLineCells.length;
+  const fieldNames = hasChoiceForEachColumn ? chosenFields : proposeFields(firstLineCells, props);
+
+  function changeText(nextText: string): void {
+    if (nextText === text) return;
+    onSource(null);
+    setText(nextText);
+  }
+
+  function toggleHeader(): void {
+    onSource(null);
+    setHeaderChoice(!hasHeader);
+  }
+
+  function assignField(columnIndex: number, fieldName: string): void {
+    if (fieldName === fieldNames[columnIndex]) return;
+    onSource(null);
+    setChosenFields(fieldNames.with(columnIndex, fieldName));
+  }
+
+  const table: PastedTable = { text, firstLineCells, hasHeader, fieldNames };
+  return { table, changeText, toggleHeader, assignField };
+}
+
+/** Returns a field name for each cell: a guess for whole rows, or else the visible columns from the first target field on. */
+function proposeFields(cells: readonly string[], props: Props): readonly string[] {
+  const { space, address, targetFields, targetRowIds } = props;
+  const columns = columnsOf(space, address);
+  if (targetRowIds === null) return guessFields(cells, columns);
+
+  const startIndex = columns.findIndex(({ name }) => name === targetFields?.[0]);
+  return cells.map((_, index) => columns[startIndex + index]?.name ?? '');
+}
+
+/** Builds the file to upload. Adds a header line if the text lacks one, and a column of row ids if it overwrites cells. */
+function buildSource({ text, hasHeader, fieldNames }: PastedTable, props: Props): UploadSource {
+  const { space, textFromConsole, targetRowIds } = props;
+  const knownFormat = text === textFromConsole ? consoleFormat : {};
+  if (hasHeader) return { body: new Blob([text]), extension: 'csv', addedLines: 0, parameters: knownFormat };
+
+  const lines = targetRowIds === null ? text : withIds(text, targetRowIds);
+  const header = targetRowIds === null ? fieldNames : [getIdColumnName(space), ...fieldNames];
+  const file = withHeader(lines, header);
+  const parameters = { ...knownFormat, delimiter: 'tab', ignore: file.skipped.join(',') };
+  return { body: new Blob([file.text]), extension: 'csv', addedLines: 1, parameters };
+}
+
+/** Returns the name of the primary key's field, or `id` for a composite key. */
+function getIdColumnName(space: SpaceDescription): string {
+  const [keyField, ...otherKeyFields] = space.fields.filter(({ isKey }) => isKey);
+  return keyField !== undefined && otherKeyFields.length === 0 ? keyField.name : 'id';
+}
+
+interface FieldChoicesProps {
+  readonly space: SpaceDescription;
+  readonly table: PastedTable;
+  readonly onAssign: (columnIndex: number, fieldName: string) => void;
+}
+
+/** Shows a drop-down of fields for each column, labeled with the column's first value. */
+function FieldChoices({ space, table, onAssign }: FieldChoicesProps) {
+  const fieldOptions: Options = space.fields.map((field) => [field.name, fieldTitle(field)]);
+  const options: Options = [['', 'Skip'], ...fieldOptions];
+  return (
+    <div class="field-choices">
+      {table.fieldNames.map((name, index) => (
+        <label key={index}>
+          <span class="caption">
+            Column {index + 1}: {table.firstLineCells[index] || 'empty'}
+          </span>
+          <Select value={name} options={options} onInput={(value) => onAssign(index, value)} />
+        </label>
+      ))}
+    </div>
   );
 }

@@ -2,14 +2,15 @@ import { useRef } from 'preact/hooks';
 import type { ImportProblem } from '../../../../src/import-export/import/report.js';
 import { wordsOf } from '../../../spaces.js';
 import { Button } from '../button.js';
-import { Select } from '../select.js';
+import { type Options, Select } from '../select.js';
+import { emptyAnswer, type ImportAnswers } from './import-answers.js';
 
-export type Answers = Readonly<Record<string, string>>;
+/*
+ * When the dry run of an import finds an ambiguity, such as the date 01/02/2024, it reports a problem with a question:
+ * the import option that settles it (`dates`), and the choices for that option (`dmy`, `mdy`).
+ */
 
-/** Stands for the answer that is the empty string, which in a select means no answer. */
-export const emptyAnswer = '#empty';
-
-const titles: Answers = {
+const optionTitles: Readonly<Record<string, string>> = {
   encoding: 'Encoding',
   delimiter: 'Delimiter',
   escapes: 'Backslashes',
@@ -22,7 +23,8 @@ const titles: Answers = {
   timezone: 'Time zone',
 };
 
-const labels: Answers = {
+/** The labels of choices, by `<option> <choice>`. */
+const choiceLabels: Readonly<Record<string, string>> = {
   'escapes backslash': 'Escapes of a database dump',
   'escapes none': 'Ordinary characters',
   [`null ${emptyAnswer}`]: 'Only empty cells',
@@ -36,86 +38,165 @@ const labels: Answers = {
   'dates ymd': 'Year, month, day',
 };
 
-/** The choices of the options that a warning can name. */
-const guesses: Readonly<Record<string, readonly string[]>> = {
+/** The choices of the options that the gateway can guess. It reports a guess in a warning, which lists no choices. */
+const choicesByGuessableOption: Readonly<Record<string, readonly string[]>> = {
   encoding: ['windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
   escapes: ['backslash', 'none'],
   null: ['NULL', '\\N', 'null', emptyAnswer],
 };
 
-const labelOf = (option: string, choice: string): string =>
-  option === 'century' ? `${choice} to ${Number(choice) + 99}` : (labels[`${option} ${choice}`] ?? choice);
-
 interface Props {
   readonly problems: readonly ImportProblem[];
   readonly warnings: readonly string[];
-  readonly answers: Answers;
-  readonly onAnswer: (answers: Answers) => void;
+  readonly answers: ImportAnswers;
+  readonly onAnswer: (answers: ImportAnswers) => void;
 }
 
-function timeZones(): readonly string[] {
-  const own = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  return [...new Set([own, 'UTC', ...Intl.supportedValuesOf('timeZone')])];
-}
+/** Shows a control for each question of the dry run, and for each option that the gateway has guessed. */
+export function ImportQuestions({ problems, warnings, answers, onAnswer }: Props) {
+  const guessedOptions = findGuessedOptions(warnings);
+  const choicesByOption = useAccumulatedChoices(problems, guessedOptions);
+  // The option `ignore` takes several column names, so it gets checkboxes and not a drop-down.
+  const dropDowns = [...choicesByOption].filter(([option]) => option !== 'ignore');
 
-/** A control for each question of the check. It stays after its answer, so that this can be changed. */
-export function Questions({ problems, warnings, answers, onAnswer }: Props) {
-  const asked = useRef(new Map<string, readonly string[]>()).current;
-  for (const { option, choices } of problems.flatMap(({ question }) => question ?? []))
-    asked.set(option, [
-      ...new Set([...(asked.get(option) ?? []), ...choices.map((each) => each || emptyAnswer)]),
-    ]);
-  // A guess can be corrected, but needs no answer.
-  const guessed = Object.keys(guesses).filter((option) =>
-    warnings.some((each) => each.includes(`the parameter ${option}`)),
-  );
-  for (const option of guessed) if (!asked.has(option)) asked.set(option, guesses[option] ?? []);
-  const ignored = answers['ignore']?.split(',').filter((name) => name !== '') ?? [];
-  const toggle = (name: string) =>
-    ignored.includes(name) ? ignored.filter((each) => each !== name) : [...ignored, name];
-  const unknown = new Set(asked.get('ignore')?.flatMap((names) => names.split(',')));
   return (
     <>
-      {[...asked]
-        .filter(([option]) => option !== 'ignore')
-        .map(([option, choices]) => (
-          <label key={option}>
-            <span class="caption">{titles[option] ?? option}</span>
-            <Select
-              value={answers[option] ?? ''}
-              aria-invalid={!answers[option] && !guessed.includes(option)}
-              options={[
-                ['', guessed.includes(option) ? 'As detected' : 'Choose…'],
-                ...(option === 'timezone' ? timeZones() : choices).map(
-                  (each) => [each, labelOf(option, each)] as const,
-                ),
-              ]}
-              onInput={(value) => onAnswer({ ...answers, [option]: value })}
-            />
-          </label>
-        ))}
-      {[...unknown].map((name) => (
-        <label key={name} class="option">
+      {dropDowns.map(([option, choices]) => (
+        <OptionSelect
+          key={option}
+          option={option}
+          choices={choices}
+          isGuessed={guessedOptions.includes(option)}
+          answer={answers[option] ?? ''}
+          onAnswer={(answer) => onAnswer({ ...answers, [option]: answer })}
+        />
+      ))}
+      <SkipColumnCheckboxes
+        choices={choicesByOption.get('ignore') ?? []}
+        answer={answers['ignore'] ?? ''}
+        onAnswer={(answer) => onAnswer({ ...answers, ignore: answer })}
+      />
+    </>
+  );
+}
+
+function findGuessedOptions(warnings: readonly string[]): readonly string[] {
+  return Object.keys(choicesByGuessableOption).filter((option) =>
+    warnings.some((warning) => warning.includes(`the parameter ${option}`)),
+  );
+}
+
+/**
+ * Returns the choices of every option that was asked about or guessed since the component was mounted. The next dry run does
+ * not repeat an answered question, but its control must stay, so that the user can change the answer.
+ */
+function useAccumulatedChoices(
+  problems: readonly ImportProblem[],
+  guessedOptions: readonly string[],
+): ReadonlyMap<string, readonly string[]> {
+  const choicesByOption = useRef(new Map<string, readonly string[]>()).current;
+
+  for (const { question } of problems) {
+    if (question === undefined) continue;
+    const choices = new Set(choicesByOption.get(question.option));
+    // In a drop-down, '' means "not answered", so an empty choice needs a placeholder.
+    for (const choice of question.choices) choices.add(choice === '' ? emptyAnswer : choice);
+    choicesByOption.set(question.option, [...choices]);
+  }
+
+  for (const option of guessedOptions) {
+    if (!choicesByOption.has(option)) choicesByOption.set(option, choicesByGuessableOption[option] ?? []);
+  }
+  return choicesByOption;
+}
+
+interface QuestionProps {
+  readonly choices: readonly string[];
+  /** The current answer. Empty until the user has answered. */
+  readonly answer: string;
+  readonly onAnswer: (answer: string) => void;
+}
+
+interface OptionSelectProps extends QuestionProps {
+  readonly option: string;
+  /** True if the gateway has guessed a value. The user can correct a guess, but need not answer. */
+  readonly isGuessed: boolean;
+}
+
+function OptionSelect({ option, choices, isGuessed, answer, onAnswer }: OptionSelectProps) {
+  const offeredChoices = option === 'timezone' ? listTimeZones() : choices;
+  const labeledChoices: Options = offeredChoices.map((choice) => [choice, formatChoice(option, choice)]);
+  const placeholder = isGuessed ? 'As detected' : 'Choose…';
+
+  return (
+    <label>
+      <span class="caption">{optionTitles[option] ?? option}</span>
+      <Select
+        value={answer}
+        aria-invalid={answer === '' && !isGuessed}
+        options={[['', placeholder], ...labeledChoices]}
+        onInput={onAnswer}
+      />
+    </label>
+  );
+}
+
+/** Lists all time zones, beginning with the browser's zone and UTC. */
+function listTimeZones(): readonly string[] {
+  const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const zones = new Set([browserZone, 'UTC', ...Intl.supportedValuesOf('timeZone')]);
+  return [...zones];
+}
+
+function formatChoice(option: string, choice: string): string {
+  // A choice for `century` is the first of the hundred years that two digits can stand for.
+  if (option === 'century') return `${choice} to ${Number(choice) + 99}`;
+  return choiceLabels[`${option} ${choice}`] ?? choice;
+}
+
+/** Offers to skip columns that cannot be imported. Each choice, and the answer, is a comma-separated list of column names. */
+function SkipColumnCheckboxes({ choices, answer, onAnswer }: QuestionProps) {
+  const offeredColumns = new Set(choices.flatMap((names) => names.split(',')));
+  const skippedColumns = answer.split(',').filter((name) => name !== '');
+
+  function toggleColumn(column: string): void {
+    const nextColumns = skippedColumns.includes(column)
+      ? skippedColumns.filter((name) => name !== column)
+      : [...skippedColumns, column];
+    onAnswer(nextColumns.join(','));
+  }
+
+  return (
+    <>
+      {[...offeredColumns].map((column) => (
+        <label key={column} class="option">
           <input
             type="checkbox"
-            checked={ignored.includes(name)}
-            onChange={() => onAnswer({ ...answers, ignore: toggle(name).join() })}
+            checked={skippedColumns.includes(column)}
+            onChange={() => toggleColumn(column)}
           />
-          Skip the column {name}
+          Skip the column {column}
         </label>
       ))}
     </>
   );
 }
 
-/** For rows that cannot be added, but have a key. The answer is that key, or the empty text. */
-export function UpdateQuestion({ by, onAnswer }: { by: string; onAnswer: (by: string) => void }) {
-  const key = wordsOf(by).replaceAll(',', ' and ');
+interface UpdateQuestionProps {
+  /** The comma-separated fields of the unique key by which stored rows would be found. */
+  readonly upsertKey: string;
+  /** Receives `upsertKey` to update stored rows, or the empty string to only add rows. */
+  readonly onAnswer: (answer: string) => void;
+}
+
+/** Asks whether rows that cannot be added should update the stored rows with the same key. */
+export function UpdateQuestion({ upsertKey, onAnswer }: UpdateQuestionProps) {
+  const keyTitle = wordsOf(upsertKey).replaceAll(',', ' and ');
   return (
     <>
-      Update the stored rows that have the same {key}?{' '}
-      <Button kind="primary" onPress={() => onAnswer(by)}>
-        Update by {key}
+      Update the stored rows that have the same {keyTitle}?{' '}
+      <Button kind="primary" onPress={() => onAnswer(upsertKey)}>
+        Update by {keyTitle}
       </Button>{' '}
       <Button onPress={() => onAnswer('')}>Only add rows</Button>
     </>

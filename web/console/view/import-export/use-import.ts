@@ -4,105 +4,166 @@ import type {
   ImportProgress,
   ImportSummary,
 } from '../../../../src/import-export/import/report.js';
-import { upload } from '../../api/files.js';
+import { type FileRequest, upload } from '../../api/files.js';
 import { newIdempotencyKey } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
 
-/** The file or the pasted text, as it is sent. */
-export interface Source {
+/** The query parameters of an import request. A flag is set with the empty string. */
+export type UploadParameters = Readonly<Record<string, string>>;
+
+/** A file or pasted text, ready to be uploaded. */
+export interface UploadSource {
   readonly body: Blob;
-  readonly ending: 'csv' | 'jsonl';
-  /** The lines in front of those that the user has. */
+  readonly extension: 'csv' | 'jsonl';
+  /** The number of header lines that the console has put before the user's text. */
   readonly addedLines: number;
-  readonly parameters: Readonly<Record<string, string>>;
+  /** The parameters that are known without asking the user, such as the delimiter of pasted text. */
+  readonly parameters: UploadParameters;
 }
 
-export interface ImportState {
+/** The state of the latest request, which is either a dry run or a write. */
+interface ImportState {
   readonly isRunning: boolean;
-  /** True if rows may have been written. With other options, they would be written again. */
-  readonly hasBegun: boolean;
+  /** True if rows may have been written. The options must not change then, or these rows would be written again. */
+  readonly mayHaveWritten: boolean;
   readonly progress: ImportProgress | null;
   readonly problems: readonly ImportProblem[];
+  /** The gateway's final report. Null while the request is running, and after a failure. */
   readonly summary: ImportSummary | null;
+  /** Why the request has ended without a summary. Otherwise null. */
   readonly failure: string | null;
 }
 
-const idle: ImportState = {
+export interface ImportSession extends ImportState {
+  /** Repeats the dry run. */
+  readonly check: () => void;
+  /** Writes the rows, or continues a write that has failed. Resolves to null on a failure. */
+  readonly write: (options: { skipsInvalid: boolean }) => Promise<ImportSummary | null>;
+}
+
+const idleState: ImportState = {
   isRunning: false,
-  hasBegun: false,
+  mayHaveWritten: false,
   progress: null,
   problems: [],
   summary: null,
   failure: null,
 };
 
-/** More would slow the page down; the command lists all. */
+/** The limit of listed problems: more would slow the page down. Problems with a question for the user are always kept. */
 const maxProblems = 500;
 
-/** The nodes remember for ten minutes which rows they have written. */
-const continuesForMs = 9 * 60_000;
-const tooLate =
+/** How long a failed write can be continued. The nodes remember for ten minutes which rows they have written. */
+const continueWindowMs = 9 * 60_000;
+const tooLateMessage =
   'It is too late to continue without doubling rows: look which rows the list has, and import the others.';
 
-/** Checks a source whenever it or an option changes. `write` imports it, or continues after a failure. */
-export function useImport(many: string, source: Source | null, parameters: Source['parameters']) {
-  const [state, setState] = useState(idle);
-  const inputs = [source, JSON.stringify(parameters)];
-  const begunAt = useRef(0);
-  const attempt = useRef({ key: '', replaced: new AbortController(), inputs });
+/**
+ * Runs the import of `source` into a space (a Tarantool table). Starts a dry run whenever the source or a parameter changes,
+ * and writes only on request. Does nothing while `source` is null.
+ */
+export function useImport(
+  spaceName: string,
+  source: UploadSource | null,
+  parameters: UploadParameters,
+): ImportSession {
+  const [state, setState] = useState(idleState);
+  const firstWriteAt = useRef(0);
+  const parametersJson = JSON.stringify(parameters);
+  // All requests for the same source and parameters share an idempotency key, so that a retry writes no row twice.
+  const attempt = useRef({ source, parametersJson, idempotencyKey: '', controller: new AbortController() });
 
-  async function send(more: Source['parameters'], hasBegun: boolean): Promise<ImportState> {
-    if (source === null) return idle;
-    const {
-      key,
-      replaced: { signal },
-    } = attempt.current;
-    let next: ImportState = { ...idle, isRunning: true, hasBegun };
-    const update = (changes: Partial<ImportState>) => {
-      next = { ...next, ...changes };
-      if (!signal.aborted) setState(next);
+  async function send(kind: Upload['kind'], flags: UploadParameters): Promise<ImportSummary | null> {
+    if (source === null) return null;
+
+    const { idempotencyKey, controller } = attempt.current;
+    const request = {
+      name: `${spaceName}.${source.extension}`,
+      parameters: { ...parameters, ...flags },
+      signal: controller.signal,
     };
-    update({});
-    let failure = 'The connection to the gateway was lost';
-    try {
-      const request = { name: `${many}.${source.ending}`, parameters: { ...parameters, ...more }, signal };
-      for await (const event of upload(request, source.body, key)) {
-        if (event.type === 'progress') update({ progress: event });
-        else if (event.type === 'failed') failure = event.message;
-        else if (event.type === 'done')
-          update({ summary: event, hasBegun: hasBegun && (event.outcome !== 'refused' || state.hasBegun) });
-        else if (event.question || next.problems.length < maxProblems)
-          update({ problems: [...next.problems, event] });
-      }
-    } catch (error) {
-      if (error instanceof ApiError) failure = error.message;
-      else if (!signal.aborted) throw error;
+    return runUpload({ kind, request, body: source.body, idempotencyKey }, setState);
+  }
+
+  const check = () => void send('dry-run', { 'dry-run': '' });
+
+  async function write({ skipsInvalid }: { skipsInvalid: boolean }): Promise<ImportSummary | null> {
+    const kind = state.mayHaveWritten ? 'continued-write' : 'first-write';
+    if (kind === 'first-write') firstWriteAt.current = Date.now();
+
+    if (Date.now() >= firstWriteAt.current + continueWindowMs) {
+      setState({ ...state, failure: tooLateMessage });
+      return null;
     }
-    if (hasBegun) failure += '. Continue writes the remaining rows, and none twice.';
-    update({ isRunning: false, failure: next.summary === null ? failure : null });
-    return next;
+    return send(kind, skipsInvalid ? { 'skip-invalid': '' } : {});
   }
 
-  async function write(more: Source['parameters']): Promise<ImportSummary | null> {
-    if (!state.hasBegun) begunAt.current = Date.now();
-    if (Date.now() < begunAt.current + continuesForMs) return (await send(more, true)).summary;
-    setState({ ...state, failure: tooLate });
-    return null;
-  }
-  const check = () => void send({ 'dry-run': '' }, false);
   useEffect(() => {
-    const replaced = new AbortController();
-    attempt.current = { key: newIdempotencyKey(), replaced, inputs };
-    if (source === null) setState(idle);
+    const controller = new AbortController();
+    attempt.current = { source, parametersJson, idempotencyKey: newIdempotencyKey(), controller };
+    if (source === null) setState(idleState);
     else check();
-    return () => replaced.abort();
-  }, inputs);
+    return () => controller.abort();
+  }, [source, parametersJson]);
 
-  // Until the effect has run, the state is that of other inputs.
-  const isCurrent = inputs.every((input, at) => input === attempt.current.inputs[at]);
-  return {
-    ...(isCurrent ? state : { ...idle, isRunning: source !== null }),
-    check,
-    write,
-  };
+  // Between a change and its effect, `state` still describes the previous source or parameters, and must not be shown.
+  const isStateCurrent =
+    attempt.current.source === source && attempt.current.parametersJson === parametersJson;
+  const visibleState = isStateCurrent ? state : { ...idleState, isRunning: source !== null };
+  return { ...visibleState, check, write };
+}
+
+interface Upload {
+  readonly kind: 'dry-run' | 'first-write' | 'continued-write';
+  readonly request: FileRequest;
+  readonly body: Blob;
+  readonly idempotencyKey: string;
+}
+
+/** Sends one request, and reports a new state as the events of its response arrive. Resolves to null on a failure. */
+async function runUpload(
+  { kind, request, body, idempotencyKey }: Upload,
+  onState: (state: ImportState) => void,
+): Promise<ImportSummary | null> {
+  const isWrite = kind !== 'dry-run';
+  let state = idleState;
+  // This reason applies if the response ends with neither a `done` nor a `failed` event.
+  let failure = 'The connection to the gateway was lost';
+
+  function updateState(changes: Partial<ImportState>): void {
+    state = { ...state, ...changes };
+    if (!request.signal.aborted) onState(state);
+  }
+
+  updateState({ isRunning: true, mayHaveWritten: isWrite });
+  try {
+    for await (const event of upload(request, body, idempotencyKey)) {
+      switch (event.type) {
+        case 'progress':
+          updateState({ progress: event });
+          break;
+        case 'problem':
+          if (event.question || state.problems.length < maxProblems) {
+            updateState({ problems: [...state.problems, event] });
+          }
+          break;
+        case 'failed':
+          failure = event.message;
+          break;
+        case 'done': {
+          // A refused request writes nothing, but rows from before a continued write remain.
+          const isFirstWriteRefused = kind === 'first-write' && event.outcome === 'refused';
+          updateState({ summary: event, mayHaveWritten: isWrite && !isFirstWriteRefused });
+          break;
+        }
+      }
+    }
+  } catch (error) {
+    if (error instanceof ApiError) failure = error.message;
+    else if (!request.signal.aborted) throw error;
+  }
+
+  if (isWrite) failure += '. Continue writes the remaining rows, and none twice.';
+  updateState({ isRunning: false, failure: state.summary === null ? failure : null });
+  return state.summary;
 }
