@@ -17,24 +17,34 @@ import {
 interface Props extends Groups {
   readonly space: SpaceDescription;
   readonly address: Address;
+  /** The field to group by (`key`), the field to sum and average (`number`), and what the bars show (`measure`). */
   readonly grouping: Grouping;
   readonly isBusy: boolean;
 }
 
-/** The table is the chart too: each bar lies between its label and its number. */
-export function GroupTable({ space, address, grouping, isBusy, all, groups = [] }: Props) {
-  const { key, number, measure } = grouping;
-  const shown = groups.slice(0, groupsPerPage);
-  const bars = barsOf(shown.map((group) => measureOf(group, measure)));
-  const titles = { count: 'Count', sum: `Sum of ${number?.title}`, average: `Average of ${number?.title}` };
-  const others = number === undefined ? [] : (['count', 'sum', 'average'] as const);
-  const columns = [...new Set([measure, ...others])];
-  const cells = (totals: Totals) =>
+/**
+ * Shows one page of an aggregation: a line for each group of rows, and the totals of all rows in the footer.
+ * The table is also a bar chart: each bar lies between the label of its group and the number.
+ */
+export function GroupTable({ space, address, grouping, isBusy, all: grandTotals, groups = [] }: Props) {
+  const { key, number: numberField, measure } = grouping;
+  // The response has one extra group if there is a next page.
+  const pageGroups = groups.slice(0, groupsPerPage);
+  const bars = barsOf(pageGroups.map((group) => measureOf(group, measure)));
+  const columns = listMeasureColumns(grouping);
+  const titles = {
+    count: 'Count',
+    sum: `Sum of ${numberField?.title}`,
+    average: `Average of ${numberField?.title}`,
+  };
+
+  const renderTotalCells = (totals: Totals) =>
     columns.map((column) => (
       <td key={column} class="number">
         {formatTotal(totals, column)}
       </td>
     ));
+
   return (
     <div class="scroll">
       <table class="groups" aria-label={`Groups of ${wordsOf(space.many)}`} aria-busy={isBusy}>
@@ -51,30 +61,22 @@ export function GroupTable({ space, address, grouping, isBusy, all, groups = [] 
         </thead>
         <tbody>
           {key !== undefined &&
-            shown.map((group, index) => {
-              const label = labelOfGroup(group, key);
-              const rows = rowsOfGroup(group, { key, space, address });
-              const { x = 0, width = 0 } = bars[index] ?? {};
-              return (
-                <tr key={index}>
-                  <th scope="row" title={label}>
-                    {rows === null ? <span>{label}</span> : <a href={formatAddress(rows)}>{label}</a>}
-                  </th>
-                  <td class="chart">
-                    <svg aria-hidden="true">
-                      <rect x={`${x}%`} width={`${width}%`} height="100%" rx="2" />
-                    </svg>
-                  </td>
-                  {cells(group)}
-                </tr>
-              );
-            })}
+            pageGroups.map((group, index) => (
+              <tr key={index}>
+                <LabelCell
+                  label={labelOfGroup(group, key)}
+                  rowsAddress={rowsOfGroup(group, { key, space, address })}
+                />
+                <BarCell {...bars[index]} />
+                {renderTotalCells(group)}
+              </tr>
+            ))}
         </tbody>
         <tfoot>
           <tr>
             <th scope="row">All</th>
             <td class="chart" />
-            {all.map(cells)}
+            {grandTotals.map(renderTotalCells)}
           </tr>
         </tfoot>
       </table>
@@ -82,12 +84,55 @@ export function GroupTable({ space, address, grouping, isBusy, all, groups = [] 
   );
 }
 
+const allMeasures: readonly Measure[] = ['count', 'sum', 'average'];
+
+/** Lists the measure of the bars first. The other measures follow if there is a numeric field to aggregate. */
+function listMeasureColumns({ measure: barMeasure, number: numberField }: Grouping): readonly Measure[] {
+  if (numberField === undefined) return [barMeasure];
+  return [barMeasure, ...allMeasures.filter((measure) => measure !== barMeasure)];
+}
+
+/** The label of a group, linked to the list of its rows. `rowsAddress` is null if no filter can select these rows. */
+function LabelCell({ label, rowsAddress }: { label: string; rowsAddress: Address | null }) {
+  return (
+    <th scope="row" title={label}>
+      {rowsAddress === null ? <span>{label}</span> : <a href={formatAddress(rowsAddress)}>{label}</a>}
+    </th>
+  );
+}
+
+/** Draws one bar. `x` and `width` are percentages of the cell's width. */
+function BarCell({ x = 0, width = 0 }: { x?: number; width?: number }) {
+  return (
+    <td class="chart">
+      <svg aria-hidden="true">
+        <rect x={`${x}%`} width={`${width}%`} height="100%" rx="2" />
+      </svg>
+    </td>
+  );
+}
+
 function formatTotal(totals: Totals, measure: Measure): string {
   if (measure === 'count') return formatCount(totals.count);
-  const value: Value = totals[measure]?.value ?? null;
+
+  const value = totals[measure]?.value ?? null;
   if (value === null) return '–';
-  // Sums of integers and decimals are exact texts. The last digits of floats and averages are noise.
-  if (measure === 'sum') return String(typeof value === 'number' ? Number(value.toPrecision(12)) : value);
-  const average = Number(value);
-  return Math.abs(average) < 1 && average !== 0 ? average.toPrecision(3) : average.toFixed(2);
+  return measure === 'sum' ? formatSum(value) : formatAverage(Number(value));
+}
+
+/** The significant digits of a sum of floats. Further digits are rounding noise. */
+const floatSumDigits = 12;
+
+function formatSum(sum: Value): string {
+  // Sums of integers and decimals arrive as exact strings.
+  if (typeof sum !== 'number') return String(sum);
+
+  const rounded = Number(sum.toPrecision(floatSumDigits));
+  return String(rounded);
+}
+
+/** Rounds to two decimals. A fraction keeps three significant digits, so that it never appears as 0.00. */
+function formatAverage(average: number): string {
+  const isFraction = Math.abs(average) < 1 && average !== 0;
+  return isFraction ? average.toPrecision(3) : average.toFixed(2);
 }

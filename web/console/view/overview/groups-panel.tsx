@@ -13,55 +13,77 @@ import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
 import { RecordFilterForm } from '../records/record-filter.js';
 import type { RecordsState } from '../records/use-records.js';
-import { Select } from '../select.js';
+import { type Options, Select } from '../select.js';
 import { GroupTable } from './group-table.js';
 import { useGroups } from './use-groups.js';
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
   readonly space: SpaceDescription;
+  /** The choices in the URL, such as the filter, the grouping and the page. */
   readonly address: Address;
+  /** The state of the ordinary list of rows, which is loaded with the same filter. */
   readonly records: RecordsState;
   readonly live: LiveState;
+  /** A counter whose change reloads the groups. */
   readonly revision: number;
   readonly onReload: () => void;
 }
 
-/** The groups of the rows that the list has. */
-export function GroupsPanel({ spaces, space, address, records, live, revision, onReload }: Props) {
-  const grouping = groupingOf(space, address);
-  const page = Math.max(1, Number.parseInt(address.page, 10) || 1);
-  // The list has waited for the end of typing, has checked the filter, and has found a search that the cluster accepts.
-  const isListed = !records.isLoading && records.page !== null;
-  const { filter } = variablesOf({ spaces, space, address }, records.page?.search ?? searchesOf(space)[0]);
+/** Builds the variables of the GraphQL query for one page of groups, with the same filter as the list of rows. */
+function buildGroupVariables({ spaces, space, address, records }: Props, page: number): object {
+  const search = records.page?.search ?? searchesOf(space)[0];
+  const { filter } = variablesOf({ spaces, space, address }, search);
   const offset = (page - 1) * groupsPerPage;
-  const variables = isListed ? { filter, offset, read: readOptionsOf(address, lastBookmark()) } : null;
+  return { filter, offset, read: readOptionsOf(address, lastBookmark()) };
+}
+
+/** Aggregates the rows that match the current filter, like SQL's GROUP BY: the controls, and a table of the groups. */
+export function GroupsPanel(props: Props) {
+  const { spaces, space, address, records, live, revision, onReload } = props;
+  const grouping = groupingOf(space, address);
+  const requestedPage = Number.parseInt(address.page, 10) || 1;
+  const page = Math.max(1, requestedPage);
+
+  // The groups are requested only after the list of rows has loaded. By then typing has paused, the filter is valid,
+  // and the list has found a kind of text search that the cluster accepts.
+  const isListLoaded = !records.isLoading && records.page !== null;
+  const variables = isListLoaded ? buildGroupVariables(props, page) : null;
   const { loaded, isLoading } = useGroups({ space, grouping, variables, revision });
-  const isBusy = records.isLoading || (isListed && isLoading);
-  const result = isListed || records.isLoading ? (loaded?.result ?? null) : records.error;
+  const isBusy = records.isLoading || (isListLoaded && isLoading);
+
+  const hasListFailed = !records.isLoading && records.page === null;
+  const result = hasListFailed ? records.error : (loaded?.result ?? null);
+  const error = result instanceof ApiError ? result : null;
+  const aggregation = result instanceof ApiError ? null : result;
+
+  // The query asks for one group more than a page shows.
+  const groupCount = aggregation?.groups?.length ?? 0;
+  const hasNextPage = groupCount > groupsPerPage;
+
   return (
     <>
       <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
       <GroupingForm {...grouping} />
       {isBusy && <PendingNotice key={typedIn(address)} live={live} action="Loading" />}
-      {result instanceof ApiError && !isBusy && (
+      {error !== null && !isBusy && (
         <p class="problem" role="alert">
-          {describeError(result)}{' '}
+          {describeError(error)}{' '}
           <Button kind="small" onPress={onReload}>
             Try again
           </Button>
         </p>
       )}
-      {loaded !== null && result !== null && !(result instanceof ApiError) && (
+      {loaded !== null && aggregation !== null && (
         <>
           <GroupTable
             space={space}
             address={address}
             grouping={loaded.grouping}
             isBusy={isBusy}
-            {...result}
+            {...aggregation}
           />
-          <Pager page={page} hasNext={(result.groups?.length ?? 0) > groupsPerPage} />
+          <Pager page={page} hasNext={hasNextPage} />
         </>
       )}
       {grouping.key === undefined && (
@@ -72,14 +94,20 @@ export function GroupsPanel({ spaces, space, address, records, live, revision, o
   );
 }
 
+/** Lists the count, which is the default, and then the sum and the average of each numeric field. */
+function listMeasureOptions(numberFields: Grouping['numbers']): Options {
+  const fieldOptions = numberFields.flatMap(({ name, title }): Options => [
+    [`sum-${name}`, `Sum of ${title}`],
+    [`average-${name}`, `Average of ${title}`],
+  ]);
+  return [['', 'Count'], ...fieldOptions];
+}
+
+/**
+ * Drop-downs for the field to group by (`key`), the aggregate (`measure` of the field `number`) and the order (`rank`).
+ * `key` is undefined if the rows cannot be grouped by any field. In the URL, an empty value selects the default.
+ */
 function GroupingForm({ keys, numbers, key, number, measure, rank }: Grouping) {
-  const measures = numbers.flatMap(
-    ({ name, title }) =>
-      [
-        [`sum-${name}`, `Sum of ${title}`],
-        [`average-${name}`, `Average of ${title}`],
-      ] as const,
-  );
   return (
     <div class="grouping">
       {key !== undefined && (
@@ -96,7 +124,7 @@ function GroupingForm({ keys, numbers, key, number, measure, rank }: Grouping) {
         Measure
         <Select
           value={measure === 'count' ? '' : `${measure}-${number?.name}`}
-          options={[['', 'Count'], ...measures]}
+          options={listMeasureOptions(numbers)}
           onInput={(chosen) => navigate({ ...firstPage, measure: chosen })}
         />
       </label>

@@ -19,15 +19,26 @@ interface Props {
   readonly address: Address;
 }
 
-/** For the outline of the focus. */
+/** The room around the drawing, in pixels, so that the focus outline of a box is not clipped. */
 const margin = 6;
 
-/** Each space is a link to its rows. Pointing at it, or focusing it, marks its relations. */
+/** The numbers of characters that fit into a box. */
+const maxTitleLength = 16;
+const maxFieldLength = 20;
+
+/**
+ * An entity-relationship diagram: a box for each space (a Tarantool table), and an arrow for each field that refers to a
+ * space. A box links to the rows of its space. Pointing at a box, or focusing it, highlights its arrows.
+ */
 export function RelationsDrawing({ spaces, address }: Props) {
   const { boxes, arrows, width, height } = useMemo(() => layOutRelations(spaces), [spaces]);
-  const [marked, mark] = useState<string | null>(null);
-  const [outerWidth, outerHeight] = [width + 2 * margin, height + 2 * margin];
-  if (useMedia('(max-width: 640px)')) return <RelationList boxes={boxes} address={address} />;
+  // A space is identified by its plural name, `many`.
+  const [highlightedSpace, setHighlightedSpace] = useState<string | null>(null);
+  const isNarrowScreen = useMedia('(max-width: 640px)');
+  if (isNarrowScreen) return <RelationList boxes={boxes} address={address} />;
+
+  const outerWidth = width + 2 * margin;
+  const outerHeight = height + 2 * margin;
   return (
     <>
       <p class="muted">
@@ -42,21 +53,11 @@ export function RelationsDrawing({ spaces, address }: Props) {
           height={outerHeight}
           viewBox={`${-margin} ${-margin} ${outerWidth} ${outerHeight}`}
         >
-          <marker
-            id="arrow"
-            viewBox="0 0 8 8"
-            refX="8"
-            refY="4"
-            markerWidth="6"
-            markerHeight="6"
-            orient="auto"
-          >
-            <path d="M0 0 8 4 0 8Z" />
-          </marker>
+          <ArrowheadMarker />
           {arrows.map(({ from, field, to, path }) => (
             <path
               key={`${from} ${field}`}
-              class={`arrow ${from === marked || to === marked ? 'marked' : ''}`}
+              class={`arrow ${from === highlightedSpace || to === highlightedSpace ? 'marked' : ''}`}
               d={path}
               marker-end="url(#arrow)"
             />
@@ -65,13 +66,13 @@ export function RelationsDrawing({ spaces, address }: Props) {
             <a
               key={box.space.many}
               href={formatAddress(inSpace(address, box.space.many))}
-              onPointerEnter={() => mark(box.space.many)}
-              onPointerLeave={() => mark(null)}
-              onFocus={() => mark(box.space.many)}
-              onBlur={() => mark(null)}
+              onPointerEnter={() => setHighlightedSpace(box.space.many)}
+              onPointerLeave={() => setHighlightedSpace(null)}
+              onFocus={() => setHighlightedSpace(box.space.many)}
+              onBlur={() => setHighlightedSpace(null)}
             >
-              <title>{describe(box)}</title>
-              <Space {...box} />
+              <title>{describeBox(box)}</title>
+              <SpaceBox box={box} />
             </a>
           ))}
         </svg>
@@ -80,7 +81,13 @@ export function RelationsDrawing({ spaces, address }: Props) {
   );
 }
 
-/** A narrow screen has no room for two boxes and an arrow. */
+const ArrowheadMarker = () => (
+  <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+    <path d="M0 0 8 4 0 8Z" />
+  </marker>
+);
+
+/** Lists the relations as text, for screens that have no room for two boxes and an arrow. */
 const RelationList = ({ boxes, address }: { boxes: readonly Box[]; address: Address }) => (
   <dl class="relation-list">
     {boxes.map(({ space: { many }, references }) => (
@@ -99,25 +106,28 @@ const RelationList = ({ boxes, address }: { boxes: readonly Box[]; address: Addr
 const describeReference = (field: FieldDescription): string =>
   `${fieldTitle(field)} refers to ${titleOf(field.relation?.many ?? '')}`;
 
-/** The name of the link: all that the box and its arrows show. */
-const describe = ({ space, references }: Box): string =>
+/** Returns the accessible name of a box: everything that the box and its arrows show, in words. */
+const describeBox = ({ space, references }: Box): string =>
   [titleOf(space.many), ...references.map(describeReference)].join('. ');
 
-function Space(box: Box) {
+/** Draws the title of a space, and below it one line for each field that refers to a space. */
+function SpaceBox({ box }: { box: Box }) {
+  const rightPadding = 10;
+  const firstLineCenter = titleHeight + lineHeight / 2;
   return (
     <g transform={`translate(${leftOf(box)} ${box.y})`}>
       <rect width={boxWidth} height={box.height} rx="8" />
       <text class="name" x="12" y={titleHeight / 2}>
-        {shorten(titleOf(box.space.many), 16)}
+        {shorten(titleOf(box.space.many), maxTitleLength)}
       </text>
       {box.references.map((field, line) => (
         <text
           key={field.name}
-          x={boxWidth - 10}
-          y={titleHeight + (line + 0.5) * lineHeight}
+          x={boxWidth - rightPadding}
+          y={firstLineCenter + line * lineHeight}
           text-anchor="end"
         >
-          {shorten(fieldTitle(field), 20)}
+          {shorten(fieldTitle(field), maxFieldLength)}
         </text>
       ))}
     </g>

@@ -4,36 +4,46 @@ import { query } from '../../api/query.js';
 import { ApiError } from '../../graphql/response.js';
 import { type Grouping, type Groups, groupsOperation } from '../../state/groups.js';
 
-interface Request {
+interface GroupsRequest {
   readonly space: SpaceDescription;
   readonly grouping: Grouping;
-  /** Null while it is not known which rows the list has. */
+  /** The variables of the GraphQL query. Null while the filter is not ready: no request is sent then. */
   readonly variables: object | null;
-  /** A new value reads the groups again. */
+  /** A counter whose change reloads the groups. */
   readonly revision: number;
 }
 
-interface Loaded {
+interface LoadedGroups {
+  /** Identifies the request that has produced the result. */
   readonly requestKey: string;
-  /** What the result is for: it stays in view while the next one loads. */
+  /** The grouping of the result. It can differ from the current grouping, because a result stays visible during a load. */
   readonly grouping: Grouping;
   readonly result: Groups | ApiError;
 }
 
-/** Groups do not follow changes: each change could cost a scan of all rows. */
-export function useGroups({ space, grouping, variables, revision }: Request) {
-  const [loaded, setLoaded] = useState<Loaded | null>(null);
+/**
+ * Loads an aggregation (counts, sums and averages by group) whenever the request changes. `loaded` is null until the first
+ * response. Changes of rows do not update the result, because each update could cost a scan of all rows.
+ */
+export function useGroups({ space, grouping, variables, revision }: GroupsRequest) {
+  const [loaded, setLoaded] = useState<LoadedGroups | null>(null);
   const operation = groupsOperation(space, grouping);
   const requestKey = JSON.stringify([operation, variables, revision, grouping.measure]);
+
   useEffect(() => {
     if (variables === null) return undefined;
-    const replaced = new AbortController();
-    const finish = (result: Groups | ApiError) => setLoaded({ requestKey, grouping, result });
-    query(operation, variables, replaced.signal).then(
-      ({ list }) => finish(list),
-      (error: unknown) => error instanceof ApiError && finish(error),
+
+    const controller = new AbortController();
+    const storeResult = (result: Groups | ApiError) => setLoaded({ requestKey, grouping, result });
+    query(operation, variables, controller.signal).then(
+      ({ list }) => storeResult(list),
+      (error: unknown) => {
+        // An aborted request rejects with another kind of error, which is ignored.
+        if (error instanceof ApiError) storeResult(error);
+      },
     );
-    return () => replaced.abort();
+    return () => controller.abort();
   }, [requestKey]);
+
   return { loaded, isLoading: loaded?.requestKey !== requestKey };
 }
