@@ -1,70 +1,55 @@
 import { useEffect, useState } from 'preact/hooks';
-import { wordsOf } from '../../spaces.js';
+import type { Abilities } from '../../fetch-spaces.js';
+import { type SpaceDescription, wordsOf } from '../../spaces.js';
 import { watchCluster } from '../api/live.js';
-import { initialLiveState } from '../state/live-state.js';
+import type { Address } from '../state/address.js';
+import { initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { DataView } from './data-view.js';
-import { Header } from './header.js';
+import { ConsoleHeader } from './header.js';
 import { useAbilities, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
 import { useAddress } from './navigation.js';
-import { focusData } from './sidebar.js';
+import { focusDataHeading } from './sidebar.js';
 import { currentCell } from './table/grid-focus.js';
 import { UnsavedSpaces } from './table/unsaved-cells.js';
 import { TokenForm } from './token-form.js';
 
 const ClusterView = lazy(async () => (await import('./cluster/cluster-view.js')).ClusterView);
 
-/** The key drops all loaded data when the token changes: the next user can have fewer permissions. */
+/** The root component. Shows the web console, or a form for an access token if the gateway requires a new token. */
 export function App() {
   const { token, rejection } = useToken();
-  return rejection === null ? (
-    <Console key={token} />
-  ) : (
-    <TokenForm rejectedToken={token} rejection={rejection} />
-  );
-}
+  if (rejection !== null) return <TokenForm rejectedToken={token} rejection={rejection} />;
 
-function skipToData(): void {
-  const cell = currentCell();
-  if (cell === null) focusData();
-  else cell.focus();
+  // The key drops all loaded data when the token changes: the next user can have fewer permissions.
+  return <Console key={token} />;
 }
 
 function Console() {
-  const [live, setLive] = useState(initialLiveState);
-  const [announcement, announce] = useState('');
-  useEffect(() => {
-    const unmounted = new AbortController();
-    void watchCluster((changes) => setLive((before) => ({ ...before, ...changes })), unmounted.signal);
-    return () => unmounted.abort();
-  }, []);
+  const live = useLiveClusterState();
   const abilities = useAbilities();
-  const [space, ...others] = abilities?.spaces ?? [];
   const address = useAddress();
-  const isCluster = address.view === 'cluster';
 
+  // Screen readers read the announcement aloud whenever it changes.
+  const [announcement, announce] = useState('');
   const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
     if (lastChange !== undefined) announce(describeChange(lastChange));
   }, [lastChange?.shard, lastChange?.kind, lastChange?.term, lastChange?.via]);
 
+  const spaces = abilities?.spaces ?? [];
+  const isClusterView = address.view === 'cluster';
   return (
     <>
-      {!isCluster && space !== undefined && (
-        <button type="button" class="skip primary" onClick={skipToData}>
-          Skip to {others.length === 0 ? wordsOf(space.many) : 'data'}
-        </button>
-      )}
-      <Header live={live} address={address} />
+      {!isClusterView && <SkipButton spaces={spaces} />}
+      <ConsoleHeader live={live} address={address} />
       <main>
-        <UnsavedSpaces spaces={abilities?.spaces ?? []} address={address} />
-        {isCluster ? (
+        <UnsavedSpaces spaces={spaces} address={address} />
+        {isClusterView ? (
           <ClusterView live={live} abilities={abilities} onAnnounce={announce} />
-        ) : space === undefined ? (
-          abilities !== null && <p class="panel muted">There is no space that you can read.</p>
         ) : (
-          <DataView spaces={[space, ...others]} address={address} live={live} />
+          <ReadableData abilities={abilities} address={address} live={live} />
         )}
       </main>
       <p class="visually-hidden" role="status" aria-live="polite">
@@ -72,4 +57,49 @@ function Console() {
       </p>
     </>
   );
+}
+
+/** Subscribes to the topology and the leadership history of the cluster while the component is mounted. */
+function useLiveClusterState(): LiveState {
+  const [live, setLive] = useState(initialLiveState);
+  useEffect(() => {
+    const unmounted = new AbortController();
+    const applyChanges = (changes: Partial<LiveState>) => setLive((before) => ({ ...before, ...changes }));
+    void watchCluster(applyChanges, unmounted.signal);
+    return () => unmounted.abort();
+  }, []);
+  return live;
+}
+
+/** Lets keyboard users jump past the header and the sidebar. */
+function SkipButton({ spaces }: { spaces: readonly SpaceDescription[] }) {
+  const [firstSpace] = spaces;
+  if (firstSpace === undefined) return null;
+  return (
+    <button type="button" class="skip primary" onClick={skipToData}>
+      Skip to {spaces.length === 1 ? wordsOf(firstSpace.many) : 'data'}
+    </button>
+  );
+}
+
+function skipToData(): void {
+  const cell = currentCell();
+  if (cell === null) focusDataHeading();
+  else cell.focus();
+}
+
+interface ReadableDataProps {
+  /** What the user may see and do. Null while it is loading. */
+  readonly abilities: Abilities | null;
+  readonly address: Address;
+  readonly live: LiveState;
+}
+
+/** Shows the spaces (Tarantool's tables) that the user may read, or says that no space is readable. */
+function ReadableData({ abilities, address, live }: ReadableDataProps) {
+  if (abilities === null) return null;
+
+  const [firstSpace, ...otherSpaces] = abilities.spaces;
+  if (firstSpace === undefined) return <p class="panel muted">There is no space that you can read.</p>;
+  return <DataView spaces={[firstSpace, ...otherSpaces]} address={address} live={live} />;
 }

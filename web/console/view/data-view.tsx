@@ -11,32 +11,43 @@ import { Sidebar } from './sidebar.js';
 const RelationsDrawing = lazy(async () => (await import('./overview/relations-drawing.js')).RelationsDrawing);
 
 interface Props {
-  /** At least one. */
+  /** The spaces that the user may read. */
   readonly spaces: readonly [SpaceDescription, ...SpaceDescription[]];
+  /** The user's choices, parsed from the URL fragment. `address.space` is empty if no space is chosen. */
   readonly address: Address;
   readonly live: LiveState;
 }
 
-/** The spaces, and the rows of one of them. */
-export function DataView({ spaces, address: chosen, live }: Props) {
-  const found =
-    spaces.find(({ many }) => many === chosen.space) ??
-    spaces.find(({ formerMany }) => formerMany === chosen.space);
-  const space = found ?? spaces[0];
-  // The filter and the open row of an unknown space must not be applied to another one.
-  const address = {
-    ...(found === undefined ? inSpace(chosen, '') : chosen),
-    view: chosen.view,
-    space: space.many,
-  };
+/** Finds a space by its plural name (`many`), or else by the plural name that it had before a rename. */
+function findSpace(spaces: readonly SpaceDescription[], name: string): SpaceDescription | undefined {
+  return spaces.find(({ many }) => many === name) ?? spaces.find(({ formerMany }) => formerMany === name);
+}
+
+/**
+ * The Data view: a sidebar of spaces (Tarantool's tables), and either the rows of one space or a diagram of all relations.
+ * Shows the first space if the URL names no known space.
+ */
+export function DataView({ spaces, address: requestedAddress, live }: Props) {
+  const requestedName = requestedAddress.space;
+  const requestedSpace = findSpace(spaces, requestedName);
+  const space = requestedSpace ?? spaces[0];
+
+  // The filter and the open row of an unknown space must not be applied to the first space.
+  const applicableChoices = requestedSpace === undefined ? inSpace(requestedAddress, '') : requestedAddress;
+  const address = { ...applicableChoices, view: requestedAddress.view, space: space.many };
+
   const [status, setStatus] = useState<ComponentChildren>('');
   useLayoutEffect(() => setStatus(''), [space.many]);
+
+  // Corrects the URL to name the space that is shown, without a new history entry.
   useLayoutEffect(() => {
-    if (chosen.space === space.many) return;
-    if (found === undefined && chosen.space !== '')
-      setStatus(`The space ${chosen.space} does not exist, or needs a permission.`);
+    if (requestedName === space.many) return;
+    if (requestedSpace === undefined && requestedName !== '') {
+      setStatus(`The space ${requestedName} does not exist, or needs a permission.`);
+    }
     navigate(address, 'same');
-  }, [chosen.space, space.many]);
+  }, [requestedName, space.many]);
+
   return (
     <div class="data-view">
       <Sidebar spaces={spaces} address={address} />

@@ -4,7 +4,7 @@ import type { SpaceDescription } from '../../spaces.js';
 import type { Written } from '../graphql/records.js';
 import type { LiveState } from '../state/live-state.js';
 
-/** What every dialog of a row gets. */
+/** The props that the dialogs for adding, editing and removing a row have in common. */
 export interface RowDialogProps {
   readonly space: SpaceDescription;
   readonly live: LiveState;
@@ -15,6 +15,7 @@ export interface RowDialogProps {
 interface Props {
   readonly title: string;
   readonly isWide?: boolean;
+  /** Called when the user presses Escape. The dialog stays open until its parent unmounts it. */
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
@@ -27,12 +28,13 @@ export function Dialog({ title, isWide = false, onClose, children }: Props) {
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
+
   return (
     <dialog
       ref={element}
       class={isWide ? 'wide' : undefined}
       aria-labelledby="dialog-title"
-      // Browsers ignore `preventDefault` for a second Escape.
+      // Browsers ignore `preventDefault` for a second Escape and close the dialog, so it must be reopened.
       onClose={() => element.current?.showModal()}
       onCancel={(event) => {
         event.preventDefault();

@@ -4,62 +4,80 @@ import { clearToken } from '../../token-store.js';
 import type { ChildEdits } from '../state/child-forms.js';
 import type { Edits } from '../state/record-form.js';
 
-/** The unfinished work of one dialog. It lasts in this browser tab until it is saved or discarded, or the user changes. */
+/**
+ * The unsaved input of one dialog. A draft survives a reload of the browser tab. It lasts until it is saved or discarded,
+ * or another user signs in.
+ */
 export interface Draft {
   readonly edits: Edits;
+  /** The edits of child rows in the same dialog, such as the lines of an order. */
   readonly children?: ChildEdits;
-  /** The input, as JSON, of a mutation with an unknown outcome. */
+  /** The mutation whose outcome is unknown, with its input as JSON. Null if there is no such mutation. */
   readonly sent: { readonly input: string; readonly idempotencyKey: string } | null;
 }
 
-interface Store {
+interface DraftStore {
+  /** The subject of the token that the drafts belong to. Null if no token was entered. */
   readonly user: string | null;
   readonly drafts: Readonly<Record<string, Draft>>;
 }
 
-let store: Store = JSON.parse(readStorage('drafts') ?? 'null') ?? { user: null, drafts: {} };
+const storageKey = 'drafts';
 
-function save(next: Store): void {
+let store = loadStore();
+
+function loadStore(): DraftStore {
+  const json = readStorage(storageKey);
+  const saved: DraftStore | null = json === null ? null : JSON.parse(json);
+  return saved ?? { user: null, drafts: {} };
+}
+
+function replaceStore(next: DraftStore): void {
   store = next;
   const isEmpty = next.user === null && Object.keys(next.drafts).length === 0;
-  writeStorage('drafts', isEmpty ? null : JSON.stringify(next));
+  writeStorage(storageKey, isEmpty ? null : JSON.stringify(next));
 }
 
+/** Returns the draft with this name, or an empty draft. */
 export const readDraft = (name: string): Draft => store.drafts[name] ?? { edits: {}, sent: null };
 
-/** Null removes the draft. */
+/** Merges `changes` into the draft with this name. Null removes the draft. */
 export function writeDraft(name: string, changes: Partial<Draft> | null): void {
-  const { [name]: _replaced, ...others } = store.drafts;
-  save({
-    ...store,
-    drafts: changes === null ? others : { ...others, [name]: { ...readDraft(name), ...changes } },
-  });
+  const drafts = { ...store.drafts };
+  if (changes === null) delete drafts[name];
+  else drafts[name] = { ...readDraft(name), ...changes };
+  replaceStore({ ...store, drafts });
 }
 
-/** Drops the drafts, editor tabs and address of the previous user, unless this verified token has the same subject. */
-export function setUser(token: string | null): void {
-  const user = token === null ? null : subjectOf(token);
+/**
+ * Switches to the user of a token that the gateway has verified, or to no user for null. If the user changes, drops what
+ * the previous user has left: drafts, tabs of the GraphQL editors, and the choices in the URL.
+ */
+export function switchUser(token: string | null): void {
+  const user = token === null ? null : readTokenSubject(token);
   if (user === store.user) return;
+
   if (store.user !== null) history.replaceState(null, '', location.pathname);
   clearEditorStorage();
-  save({ user, drafts: {} });
+  replaceStore({ user, drafts: {} });
 }
 
-/** Continues without a token. */
+/** Forgets the token and the work of its user. The console continues without a token. */
 export function signOut(): void {
-  setUser(null);
+  switchUser(null);
   clearToken();
 }
 
-/** For a new viewer. The address stays, so that the same list can be compared. */
-export const dropDrafts = (): void => save({ user: null, drafts: {} });
+/** Drops all drafts when "View as" impersonates another user. The URL stays, so that both users' lists can be compared. */
+export const dropDrafts = (): void => replaceStore({ user: null, drafts: {} });
 
-function subjectOf(token: string): string {
-  const [, claims = ''] = token.replaceAll('-', '+').replaceAll('_', '/').split('.');
+/** Returns the `sub` claim of a JWT. Any other token is its own subject. */
+function readTokenSubject(token: string): string {
+  const [, claimsBase64Url = ''] = token.split('.');
+  const claimsBase64 = claimsBase64Url.replaceAll('-', '+').replaceAll('_', '/');
   try {
-    return JSON.parse(atob(claims)).sub;
+    return JSON.parse(atob(claimsBase64)).sub;
   } catch {
-    // No JWT: only the same token is the same user.
     return token;
   }
 }

@@ -16,16 +16,15 @@ import { useNow, useToken } from './hooks.js';
 import { ProjectHeading } from './project-heading.js';
 import { Tabs } from './tabs.js';
 
-const pages = [
-  ['GraphiQL', './graphiql'],
-  ['Playground', './playground'],
-  ['Schema', './schema.graphql'],
-] as const;
-
-export function Header({ live, address }: { live: LiveState; address: Address }) {
+/**
+ * The top of every view: navigation, the status of the cluster, and banners for problems.
+ * `live` has the last snapshot of the cluster, and in `link` the state of the connection to the gateway.
+ */
+export function ConsoleHeader({ live, address }: { live: LiveState; address: Address }) {
   const isCluster = address.view === 'cluster';
   const { tone, headline } = clusterStatusOf(live);
-  const problems = problemsOf(live);
+  const problems = listDeclarationProblems(live);
+
   return (
     <header class={isCluster ? 'top' : 'top compact'}>
       <div class="bar">
@@ -37,13 +36,7 @@ export function Header({ live, address }: { live: LiveState; address: Address })
             { name: 'Cluster', to: { ...address, view: 'cluster' }, isCurrent: isCluster },
           ]}
         />
-        <nav class="pages" aria-label="Other pages">
-          {useServedPages().map(([name, href]) => (
-            <a key={name} href={href}>
-              {name}
-            </a>
-          ))}
-        </nav>
+        <PageLinks />
         <ViewAs onChange={dropDrafts} />
         <TokenButton />
         <ConnectionState link={live.link} hasProblems={problems.length > 0} />
@@ -53,7 +46,7 @@ export function Header({ live, address }: { live: LiveState; address: Address })
           <span class="status-dot" aria-hidden="true" />
           {headline}
         </p>
-        <p class="muted">{detailsOfAll(live)}</p>
+        <p class="muted">{describeClusterDetails(live)}</p>
         <LastFailover live={live} />
         {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
       </div>
@@ -63,57 +56,90 @@ export function Header({ live, address }: { live: LiveState; address: Address })
   );
 }
 
-/** Long enough for a user who was in another window. The Cluster view has the older ones. */
+const otherPages = [
+  { name: 'GraphiQL', path: '/graphiql' },
+  { name: 'Playground', path: '/playground' },
+  { name: 'Schema', path: '/schema.graphql' },
+];
+
+/** Links to the other pages that the gateway serves. Usually it serves all, so all links are shown until it responds. */
+function PageLinks() {
+  const [servedPaths, setServedPaths] = useState<ReadonlySet<string> | null>(null);
+  useEffect(() => void servedPages().then(setServedPaths), []);
+
+  const pages = otherPages.filter(({ path }) => servedPaths === null || servedPaths.has(path));
+  return (
+    <nav class="pages" aria-label="Other pages">
+      {pages.map(({ name, path }) => (
+        <a key={name} href={`.${path}`}>
+          {name}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+/** How long the header mentions a failover: enough for a user who was in another window. */
 const failoverShownMs = 10 * 60_000;
 
-/** An election can be over in less time than it takes to see it. */
+/** Reports a recent failover, because an election can be over before the user notices it. */
 function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(60_000);
-  const elections = snapshot?.history.filter(({ isElection }) => isElection) ?? [];
-  const last = lastLeaderlessInterval(elections);
-  if (snapshot === null || last?.from == null) return null;
-  if (Date.parse(snapshot.at) - last.at + now - receivedAt > failoverShownMs) return null;
+  if (snapshot === null) return null;
+
+  const elections = snapshot.history.filter(({ isElection }) => isElection);
+  const failover = lastLeaderlessInterval(elections);
+  if (failover === null || failover.from === null) return null;
+
+  // The clocks of the gateway and the browser can differ, so each duration is measured on a single clock.
+  const failoverToSnapshotMs = Date.parse(snapshot.at) - failover.at;
+  const snapshotAgeMs = now - receivedAt;
+  if (failoverToSnapshotMs + snapshotAgeMs > failoverShownMs) return null;
+
+  const time = formatTime(new Date(failover.at).toISOString(), snapshot.at);
   return (
     <p class="failover" data-testid="failover">
-      Failover at {formatTime(new Date(last.at).toISOString(), snapshot.at)}: {last.from} to {last.to},{' '}
-      {formatDuration(last.ms)} without a leader
-      {last.reason !== null && ` (${last.from} resigned: ${sicknessLabels[last.reason]})`}
+      Failover at {time}: {failover.from} to {failover.to}, {formatDuration(failover.ms)} without a leader
+      {failover.reason !== null && ` (${failover.from} resigned: ${sicknessLabels[failover.reason]})`}
     </p>
   );
 }
 
-/** A visitor is never asked for a token, so it needs a way to the form. */
+/** The app shows the token form whenever the current token, here null, counts as rejected. */
+const openTokenForm = (): void => rejectToken(null, 'Enter a token');
+
+/** Offers to enter an access token, or to clear the token that was entered. */
 function TokenButton() {
   const { token } = useToken();
   const access = usePageAccess();
+
   if (token === null) {
-    return access?.withoutToken === 'visitor' ? (
-      <Button kind="small" onPress={() => rejectToken(null, 'Enter a token')}>
+    // A gateway that admits anonymous visitors never asks for a token, so they need this button to reach the form.
+    if (access?.withoutToken !== 'visitor') return null;
+    return (
+      <Button kind="small" onPress={openTokenForm}>
         Enter token
       </Button>
-    ) : null;
+    );
   }
-  return viewerOf(token) === null ? (
+
+  const isImpersonating = viewerOf(token) !== null;
+  if (isImpersonating) return null;
+  return (
     <Button kind="small" onPress={signOut}>
       Clear token
     </Button>
-  ) : null;
+  );
 }
 
-/** Each once: the shards share their declaration. */
-function problemsOf({ snapshot }: LiveState): TopologyState['declarationProblems'] {
-  const all = snapshot?.topologies.flatMap(({ declarationProblems }) => declarationProblems) ?? [];
-  return [...new Map(all.map((problem) => [problem.path + problem.message, problem])).values()];
+/** Lists the problems of the spaces in config.yaml, without duplicates: several shards can report the same problem. */
+function listDeclarationProblems({ snapshot }: LiveState): TopologyState['declarationProblems'] {
+  const problems = snapshot?.topologies.flatMap(({ declarationProblems }) => declarationProblems) ?? [];
+  const problemsByText = new Map(problems.map((problem) => [problem.path + problem.message, problem]));
+  return [...problemsByText.values()];
 }
 
-/** All pages until the response of the gateway: usually all are served. */
-function useServedPages(): readonly (typeof pages)[number][] {
-  const [served, setServed] = useState<ReadonlySet<string> | null>(null);
-  useEffect(() => void servedPages().then(setServed), []);
-  return served === null ? pages : pages.filter(([, href]) => served.has(href.slice(1)));
-}
-
-function detailsOfAll({ snapshot, link }: LiveState): string {
+function describeClusterDetails({ snapshot, link }: LiveState): string {
   if (snapshot !== null) return detailsOf(snapshot.topologies);
   return link === 'forbidden' ? 'Requires the permission cluster:read' : 'Connecting to the gateway…';
 }
@@ -137,10 +163,11 @@ function ConnectionState({ link, hasProblems }: { link: LiveState['link']; hasPr
 
 function DisconnectedNotice({ live: { problem, snapshot, receivedAt } }: { live: LiveState }) {
   const now = useNow(1_000);
+  const snapshotAgeSeconds = (now - receivedAt) / 1_000;
   return (
     <p class="banner" data-testid="lost">
       <strong role="alert">{problem}</strong>{' '}
-      {snapshot !== null && `Showing the cluster as it was ${formatUptime((now - receivedAt) / 1_000)} ago. `}
+      {snapshot !== null && `Showing the cluster as it was ${formatUptime(snapshotAgeSeconds)} ago. `}
       Reconnecting automatically.
     </p>
   );

@@ -1,7 +1,7 @@
 import type { TopologyState } from '../graphql/operations.js';
 import { listHealthNotices } from '../state/messages.js';
 
-/** A label for each sick node and each detour. */
+/** Shows a label for each unhealthy node, and for each node that the gateway reaches only through another node. */
 export function HealthLabels({ topologies }: { topologies: readonly TopologyState[] }) {
   return (
     <>

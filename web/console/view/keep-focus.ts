@@ -1,39 +1,56 @@
-const containers = 'tr, form, dialog, section';
-const focusable = 'a[href], button, input, summary, [tabindex]';
+const containerSelector = 'tr, form, dialog, section';
+const focusableSelector = 'a[href], button, input, summary, [tabindex]';
 
 /**
  * Moves the focus when the focused element is removed, such as the button of a deleted row: to the first control in the
  * smallest remaining container. Otherwise keyboard users start again at the top of the page.
  */
 export function keepFocus(root: HTMLElement): void {
-  /** The focused element, followed by its ancestors. */
+  /** The element that was focused last, followed by its ancestors. A removed element has no way to find them. */
   let focusPath: readonly Element[] = [];
-  root.addEventListener('focusin', ({ target }) => {
-    focusPath = target instanceof Element ? ancestorsOf(target) : [];
-  });
-  root.addEventListener('focusout', () =>
-    // Removing an element also sends `focusout`: only a connected element lost the focus by a user action.
-    queueMicrotask(() => {
-      if (focusPath[0]?.isConnected === true && isFocusLost()) focusPath = [];
-    }),
-  );
+
+  function rememberFocus({ target }: FocusEvent): void {
+    focusPath = target instanceof Element ? listElementAndAncestors(target) : [];
+  }
+
+  // Removing an element also sends `focusout`. Only an element that is still in the page was left by the user.
+  function forgetFocusIfUserLeft(): void {
+    const [lastFocused] = focusPath;
+    if (lastFocused?.isConnected === true && isFocusLost()) focusPath = [];
+  }
+
+  function moveFocusIfRemoved(): void {
+    const [lastFocused] = focusPath;
+    const wasRemoved = lastFocused !== undefined && !lastFocused.isConnected;
+    if (wasRemoved && isFocusLost()) focusNearestControl(focusPath);
+  }
+
+  root.addEventListener('focusin', rememberFocus);
+  root.addEventListener('focusout', () => queueMicrotask(forgetFocusIfUserLeft));
   // Mutation observers run before the next paint, so no key press is lost.
-  new MutationObserver(() => {
-    if (focusPath[0] === undefined || focusPath[0].isConnected || !isFocusLost()) return;
-    const focusFallbacks = focusPath
-      .filter((element) => element.isConnected && element.matches(containers))
-      .map((container) => container.querySelector<HTMLElement>(focusable));
-    // A row that another user has removed must not scroll the page.
-    const preventScroll = focusPath.some((element) => element.matches('[data-mark]'));
-    focusFallbacks.find((element) => element !== null)?.focus({ preventScroll });
-  }).observe(root, { childList: true, subtree: true });
+  new MutationObserver(moveFocusIfRemoved).observe(root, { childList: true, subtree: true });
+}
+
+function focusNearestControl(focusPath: readonly Element[]): void {
+  const remainingContainers = focusPath.filter(
+    (element) => element.isConnected && element.matches(containerSelector),
+  );
+  const nearestControl = remainingContainers
+    .map((container) => container.querySelector<HTMLElement>(focusableSelector))
+    .find((control) => control !== null);
+
+  // `data-mark` highlights a live change of a table row. A row that another user has removed must not scroll the page.
+  const preventScroll = focusPath.some((element) => element.matches('[data-mark]'));
+  nearestControl?.focus({ preventScroll });
 }
 
 const isFocusLost = (): boolean =>
   document.activeElement === null || document.activeElement === document.body;
 
-function ancestorsOf(element: Element): readonly Element[] {
-  const ancestors: Element[] = [];
-  for (let each: Element | null = element; each !== null; each = each.parentElement) ancestors.push(each);
-  return ancestors;
+function listElementAndAncestors(element: Element): readonly Element[] {
+  const path: Element[] = [];
+  for (let current: Element | null = element; current !== null; current = current.parentElement) {
+    path.push(current);
+  }
+  return path;
 }

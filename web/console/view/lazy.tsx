@@ -2,29 +2,38 @@ import type { ComponentType } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Button } from './button.js';
 
-/** A component whose code is loaded when it is first shown. */
+/** Returns a component that loads its code when it is first shown, and renders nothing until then. */
 export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
-  let Loaded: ComponentType<Props> | null = null;
+  /** The real component, shared by all instances. Null until its code has arrived. */
+  let LoadedComponent: ComponentType<Props> | null = null;
+
   async function loadComponent(): Promise<void> {
-    Loaded = await load();
+    LoadedComponent = await load();
   }
-  return (props) => {
+
+  return function LazyComponent(props) {
     const [state, setState] = useState<'failed' | 'loaded' | 'loading'>('loading');
-    // A later effect could find the code loaded by another instance, and would leave this one empty.
+
+    // With `useEffect`, another instance could finish the load between the render and the effect.
+    // The effect would then set no state, and this instance would stay empty.
     useLayoutEffect(() => {
-      if (Loaded === null)
-        loadComponent().then(
-          () => setState('loaded'),
-          () => setState('failed'),
-        );
+      if (LoadedComponent !== null) return;
+      loadComponent().then(
+        () => setState('loaded'),
+        () => setState('failed'),
+      );
     }, []);
-    if (Loaded !== null) return <Loaded {...props} />;
-    // A browser does not ask again for a module that has failed.
-    return state === 'failed' ? (
-      <p class="problem" role="alert">
-        This part of the console could not be loaded.{' '}
-        <Button onPress={() => location.reload()}>Reload</Button>
-      </p>
-    ) : null;
+
+    if (LoadedComponent !== null) return <LoadedComponent {...props} />;
+    return state === 'failed' ? <LoadFailure /> : null;
   };
+}
+
+/** Offers a reload and not a retry, because browsers remember that the import of a module has failed. */
+function LoadFailure() {
+  return (
+    <p class="problem" role="alert">
+      This part of the console could not be loaded. <Button onPress={() => location.reload()}>Reload</Button>
+    </p>
+  );
 }

@@ -1,7 +1,12 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { type Address, formatAddress, parseAddress } from '../state/address.js';
 
-/** The current address. Links, Back and `navigate` change it. */
+/*
+ * The console keeps the user's choices (space, filter, open dialog) in the URL fragment. An `Address` is the parsed fragment.
+ * When `navigate` adds a history entry, it stores the fragment of the previous entry in `history.state`.
+ */
+
+/** Returns the current address. Renders again when links, Back or `navigate` change it. */
 export function useAddress(): Address {
   const [fragment, setFragment] = useState(location.hash);
   useLayoutEffect(() => {
@@ -12,24 +17,43 @@ export function useAddress(): Address {
   return parseAddress(fragment);
 }
 
-const fragmentWith = (changes: Partial<Address>): string =>
+/** Returns the current fragment with `changes` applied. */
+const buildFragment = (changes: Partial<Address>): string =>
   formatAddress({ ...parseAddress(location.hash), ...changes });
 
-/** The state of a new history entry is the fragment of the entry before it. */
+/** Changes the address, either in a new history entry or in the current entry. */
 export function navigate(changes: Partial<Address>, entry: 'new' | 'same' = 'new'): void {
-  if (entry === 'new') history.pushState(fragmentWith({}), '', fragmentWith(changes));
-  else history.replaceState(null, '', fragmentWith(changes));
+  const nextFragment = buildFragment(changes);
+  if (entry === 'new') {
+    const previousFragment = buildFragment({});
+    history.pushState(previousFragment, '', nextFragment);
+  } else {
+    history.replaceState(null, '', nextFragment);
+  }
+
+  // The History API sends no event for these calls, but `useAddress` must notice them.
   dispatchEvent(new PopStateEvent('popstate'));
 }
 
-/** Back undoes a whole text, not a letter. */
+/**
+ * Chooses the `entry` argument of `navigate` for a change of a text input. Only starting or clearing the text adds a
+ * history entry, so that Back undoes the whole text and not one letter.
+ */
 export const entryOfTyping = (before: string, after: string) =>
   before === '' || after === '' ? 'new' : 'same';
 
-/** Returns to the history entry of the list if the dialog was opened from it: otherwise Back would find the list twice. */
+/** Closes the dialog that edits or removes a row, and shows the list behind it. */
 export function closeDialog(): void {
-  const closed = { edit: '', remove: '' };
-  if (history.state !== fragmentWith(closed)) return navigate(closed, 'same');
-  history.replaceState(null, '', fragmentWith(closed));
-  history.back();
+  const noDialog = { edit: '', remove: '' };
+  const listFragment = buildFragment(noDialog);
+  const wasOpenedFromList = history.state === listFragment;
+
+  if (wasOpenedFromList) {
+    // The entry of the dialog is overwritten, so that Forward does not reopen the dialog.
+    history.replaceState(null, '', listFragment);
+    // Without this step, Back would lead from the list to the same list.
+    history.back();
+  } else {
+    navigate(noDialog, 'same');
+  }
 }

@@ -1,22 +1,37 @@
 import { copiedValuesType } from '../state/copied-text.js';
 
-/** The text area of the import has no name. It takes copied cells as a file has them. */
-const valueInputs = 'input, textarea[name]';
+/** Matches all inputs except the unnamed text area of the import dialog, which needs cells with their quotes. */
+const valueInputSelector = 'input, textarea[name]';
 
-/** Gives an input the values of cells that a console has copied, without the quotes that protect them in a spreadsheet. */
+const lineBreaks = /\r\n?|\n/g;
+
+/**
+ * Handles a paste into an input. The console copies table cells to the clipboard as plain text with quotes and escapes for
+ * spreadsheets, and also as raw values under `copiedValuesType`. This handler inserts the raw values.
+ */
 export function pasteValues(event: ClipboardEvent): void {
   const { target: input, clipboardData } = event;
-  if (!(input instanceof HTMLInputElement || input instanceof HTMLTextAreaElement)) return;
-  if (!input.matches(valueInputs) || input.readOnly) return;
-  if (clipboardData?.types.includes(copiedValuesType) !== true) return;
-  const values = clipboardData.getData(copiedValuesType);
+  if (!isEditableValueInput(input)) return;
+  if (!clipboardData?.types.includes(copiedValuesType)) return;
+
+  // Inputs such as checkboxes have no text selection.
   const { selectionStart, selectionEnd } = input;
   if (selectionStart === null || selectionEnd === null) return;
-  // Only a paste by the browser can be undone.
-  if (values === clipboardData.getData('text/plain')) return;
+
+  // If both formats are equal, the browser's own paste is better, because the user can undo it.
+  const rawValues = clipboardData.getData(copiedValuesType);
+  if (rawValues === clipboardData.getData('text/plain')) return;
+
   event.preventDefault();
-  if (values === '') return;
-  const text = input instanceof HTMLInputElement ? values.replaceAll(/\r\n?|\n/g, ' ') : values;
+  if (rawValues === '') return;
+
+  const isSingleLine = input instanceof HTMLInputElement;
+  const text = isSingleLine ? rawValues.replaceAll(lineBreaks, ' ') : rawValues;
   input.setRangeText(text, selectionStart, selectionEnd, 'end');
   input.dispatchEvent(new InputEvent('input', { bubbles: true, inputType: 'insertFromPaste' }));
+}
+
+function isEditableValueInput(target: EventTarget | null): target is HTMLInputElement | HTMLTextAreaElement {
+  const isInput = target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
+  return isInput && target.matches(valueInputSelector) && !target.readOnly;
 }

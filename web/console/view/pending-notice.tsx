@@ -4,8 +4,9 @@ import type { LiveState } from '../state/live-state.js';
 import { describeLeaderless, sentence } from '../state/messages.js';
 import { useNow } from './hooks.js';
 
-/** Fast requests show no notice, also after the pause for typing. */
+/** The delay before the notice appears. It is long enough for the debounce of typing plus a fast request. */
 const delayMs = 500;
+const refreshIntervalMs = 100;
 
 interface Props {
   readonly live: LiveState;
@@ -14,13 +15,14 @@ interface Props {
 
 /** Shows why a request is pending, and for how long. */
 export function PendingNotice({ live, action }: Props) {
-  const [since] = useState(Date.now);
-  const elapsedMs = useNow(100) - since;
+  const [mountedAt] = useState(Date.now);
+  const elapsedMs = useNow(refreshIntervalMs) - mountedAt;
   if (elapsedMs < delayMs) return null;
+
   return (
     <p class="pending" role="status" data-testid="pending">
       <span class="spinner" aria-hidden="true" />
-      <span>{reasonOf(live) ?? `${action}…`}</span>
+      <span>{explainDelay(live) ?? `${action}…`}</span>
       <span class="elapsed" aria-hidden="true">
         {formatDuration(elapsedMs)}
       </span>
@@ -28,8 +30,11 @@ export function PendingNotice({ live, action }: Props) {
   );
 }
 
-function reasonOf({ link, problem, snapshot }: LiveState): string | null {
+/** Returns why requests must wait: the gateway is unreachable, or the cluster has no leader. Null if neither applies. */
+function explainDelay({ link, problem, snapshot }: LiveState): string | null {
   if (link === 'lost') return problem;
+
   const leaderless = describeLeaderless(snapshot);
-  return leaderless && `${sentence(leaderless)} The request is queued.`;
+  if (leaderless === null) return null;
+  return `${sentence(leaderless)} The request is queued.`;
 }

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { projectName } from '../../page-headers.js';
 
-/** The name of the project, as the heading of the page and, after `status`, as its title. */
+/** Shows the name of the project as the main heading. Also sets the title of the browser tab to `status` and that name. */
 export function ProjectHeading({ status }: { readonly status: string }) {
   const [name, setName] = useState('Console');
   useEffect(() => void projectName().then(setName), []);

@@ -1,5 +1,6 @@
 import type { AriaAttributes } from 'preact';
 
+/** The options of a `Select`, in display order. */
 export type Options = readonly (readonly [value: string, label: string])[];
 
 interface Props extends AriaAttributes {
@@ -11,14 +12,20 @@ interface Props extends AriaAttributes {
   readonly onBlur?: () => void;
 }
 
-/** Also shows a value that is no option, such as one of an old address or draft, but does not offer it. */
+/**
+ * A native drop-down. If `value` is not among the options, as can happen with an old URL or draft, it is displayed as the
+ * current value but is not offered in the list.
+ */
 export function Select({ value, options, onInput, ...attributes }: Props) {
-  const all = options.some(([each]) => each === value) ? options : [...options, [value, value]];
+  const entries = options.map(([optionValue, label]) => ({ value: optionValue, label, isHidden: false }));
+  const isValueOffered = entries.some((entry) => entry.value === value);
+  if (!isValueOffered) entries.push({ value, label: value, isHidden: true });
+
   return (
     <select {...attributes} value={value} onInput={({ currentTarget }) => onInput(currentTarget.value)}>
-      {all.map(([each, label], at) => (
-        <option key={each} value={each} hidden={at === options.length}>
-          {label}
+      {entries.map((entry) => (
+        <option key={entry.value} value={entry.value} hidden={entry.isHidden}>
+          {entry.label}
         </option>
       ))}
     </select>

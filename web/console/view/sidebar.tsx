@@ -9,41 +9,61 @@ interface Props {
   readonly address: Address;
 }
 
-/** Saves keyboard users the way past all other spaces. */
-export const focusData = (): void => document.getElementById('records-title')?.focus();
+interface SidebarItem {
+  /** The plural name of a space, or empty for the diagram of relations. */
+  readonly id: string;
+  readonly title: string;
+}
 
-/** The spaces, as links. On a narrow screen, a list of them would push the rows out of view. */
+const relationsItem: SidebarItem = { id: '', title: 'Relations' };
+
+/** Focuses the heading of the main panel, so that keyboard users need not tab through the rest of the sidebar. */
+export const focusDataHeading = (): void => document.getElementById('records-title')?.focus();
+
+/**
+ * Links to each space (a Tarantool table) and to the diagram of their relations.
+ * A narrow screen gets a drop-down, because a list of links would push the rows out of view.
+ */
 export function Sidebar({ spaces, address }: Props) {
-  const current = address.view === 'relations' ? '' : address.space;
-  const addressOf = (many: string): Address =>
-    many === '' ? { ...inSpace(address, address.space), view: 'relations' } : inSpace(address, many);
-  const named = spaces.map(({ many }) => [many, titleOf(many)] as const);
-  const drawing = ['', 'Relations'] as const;
-  const link = ([many, title]: readonly [string, string]) => (
+  const isNarrowScreen = useMedia('(max-width: 800px)');
+  const spaceItems = spaces.map((space) => ({ id: space.many, title: titleOf(space.many) }));
+  const currentId = address.view === 'relations' ? relationsItem.id : address.space;
+
+  function buildItemAddress(id: string): Address {
+    if (id === relationsItem.id) return { ...inSpace(address, address.space), view: 'relations' };
+    return inSpace(address, id);
+  }
+
+  if (isNarrowScreen) {
+    const items = [...spaceItems, relationsItem];
+    return (
+      <nav aria-label="Spaces">
+        <Select
+          aria-label="Space"
+          value={currentId}
+          options={items.map(({ id, title }) => [id, title])}
+          onInput={(id) => navigate(buildItemAddress(id))}
+        />
+      </nav>
+    );
+  }
+
+  const renderLink = ({ id, title }: SidebarItem) => (
     <a
-      key={many}
-      href={formatAddress(addressOf(many))}
+      key={id}
+      href={formatAddress(buildItemAddress(id))}
       title={title}
-      aria-current={many === current && 'page'}
-      onClick={focusData}
+      aria-current={id === currentId && 'page'}
+      onClick={focusDataHeading}
     >
       {title}
     </a>
   );
-  return useMedia('(max-width: 800px)') ? (
-    <nav aria-label="Spaces">
-      <Select
-        aria-label="Space"
-        value={current}
-        options={[...named, drawing]}
-        onInput={(many) => navigate(addressOf(many))}
-      />
-    </nav>
-  ) : (
+  return (
     <nav class="sidebar" aria-label="Spaces">
-      {named.map(link)}
+      {spaceItems.map(renderLink)}
       <hr />
-      {link(drawing)}
+      {renderLink(relationsItem)}
     </nav>
   );
 }

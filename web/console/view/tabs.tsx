@@ -5,7 +5,7 @@ interface Props {
   readonly tabs: readonly { readonly name: string; readonly to: Address; readonly isCurrent: boolean }[];
 }
 
-/** Links, so that each can be opened in a second window. */
+/** A row of tabs. Each tab is a link, so that it can be opened in a second window. */
 export function Tabs({ label, tabs }: Props) {
   return (
     <nav class="tabs" aria-label={label}>

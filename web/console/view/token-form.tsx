@@ -5,37 +5,45 @@ import { checkToken } from '../api/query.js';
 import { ApiError } from '../graphql/response.js';
 import { describeError } from '../state/messages.js';
 import { Button } from './button.js';
-import { dropDrafts, setUser, signOut } from './drafts.js';
+import { dropDrafts, signOut, switchUser } from './drafts.js';
 import { ProjectHeading } from './project-heading.js';
 
 interface Props {
-  /** Null if no token was sent. */
+  /** The token that the gateway has rejected. Null if no token was sent. */
   readonly rejectedToken: string | null;
-  /** The reason from the gateway. */
+  /** The reason that the gateway has given for the rejection. */
   readonly rejection: string;
 }
 
-/** Checks the token with the gateway before it is saved. */
+/** Asks for an access token, and saves it once the gateway has accepted it. */
 export function TokenForm({ rejectedToken, rejection }: Props) {
   const [text, setText] = useState('');
   const [problem, setProblem] = useState(rejectedToken === null ? null : `${rejection}.`);
   const [isPending, setIsPending] = useState(false);
+
   const form = useRef<HTMLFormElement>(null);
-  const focus = () => form.current?.querySelector('input')?.focus();
-  useEffect(focus, []);
-  const isOptional = (usePageAccess()?.withoutToken ?? 'refused') !== 'refused';
+  const focusInput = () => form.current?.querySelector('input')?.focus();
+  useEffect(focusInput, []);
+
+  const access = usePageAccess();
+  const isOptional = access !== null && access.withoutToken !== 'refused';
+
+  function showProblem(message: string): void {
+    setProblem(message);
+    setIsPending(false);
+    focusInput();
+  }
 
   async function submit(): Promise<void> {
     setIsPending(true);
     const token = parseToken(text);
-    const invalid = token === null ? 'Invalid token.' : await findProblem(token);
-    if (token !== null && invalid === null) {
-      setUser(token);
-      return saveToken(token);
-    }
-    setProblem(invalid);
-    setIsPending(false);
-    focus();
+    if (token === null) return showProblem('Invalid token.');
+
+    const tokenProblem = await findTokenProblem(token);
+    if (tokenProblem !== null) return showProblem(tokenProblem);
+
+    switchUser(token);
+    saveToken(token);
   }
 
   return (
@@ -61,24 +69,7 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
           The console and GraphiQL keep the token until you close this browser tab.
           {rejectedToken !== null && ' With a token of the same user, you continue where you were.'}
         </p>
-        <div class="field">
-          <label for="token">Access token</label>
-          <input
-            id="token"
-            type="password"
-            value={text}
-            autocomplete="off"
-            required
-            aria-invalid={problem !== null}
-            aria-describedby={problem === null ? undefined : 'token-problem'}
-            onInput={({ currentTarget }) => setText(currentTarget.value)}
-          />
-          {problem !== null && (
-            <p class="field-problem" id="token-problem" role="alert">
-              {problem}
-            </p>
-          )}
-        </div>
+        <TokenField text={text} problem={problem} onInput={setText} />
         <button type="submit" class="primary" aria-disabled={isPending}>
           Use token
         </button>{' '}
@@ -88,14 +79,46 @@ export function TokenForm({ rejectedToken, rejection }: Props) {
   );
 }
 
-/** Accepts `Bearer <token>` too. Returns null if the text cannot be a token. */
-function parseToken(text: string): string | null {
-  const token = text.trim().replace(/^Bearer\s+/i, '');
-  return /^[\w.~+/=-]+$/.test(token) ? token : null;
+interface TokenFieldProps {
+  readonly text: string;
+  readonly problem: string | null;
+  readonly onInput: (text: string) => void;
 }
 
-/** Resolves to null if the token is valid. */
-async function findProblem(token: string): Promise<string | null> {
+function TokenField({ text, problem, onInput }: TokenFieldProps) {
+  return (
+    <div class="field">
+      <label for="token">Access token</label>
+      <input
+        id="token"
+        type="password"
+        value={text}
+        autocomplete="off"
+        required
+        aria-invalid={problem !== null}
+        aria-describedby={problem === null ? undefined : 'token-problem'}
+        onInput={({ currentTarget }) => onInput(currentTarget.value)}
+      />
+      {problem !== null && (
+        <p class="field-problem" id="token-problem" role="alert">
+          {problem}
+        </p>
+      )}
+    </div>
+  );
+}
+
+/** The characters that a bearer token can contain. */
+const tokenPattern = /^[\w.~+/=-]+$/;
+
+/** Extracts the token from `<token>` or `Bearer <token>`. Returns null if the text cannot be a token. */
+function parseToken(text: string): string | null {
+  const token = text.trim().replace(/^Bearer\s+/i, '');
+  return tokenPattern.test(token) ? token : null;
+}
+
+/** Asks the gateway to check a token. Resolves to a message for the user, or to null if the token is valid. */
+async function findTokenProblem(token: string): Promise<string | null> {
   try {
     const reason = await checkToken(token);
     return reason === null ? null : `${reason}.`;

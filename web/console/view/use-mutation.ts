@@ -5,15 +5,29 @@ import { ApiError } from '../graphql/response.js';
 import { readDraft, writeDraft } from './drafts.js';
 
 /**
- * The mutation of a dialog. `submit` resolves to null if it fails. While the outcome is unknown, the same input is sent
- * with the same idempotency key, also after a reload. A refusal ends the key: the cluster would repeat its stored result.
+ * Returns the idempotency key for an input, and saves it in the draft. An input whose last outcome is unknown gets the same
+ * key again, so that the cluster applies it only once.
+ */
+function reserveIdempotencyKey(draftName: string, values: object): string {
+  const input = JSON.stringify(values);
+  const { sent } = readDraft(draftName);
+  const idempotencyKey = sent?.input === input ? sent.idempotencyKey : newIdempotencyKey();
+  writeDraft(draftName, { sent: { input, idempotencyKey } });
+  return idempotencyKey;
+}
+
+/**
+ * Sends the mutation of a dialog, and tracks its state. `draftName` names the dialog's unsaved work, which survives a reload.
+ * After a success the draft is removed, and `isPending` stays true until the dialog closes.
  */
 export function useMutation<Payload>(operation: Mutation<Payload>, draftName: string) {
   const [state, setState] = useState<'idle' | 'pending' | ApiError>('idle');
   const [unmounted] = useState(() => new AbortController());
-  useEffect(() => () => unmounted.abort(), []);
+  useEffect(() => {
+    return () => unmounted.abort();
+  }, []);
 
-  /** `prepare` gives the input, or null to send nothing. */
+  /** Sends the input that `prepare` resolves to. Resolves to null if that input is null, or if the mutation fails. */
   async function submit(prepare: () => Promise<object | null>): Promise<Payload | null> {
     setState('pending');
     try {
@@ -22,16 +36,16 @@ export function useMutation<Payload>(operation: Mutation<Payload>, draftName: st
         setState('idle');
         return null;
       }
-      const input = JSON.stringify(values);
-      const { sent } = readDraft(draftName);
-      const idempotencyKey = sent?.input === input ? sent.idempotencyKey : newIdempotencyKey();
-      writeDraft(draftName, { sent: { input, idempotencyKey } });
+
+      const idempotencyKey = reserveIdempotencyKey(draftName, values);
       const written = await mutate(operation, { ...values, idempotencyKey }, unmounted.signal);
       writeDraft(draftName, null);
       return written;
     } catch (error) {
       if (unmounted.signal.aborted) return null;
       if (!(error instanceof ApiError)) throw error;
+
+      // After a refusal, the next attempt needs a new key: for the same key, the cluster would repeat the refusal.
       if (isRefusal(error)) writeDraft(draftName, { sent: null });
       setState(error);
       return null;
