@@ -1,17 +1,17 @@
 import type { OperationCost } from '../../../src/observability/expensive-operations.js';
-import { gatewayUrl } from '../../gateway-url.js';
-import { authorizationHeader } from '../../socket-client.js';
+import { toGatewayUrl } from '../../gateway-url.js';
+import { buildAuthorizationHeader } from '../../socket-client.js';
 import { tokenState } from '../../token-store.js';
 
 export type { OperationCost };
 
 const timeoutMs = 10_000;
 
-/** Null if the gateway is unreachable or rejects the token. */
+/** Fetches the statistics of the most expensive GraphQL operations. Resolves to null if the gateway is unreachable or rejects the token. */
 export async function fetchExpensiveOperations(): Promise<readonly OperationCost[] | null> {
   try {
-    const response = await fetch(gatewayUrl('operations.json'), {
-      headers: authorizationHeader(tokenState().token),
+    const response = await fetch(toGatewayUrl('operations.json'), {
+      headers: buildAuthorizationHeader(tokenState().token),
       signal: AbortSignal.timeout(timeoutMs),
     });
     const { operations }: { operations?: readonly OperationCost[] } = await response.json();

@@ -1,84 +1,116 @@
-import type { ImportEvent } from '../../../src/import-export/import/report.js';
-import { gatewayUrl } from '../../gateway-url.js';
-import { authorizationHeader } from '../../socket-client.js';
-import { rejectToken, tokenState } from '../../token-store.js';
-import { ApiError, noResponse, readResponse } from '../graphql/response.js';
+/* Downloads exports from the gateway, and uploads files to import. Both responses are streamed, so that the page can show progress. */
 
-/** For dead connections only. The gateway sends nothing while it receives a file, or waits for a leader. */
+import type { ImportEvent } from '../../../src/import-export/import/report.js';
+import { toGatewayUrl } from '../../gateway-url.js';
+import { buildAuthorizationHeader } from '../../socket-client.js';
+import { rejectToken, tokenState } from '../../token-store.js';
+import { ApiError, createNoResponseError, readResponse } from '../graphql/response.js';
+
+/** Detects dead connections. The limit is long, because the gateway sends nothing while it receives a file or waits for a leader. */
 const silenceLimitMs = 600_000;
 
+/**
+ * Matches the last line of an export that failed midway, and captures the message. The line is `#INCOMPLETE CODE: message` in CSV,
+ * and `{"#INCOMPLETE":"CODE: message"}` in JSON Lines.
+ */
+const failureLinePattern = /\n(?:\{")?#INCOMPLETE\W+\w+: (.*?)(?:"\})?\s*$/;
+const maxFailureLineBytes = 2_000;
+
 export interface FileRequest {
-  /** Such as `employees.csv`. */
+  /** The file name in the URL, such as `employees.csv`. */
   readonly name: string;
+  /** The query parameters of the URL. */
   readonly parameters: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
 }
 
-/** The body of a response, in parts. Rejects with ApiError, or with the signal's reason. */
-async function* receive(
-  route: string,
+/** Sends a request, and yields the body of its response in chunks. Rejects with ApiError, or with the signal's reason. */
+async function* fetchChunks(
+  route: 'export' | 'import',
   { name, parameters, signal }: FileRequest,
   init: Pick<RequestInit, 'method' | 'body'> & { headers?: Record<string, string> } = {},
 ) {
   const { token } = tokenState();
-  const silence = new AbortController();
-  let timer = setTimeout(() => silence.abort(), silenceLimitMs);
+  const connection = new AbortController();
+  let silenceTimer = setTimeout(() => connection.abort(), silenceLimitMs);
+
   try {
-    const response = await fetch(
-      gatewayUrl(`${route}/${name}?${new URLSearchParams(parameters).toString()}`),
-      {
-        ...init,
-        headers: { ...init.headers, ...authorizationHeader(token) },
-        signal: AbortSignal.any([signal, silence.signal]),
-      },
-    );
+    const queryString = new URLSearchParams(parameters).toString();
+    const response = await fetch(toGatewayUrl(`${route}/${name}?${queryString}`), {
+      ...init,
+      headers: { ...init.headers, ...buildAuthorizationHeader(token) },
+      signal: AbortSignal.any([signal, connection.signal]),
+    });
+    // The body of a failure has GraphQL errors, which `readResponse` throws as ApiError.
     if (!response.ok) readResponse(await response.json());
-    const reader = response.body?.getReader();
-    for (let part = await reader?.read(); part?.done === false; part = await reader?.read()) {
-      clearTimeout(timer);
-      timer = setTimeout(() => silence.abort(), silenceLimitMs);
-      yield part.value;
+    if (response.body === null) return;
+
+    const reader = response.body.getReader();
+    for (;;) {
+      const { done, value } = await reader.read();
+      if (done) return;
+      clearTimeout(silenceTimer);
+      silenceTimer = setTimeout(() => connection.abort(), silenceLimitMs);
+      yield value;
     }
   } catch (error) {
     signal.throwIfAborted();
-    if (!(error instanceof ApiError)) throw noResponse('The connection to the gateway was lost', error);
+    if (!(error instanceof ApiError))
+      throw createNoResponseError('The connection to the gateway was lost', error);
     if (error.code === 'UNAUTHENTICATED') rejectToken(token, error.message);
     throw error;
   } finally {
-    clearTimeout(timer);
+    clearTimeout(silenceTimer);
   }
 }
 
-/** Resolves to a complete export. Rejects like `receive`, with the reason in the last line if that has arrived. */
-export async function download(request: FileRequest, onBytes: (bytes: number) => void): Promise<Blob> {
-  // Browsers can move blobs to the disk.
-  const parts: Blob[] = [];
-  let bytes = 0;
+/**
+ * Resolves to a complete export. Rejects with ApiError, or with the signal's reason. If the gateway broke off the export and explained
+ * why in the last line, the error has that message.
+ */
+export async function download(
+  request: FileRequest,
+  onProgress: (receivedBytes: number) => void,
+): Promise<Blob> {
+  // Chunks are kept as blobs, because browsers can move blobs from memory to disk.
+  const chunks: Blob[] = [];
+  let receivedBytes = 0;
+
   try {
-    for await (const part of receive('export', request)) {
-      parts.push(new Blob([part]));
-      onBytes((bytes += part.length));
+    for await (const chunk of fetchChunks('export', request)) {
+      chunks.push(new Blob([chunk]));
+      receivedBytes += chunk.length;
+      onProgress(receivedBytes);
     }
-    return new Blob(parts);
+    return new Blob(chunks);
   } catch (error) {
-    const [, reason] =
-      /\n(?:\{")?#INCOMPLETE\W+\w+: (.*?)(?:"\})?\s*$/.exec(await new Blob(parts).slice(-2_000).text()) ?? [];
-    throw reason === undefined ? error : noResponse(reason);
+    const tail = await new Blob(chunks).slice(-maxFailureLineBytes).text();
+    const message = failureLinePattern.exec(tail)?.[1];
+    throw message === undefined ? error : createNoResponseError(message);
   }
 }
 
-/** The events of an import, or of its check. Requests with the same `key` write each row once. Rejects like `receive`. */
-export async function* upload(request: FileRequest, body: Blob, key: string): AsyncGenerator<ImportEvent> {
+/**
+ * Uploads a file to import or to check, and yields the events that the gateway reports. Requests with the same idempotency key write
+ * each row once. Rejects with ApiError, or with the signal's reason.
+ */
+export async function* upload(
+  request: FileRequest,
+  body: Blob,
+  idempotencyKey: string,
+): AsyncGenerator<ImportEvent> {
   const headers = {
     'content-type': 'application/octet-stream',
     accept: 'application/x-ndjson',
-    'idempotency-key': key,
+    'idempotency-key': idempotencyKey,
   };
   const decoder = new TextDecoder();
-  let rest = '';
-  for await (const part of receive('import', request, { method: 'POST', headers, body })) {
-    const lines = (rest + decoder.decode(part, { stream: true })).split('\n');
-    rest = lines.pop() ?? '';
+  let partialLine = '';
+
+  for await (const chunk of fetchChunks('import', request, { method: 'POST', headers, body })) {
+    const text = partialLine + decoder.decode(chunk, { stream: true });
+    const lines = text.split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) yield JSON.parse(line);
   }
 }

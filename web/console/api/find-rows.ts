@@ -1,68 +1,92 @@
+/*
+ * Finds the rows that a user may mean by the text typed into a reference field (a foreign key). The text can be an id, search words, or
+ * a label: the value that the console shows as the name of a row.
+ */
+
 import { wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
 import type { Row } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import { searchOperation } from '../graphql/row-queries.js';
 import type { Filter } from '../state/conditions.js';
 import { type Found, isChosen, meantRows, textOfChoice } from '../state/references.js';
-import { filterOfId, filterOfText, searchesOf } from '../state/search.js';
+import { buildRowIdFilter, filterOfText, searchesOf } from '../state/search.js';
 import { parseValue } from '../state/values.js';
 import { knownSpace } from './known-spaces.js';
 import { query } from './query.js';
 
-/** A text in the input of `field`, which refers to `space`. */
 export interface Lookup {
+  /** The reference field that is being edited. */
   readonly field: FieldDescription;
+  /** The space (table) that the field refers to. */
   readonly space: SpaceDescription;
+  /** The text in the input. */
   readonly text: string;
 }
 
-/** Resolves to the rows of the first filter that the gateway accepts; to none if it refuses all. */
-async function rowsOf(
+/** Tries the filters in order, skipping nulls, and resolves to the rows of the first that the gateway accepts. Empty if all are refused. */
+async function queryFirstAcceptedFilter(
   space: SpaceDescription,
   filters: readonly (Filter | null)[],
   signal?: AbortSignal,
 ): Promise<readonly Row[]> {
-  for (const filter of filters.filter((each) => each !== null)) {
+  for (const filter of filters) {
+    if (filter === null) continue;
     try {
-      return (await query(searchOperation(space), { filter }, signal)).page.nodes;
+      const { page } = await query(searchOperation(space), { filter }, signal);
+      return page.nodes;
     } catch (error) {
-      if (!(error instanceof ApiError) || error.retryable) throw error;
+      const isRefused = error instanceof ApiError && !error.retryable;
+      if (!isRefused) throw error;
     }
   }
   return [];
 }
 
 /**
- * Searches as the list does. The row with this id, and those with this label, are asked for separately: they need not be among
- * the first matches. Rejects like `query`, but not for a refused filter.
+ * Searches for the text as the search box of a list does. Exact matches of the id and of the label have queries of their own, because
+ * the search returns only its first few rows. Rejects with a retryable ApiError, or with the signal's reason.
  */
 export async function findRows({ field, space, text }: Lookup, signal?: AbortSignal): Promise<Found> {
-  const words = text.trim();
-  if (words === '') return { withId: undefined, others: await rowsOf(space, [{}], signal) };
+  const trimmedText = text.trim();
+  if (trimmedText === '') {
+    const matchAll = {};
+    const firstRows = await queryFirstAcceptedFilter(space, [matchAll], signal);
+    return { withId: undefined, others: firstRows };
+  }
+
   const id = parseValue(text, field);
-  const byId = id === null ? null : filterOfId(space, String(id));
-  const byLabel = space.label === null ? null : { [space.label]: { eq: words } };
-  const bySearch = searchesOf(space).map((search) => filterOfText(space, search, words));
-  const [[withId], labeled, matches] = await Promise.all([
-    rowsOf(space, [byId], signal),
-    rowsOf(space, isChosen(field, text) ? [] : [byLabel], signal),
-    rowsOf(space, isChosen(field, text) ? [] : bySearch, signal),
+  const idFilter = id === null ? null : buildRowIdFilter(space, String(id));
+  const labelFilter = space.label === null ? null : { [space.label]: { eq: trimmedText } };
+  const searchFilters = searchesOf(space).map((strategy) => filterOfText(space, strategy, trimmedText));
+
+  // After the user has picked a suggestion, the text names one row, and only its id is looked up.
+  const isPicked = isChosen(field, text);
+  const [idMatches, labelMatches, searchMatches] = await Promise.all([
+    queryFirstAcceptedFilter(space, [idFilter], signal),
+    queryFirstAcceptedFilter(space, isPicked ? [] : [labelFilter], signal),
+    queryFirstAcceptedFilter(space, isPicked ? [] : searchFilters, signal),
   ]);
-  const others = new Map([...labeled, ...matches].map((row) => [row.id, row]));
-  if (withId !== undefined) others.delete(withId.id);
-  return { withId, others: [...others.values()] };
+
+  const rowWithId = idMatches[0];
+  const otherRowsById = new Map([...labelMatches, ...searchMatches].map((row) => [row.id, row]));
+  if (rowWithId !== undefined) otherRowsById.delete(rowWithId.id);
+  return { withId: rowWithId, others: [...otherRowsById.values()] };
 }
 
 /**
- * Turns the id, the whole label or a unique text of one row into the reference to it; any other text stays.
- * @throws ApiError if several rows have it as their id or label, and like `query`
+ * If the text is the id, the whole label or a unique value of exactly one row, resolves to the input text that refers to that row.
+ * If no row matches, resolves to the unchanged text. Rejects with ApiError if several rows match, or the lookup fails.
  */
 export async function completeReference(field: FieldDescription, text: string): Promise<string> {
   const space = knownSpace(field.relation?.many);
   if (space === undefined || text.trim() === '' || isChosen(field, text)) return text;
+
   const lookup = { field, space, text };
-  const [row, ...others] = meantRows(lookup, await findRows(lookup));
-  if (others.length === 0) return row === undefined ? text : textOfChoice(field, space, row);
+  const candidates = await findRows(lookup);
+  const matches = meantRows(lookup, candidates);
+  if (matches[0] === undefined) return text;
+  if (matches.length === 1) return textOfChoice(field, space, matches[0]);
+
   const reason = `several ${wordsOf(space.many)} have this id or name: choose one from the list`;
   throw new ApiError(reason, {
     code: 'BAD_USER_INPUT',

@@ -1,3 +1,8 @@
+/*
+ * Keeps the result of a query up to date. The query first runs over HTTP, and then as a live query: a subscription in which the gateway
+ * sends a new result whenever the rows change. Where a live query fails or is not possible, the HTTP query is polled.
+ */
+
 import { backoffMs } from '../../socket-client.js';
 import type { Subscription } from '../graphql/operations.js';
 import type { Page } from '../graphql/records.js';
@@ -5,83 +10,118 @@ import { ApiError } from '../graphql/response.js';
 import type { Address } from '../state/address.js';
 import type { ListRequest } from '../state/list-request.js';
 import { describeInterruption } from '../state/messages.js';
-import { type PageResult, pageOf, readPage } from './read-page.js';
-import { listen } from './transports.js';
+import { type ListQueryResult, readListPage, toListPage } from './read-page.js';
+import { runSubscription } from './transports.js';
 
-/** One read a second; a slow one takes a fifth of the time, unless it has waited for a leader. */
-const intervalAfter = (readMs: number): number => Math.min(Math.max(1_000, 5 * readMs), readMs + 3_000);
-/** A dead connection and a missing leader look like rows that do not change. The next read tells them apart. */
+/**
+ * A live query without results for this long is replaced by a new read. Only that read can tell unchanged rows from a dead connection
+ * or a cluster without a leader.
+ */
 const silenceLimitMs = 15_000;
-/** Longer than an election. For users who may not view the cluster, this is the first sign of a missing leader. */
+/**
+ * A read that takes this long, which is longer than an election, is reported as an interruption. Users who may not view the cluster
+ * have no earlier sign of a missing leader.
+ */
 const overdueAfterMs = 5_000;
+const minPollIntervalMs = 1_000;
+/** Slow reads are spaced at this multiple of their duration, to limit the load. */
+const pollIntervalFactor = 5;
+/** Limits the pause after a very slow read, which has probably only waited for a leader. */
+const maxPollPauseMs = 3_000;
 
-interface Follower<Value> {
+interface QueryObserver<Value> {
   readonly signal: AbortSignal;
+  /** Receives each new value, or the error of a failed read. */
   readonly onRead: (result: Value | ApiError) => void;
-  /** Why changes do not arrive; null when they do. */
+  /** Receives the reason why live updates do not arrive, or null when they do. */
   readonly onInterruption: (reason: string | null) => void;
 }
 
-/** What a query has returned, and the live query whose results `valueOf` turns into the next values. */
-export interface Reading<Value, Result> {
+/** The value that an HTTP query has returned, and how to get its updates. */
+export interface InitialRead<Value, Result> {
   readonly value: Value;
-  readonly live: Subscription;
-  readonly valueOf: (result: Result) => Value;
+  readonly liveQuery: Subscription;
+  /** Converts a result of the live query to the next value. */
+  readonly toValue: (result: Result) => Value;
 }
 
-/** Rejects like `query`. */
-type Reader<Value, Result> = (signal: AbortSignal) => Promise<Reading<Value, Result>>;
+/** Runs the HTTP query. Rejects with ApiError, or with the signal's reason. */
+type Reader<Value, Result> = (signal: AbortSignal) => Promise<InitialRead<Value, Result>>;
 
-/** Follows the rows of an address. */
-export function followPage(request: ListRequest, follower: Follower<Page>): Promise<void> {
-  async function read(signal: AbortSignal) {
-    const { page, live } = await readPage(request, signal);
-    return { value: page, live, valueOf: (result: PageResult) => pageOf(result, page.search) };
+/** Reads one page of a list, and keeps it up to date. */
+export function followPage(request: ListRequest, observer: QueryObserver<Page>): Promise<void> {
+  async function read(signal: AbortSignal): Promise<InitialRead<Page, ListQueryResult>> {
+    const { page, liveQuery } = await readListPage(request, signal);
+    return { value: page, liveQuery, toValue: (result) => toListPage(result, page.search) };
   }
-  return follow(request.address, read, follower);
+  return follow(request.address, read, observer);
 }
 
-/** Reads a value, then keeps it current with a live query, until the signal aborts or the tab is hidden. Polls where that fails. */
+/**
+ * Reads a value, and keeps it up to date until the signal aborts or a read ends in a hidden tab. `source` is the node or the consistency
+ * that the user has chosen. Only reads from the leader use a live query.
+ */
 export async function follow<Value, Result>(
   source: Pick<Address, 'node' | 'read'>,
   reader: Reader<Value, Result>,
-  follower: Follower<Value>,
+  observer: QueryObserver<Value>,
 ): Promise<void> {
-  const { signal, onRead, onInterruption } = follower;
-  for (let failures = 0; !signal.aborted;) {
+  const { signal, onRead, onInterruption } = observer;
+  const readsFromLeader = source.node === '' && source.read === 'LEADER';
+  let liveQueryFailures = 0;
+
+  while (!signal.aborted) {
     const startedAt = performance.now();
-    const read = await tryRead(reader, follower);
-    if (read === null || signal.aborted) return;
-    const isRefused = read instanceof ApiError && !read.retryable;
-    const nextReadAt =
-      startedAt + (isRefused ? silenceLimitMs : intervalAfter(performance.now() - startedAt));
-    onRead(read instanceof ApiError ? read : read.value);
+    const outcome = await tryRead(reader, observer);
+    if (outcome === null || signal.aborted) return;
+
+    // A refused query will probably be refused again, so it is repeated rarely.
+    const isRefused = outcome instanceof ApiError && !outcome.retryable;
+    const intervalMs = isRefused ? silenceLimitMs : computePollIntervalMs(performance.now() - startedAt);
+    const nextReadAt = startedAt + intervalMs;
+
+    onRead(outcome instanceof ApiError ? outcome : outcome.value);
     if (document.hidden) return;
 
-    if (read instanceof ApiError) onInterruption(describeInterruption(read));
-    else if (source.node !== '' || source.read !== 'LEADER') onInterruption('this source is polled');
-    else {
+    if (outcome instanceof ApiError) {
+      onInterruption(describeInterruption(outcome));
+    } else if (!readsFromLeader) {
+      onInterruption('this source is polled');
+    } else {
       const onResult = (result: Result): void => {
-        failures = 0;
-        onRead(read.valueOf(result));
+        liveQueryFailures = 0;
+        onRead(outcome.toValue(result));
         onInterruption(null);
       };
-      const end = await listen(read.live, { onResult, silenceLimitMs, signal });
+      const endReason = await runSubscription(outcome.liveQuery, { onResult, silenceLimitMs, signal });
       if (signal.aborted) return;
-      if (end !== 'closed') onInterruption(end === 'silent' ? 'no connection' : describeInterruption(end));
-      failures += 1;
+
+      if (endReason === 'silent') onInterruption('no connection');
+      if (endReason instanceof ApiError) onInterruption(describeInterruption(endReason));
+      liveQueryFailures += 1;
     }
-    const pauseMs = Math.max(nextReadAt - performance.now(), backoffMs(failures, Math.random()));
+
+    const reconnectDelayMs = backoffMs(liveQueryFailures, Math.random());
+    const pauseMs = Math.max(nextReadAt - performance.now(), reconnectDelayMs);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
-/** Resolves to null after the signal. */
+/** Returns the time from the start of one read to the start of the next. */
+function computePollIntervalMs(readDurationMs: number): number {
+  const intervalMs = Math.max(minPollIntervalMs, pollIntervalFactor * readDurationMs);
+  return Math.min(intervalMs, readDurationMs + maxPollPauseMs);
+}
+
+/** Resolves to the result of the reader, to its ApiError, or to null if it was aborted. Reports an overdue response meanwhile. */
 async function tryRead<Value, Result>(
   reader: Reader<Value, Result>,
-  { signal, onInterruption }: Follower<Value>,
-) {
-  const overdue = setTimeout(() => signal.aborted || onInterruption('no response'), overdueAfterMs);
+  { signal, onInterruption }: QueryObserver<Value>,
+): Promise<InitialRead<Value, Result> | ApiError | null> {
+  const overdueTimer = setTimeout(() => {
+    if (!signal.aborted) onInterruption('no response');
+  }, overdueAfterMs);
+
   try {
     return await reader(signal);
   } catch (error) {
@@ -89,6 +129,6 @@ async function tryRead<Value, Result>(
     if (signal.aborted) return null;
     throw error;
   } finally {
-    clearTimeout(overdue);
+    clearTimeout(overdueTimer);
   }
 }

@@ -1,14 +1,17 @@
 import type { SpaceDescription } from '../../spaces.js';
 
-/* The spaces that the user may read. A reference names its space, and its picker can stand anywhere in the page. */
-
-let known: readonly SpaceDescription[] = [];
+/**
+ * The spaces (tables) that the user may read. They are module state, because the input of a reference field can appear anywhere in the
+ * page, and must look up the space that it refers to.
+ */
+let readableSpaces: readonly SpaceDescription[] = [];
 
 export function setKnownSpaces(spaces: readonly SpaceDescription[]): void {
-  known = spaces;
+  readableSpaces = spaces;
 }
 
-export const knownSpaces = (): readonly SpaceDescription[] => known;
+export const knownSpaces = (): readonly SpaceDescription[] => readableSpaces;
 
-export const knownSpace = (many: string | undefined): SpaceDescription | undefined =>
-  known.find((space) => space.many === many);
+/** Finds a space by its plural name, such as `employees`. Undefined if the user may read no such space. */
+export const knownSpace = (pluralName: string | undefined): SpaceDescription | undefined =>
+  readableSpaces.find((space) => space.many === pluralName);

@@ -4,40 +4,51 @@ import { ApiError } from '../graphql/response.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
 import { query } from './query.js';
-import { listen } from './transports.js';
+import { runSubscription } from './transports.js';
 
-/** The gateway sends a snapshot every second. After four missing ones it is frozen, or the connection is dead. */
+/** The gateway sends a snapshot every second. If four are missing, the gateway is frozen or the connection is dead. */
 const silenceLimitMs = 4_500;
 
-type Update = (changes: Partial<LiveState>) => void;
+type UpdateState = (changes: Partial<LiveState>) => void;
 
 /**
- * Follows the cluster until the signal aborts. It uses one subscription, so that all data comes from one gateway, also
- * behind a load balancer.
+ * Subscribes to snapshots of the cluster, and reports them and the state of the connection. Reconnects until the signal aborts or access
+ * is denied. A single subscription carries all data, so that it comes from one gateway, even behind a load balancer.
  */
-export async function watchCluster(update: Update, signal: AbortSignal): Promise<void> {
+export async function watchCluster(update: UpdateState, signal: AbortSignal): Promise<void> {
   const onResult = ({ snapshot }: { snapshot: Snapshot }) =>
     update({ link: 'live', snapshot, receivedAt: Date.now() });
+
   for (let failures = 0; !signal.aborted; failures++) {
-    const end = await listen({ query: Snapshots.text }, { onResult, silenceLimitMs, signal });
+    const endReason = await runSubscription({ query: Snapshots.text }, { onResult, silenceLimitMs, signal });
     if (signal.aborted) return;
-    if (end instanceof ApiError && end.code === 'FORBIDDEN')
-      return update({ link: 'forbidden', snapshot: null });
-    if (end === 'closed') failures = 0;
-    if (end === 'closed' || document.hidden) update({ link: 'connecting' });
-    else update({ link: 'lost', problem: await explain(end) });
+    if (endReason instanceof ApiError && endReason.code === 'FORBIDDEN') {
+      update({ link: 'forbidden', snapshot: null });
+      return;
+    }
+
+    const hasClosedAfterResults = endReason === 'closed';
+    if (hasClosedAfterResults) failures = 0;
+
+    // A hidden tab does not use event streams, so a lack of results there need not be a problem.
+    if (hasClosedAfterResults || document.hidden) update({ link: 'connecting' });
+    else update({ link: 'lost', problem: await diagnoseFailure(endReason) });
+
     await backoff(failures);
   }
 }
 
-/** A plain request tells a blocked transport from an unreachable gateway, and detects an expired token. */
-async function explain(end: 'silent' | ApiError): Promise<string> {
+/**
+ * Resolves to a message that says why the subscription failed; `silent` means that no result arrived. An ordinary HTTP request tells a
+ * blocked transport from an unreachable gateway, and detects an expired token.
+ */
+async function diagnoseFailure(endReason: 'silent' | ApiError): Promise<string> {
   try {
     await query(Ping, {}, AbortSignal.timeout(silenceLimitMs));
   } catch (error) {
     return error instanceof ApiError ? describeError(error) : 'Gateway unreachable.';
   }
-  return end === 'silent'
-    ? 'The gateway responds, but WebSockets and event streams are blocked.'
-    : describeError(end);
+
+  if (endReason === 'silent') return 'The gateway responds, but WebSockets and event streams are blocked.';
+  return describeError(endReason);
 }

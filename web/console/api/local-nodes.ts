@@ -1,6 +1,8 @@
-import { gatewayUrl } from '../../gateway-url.js';
+/* Controls the database processes of a development cluster, so that a developer can try a failover from the console. */
+
+import { toGatewayUrl } from '../../gateway-url.js';
 import { pageHeaders } from '../../page-headers.js';
-import { authorizationHeader } from '../../socket-client.js';
+import { buildAuthorizationHeader } from '../../socket-client.js';
 import { tokenState } from '../../token-store.js';
 
 export type LocalAction = 'kill' | 'freeze' | 'resume' | 'start';
@@ -11,18 +13,16 @@ export interface LocalNode {
   readonly state: 'running' | 'frozen' | 'ended';
 }
 
-const authorization = () => authorizationHeader(tokenState().token);
-
-const url = (path: string): URL => gatewayUrl(`local/nodes${path}`);
-
-/** Reads a header instead of calling the interface: browsers log a 404 as an error. */
+/** True if the gateway controls local processes. Reads a header instead of trying the endpoint, because browsers log a 404 as an error. */
 export async function hasLocalNodes(): Promise<boolean> {
-  return (await pageHeaders())?.has('x-local-nodes') === true;
+  const headers = await pageHeaders();
+  return headers?.has('x-local-nodes') === true;
 }
 
-/** Resolves to null if the request fails. */
+/** Resolves to the state of all processes, or to null if the request fails. */
 export async function listLocalNodes(): Promise<readonly LocalNode[] | null> {
-  const response = await fetch(url(''), { headers: authorization() }).catch(() => null);
+  const headers = buildAuthorizationHeader(tokenState().token);
+  const response = await fetch(toGatewayUrl('local/nodes'), { headers }).catch(() => null);
   if (response === null || !response.ok) return null;
   const { nodes }: { nodes: readonly LocalNode[] } = await response.json();
   return nodes;
@@ -30,11 +30,11 @@ export async function listLocalNodes(): Promise<readonly LocalNode[] | null> {
 
 /** Resolves to the new state of all processes. Rejects with an Error whose message is shown to the user. */
 export async function actOnNode(name: string, action: LocalAction): Promise<readonly LocalNode[]> {
-  const response = await fetch(url(`/${encodeURIComponent(name)}/${action}`), {
-    method: 'POST',
-    headers: { 'x-local-control': '1', ...authorization() },
-  }).catch(() => null);
+  const url = toGatewayUrl(`local/nodes/${encodeURIComponent(name)}/${action}`);
+  const headers = { 'x-local-control': '1', ...buildAuthorizationHeader(tokenState().token) };
+  const response = await fetch(url, { method: 'POST', headers }).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');
+
   const body: { nodes?: readonly LocalNode[]; problem?: string } = await response.json();
   if (body.nodes === undefined) throw new Error(body.problem ?? 'Request rejected');
   return body.nodes;

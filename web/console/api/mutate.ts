@@ -1,5 +1,5 @@
 import type { Mutation } from '../graphql/records.js';
-import { ApiError, noResponse } from '../graphql/response.js';
+import { ApiError, createNoResponseError } from '../graphql/response.js';
 import { query } from './query.js';
 
 const retryForMs = 60_000;
@@ -7,7 +7,10 @@ const retryDelayMs = 400;
 
 let bookmark: string | null = null;
 
-/** That of the last mutation of this page; null before the first. */
+/**
+ * Returns the bookmark of the last mutation of this page, or null before the first mutation. A read that passes the bookmark sees that
+ * write, even on a replica.
+ */
 export const lastBookmark = (): string | null => bookmark;
 
 /**
@@ -23,7 +26,7 @@ export async function mutate<Payload>(
   for (;;) {
     try {
       const { written } = await query(operation, { input }, signal);
-      if (written === null) throw noResponse('The response has no payload');
+      if (written === null) throw createNoResponseError('The response has no payload');
       if (typeof written === 'object' && 'bookmark' in written) bookmark = String(written.bookmark);
       return written;
     } catch (error) {
@@ -35,19 +38,27 @@ export async function mutate<Payload>(
   }
 }
 
-/** Sends an input that is known to be invalid. Resolves to its errors; to null if the gateway does not report them. */
-export const inputErrorOf = (operation: Mutation<unknown>, input: object): Promise<ApiError | null> =>
-  query(operation, { input }).then(
-    () => null,
-    (error: unknown) => (error instanceof ApiError && error.code === 'BAD_USER_INPUT' ? error : null),
-  );
+/**
+ * Sends an input that is known to be invalid, to learn all of its problems. Resolves to the validation error of the gateway, or to null
+ * after any other outcome.
+ */
+export async function inputErrorOf(operation: Mutation<unknown>, input: object): Promise<ApiError | null> {
+  try {
+    await query(operation, { input });
+    return null;
+  } catch (error) {
+    const isValidationError = error instanceof ApiError && error.code === 'BAD_USER_INPUT';
+    return isValidationError ? error : null;
+  }
+}
 
-/** True if the mutation was refused. After other errors, this attempt or an earlier one may have been applied. */
+/** True if the error proves that the mutation was not applied. After other errors, this attempt or an earlier one may have been applied. */
 export const isRefusal = ({ retryable, code }: ApiError): boolean =>
   !retryable && !['UNAUTHENTICATED', 'FORBIDDEN', 'INTERNAL_SERVER_ERROR'].includes(code);
 
-/** 128 random bits. `crypto.randomUUID` is missing on pages loaded over plain HTTP from another host. */
+/** Returns a key with 128 random bits. `crypto.randomUUID` is missing on pages loaded over plain HTTP from another host. */
 export function newIdempotencyKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
-  return `console-${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+  const hexBytes = Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0'));
+  return `console-${hexBytes.join('')}`;
 }

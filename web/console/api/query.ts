@@ -1,15 +1,18 @@
-import { gatewayUrl } from '../../gateway-url.js';
-import { authorizationHeader } from '../../socket-client.js';
+import { toGatewayUrl } from '../../gateway-url.js';
+import { buildAuthorizationHeader } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
 import { type Operation, Ping } from '../graphql/operations.js';
-import { ApiError, type GraphQLResponse, noResponse, readResponse } from '../graphql/response.js';
+import { ApiError, type GraphQLResponse, createNoResponseError, readResponse } from '../graphql/response.js';
 
-export const endpoint = gatewayUrl('graphql');
+export const endpoint = toGatewayUrl('graphql');
 
-/** For dead connections only: the gateway has its own, shorter limit (REQUEST_TIMEOUT_MS). */
+/** Detects dead connections. The gateway ends slow requests itself, after a shorter time (REQUEST_TIMEOUT_MS). */
 const timeoutMs = 60_000;
 
-/** Runs an operation over HTTP. Rejects with ApiError, or with the signal's reason. */
+/**
+ * Runs a GraphQL operation over HTTP with the stored access token, and marks the token as rejected if the gateway does not accept it.
+ * Rejects with ApiError, or with the signal's reason.
+ */
 export async function query<Result, Variables>(
   { text, name }: Operation<Result, Variables>,
   variables: Variables,
@@ -25,7 +28,7 @@ export async function query<Result, Variables>(
   }
 }
 
-/** Resolves to the reason why the token is invalid, or null. Rejects with ApiError if it cannot be verified now. */
+/** Resolves to the reason why the token is invalid, or to null if it is valid. Rejects with ApiError if it cannot be verified now. */
 export async function checkToken(token: string): Promise<string | null> {
   try {
     readResponse(await post({ query: Ping.text }, { token }));
@@ -44,24 +47,28 @@ interface PostOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Resolves to the parsed body, which can contain GraphQL errors. Rejects if no JSON arrives, or the signal aborts. */
 async function post<Result>(
   request: object,
   { token, signal }: PostOptions,
 ): Promise<GraphQLResponse<Result>> {
   try {
+    const signals = [AbortSignal.timeout(timeoutMs)];
+    if (signal !== undefined) signals.push(signal);
+
     const response = await fetch(endpoint, {
       method: 'POST',
       headers: {
         'content-type': 'application/json',
         accept: 'application/graphql-response+json',
-        ...authorizationHeader(token),
+        ...buildAuthorizationHeader(token),
       },
       body: JSON.stringify(request),
-      signal: AbortSignal.any([AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])]),
+      signal: AbortSignal.any(signals),
     });
     return await response.json();
   } catch (error) {
     signal?.throwIfAborted();
-    throw noResponse('Gateway unreachable', error);
+    throw createNoResponseError('Gateway unreachable', error);
   }
 }

@@ -1,5 +1,5 @@
 import { createClient } from 'graphql-ws';
-import { authorizationHeader, isTokenRejection } from '../../socket-client.js';
+import { buildAuthorizationHeader, isTokenRejection } from '../../socket-client.js';
 import { rejectToken, tokenState } from '../../token-store.js';
 import type { Subscription } from '../graphql/operations.js';
 import { ApiError, type GraphQLResponse, readResponse } from '../graphql/response.js';
@@ -15,48 +15,64 @@ interface Listener<Result> {
   readonly signal: AbortSignal;
 }
 
-/** Why a subscription has ended: without any result, after some, or with an error of the gateway. */
-type End = 'silent' | 'closed' | ApiError;
+/** Why a subscription has ended: `silent` if no result arrived, `closed` after at least one result, or an error of the gateway. */
+type EndReason = 'silent' | 'closed' | ApiError;
 
-/** Runs a subscription on a connection of its own until that ends: a WebSocket, or else an event stream. */
-export async function listen<Result>(subscription: Subscription, listener: Listener<Result>): Promise<End> {
-  const end = await receive((signal) => overSocket(subscription, signal), listener, firstResultMs);
-  if (end !== 'silent' || document.hidden || listener.signal.aborted) return end;
-  return receive((signal) => overEventStream(subscription, signal), listener, listener.silenceLimitMs);
+/**
+ * Runs a GraphQL subscription on a new connection, and resolves when the connection ends. Tries a WebSocket first, and falls back to
+ * server-sent events if the WebSocket delivers nothing and the tab is visible.
+ */
+export async function runSubscription<Result>(
+  subscription: Subscription,
+  listener: Listener<Result>,
+): Promise<EndReason> {
+  const openSocket = (signal: AbortSignal) => subscribeOverSocket<Result>(subscription, signal);
+  const endReason = await forwardResults(openSocket, listener, firstResultMs);
+  if (endReason !== 'silent' || document.hidden || listener.signal.aborted) return endReason;
+
+  const openEventStream = (signal: AbortSignal) => subscribeOverEventStream<Result>(subscription, signal);
+  return forwardResults(openEventStream, listener, listener.silenceLimitMs);
 }
 
-async function receive<Result>(
+/** Opens a connection, and passes its results to the listener until it ends, fails or is silent for too long. Never rejects. */
+async function forwardResults<Result>(
   open: (signal: AbortSignal) => AsyncGenerator<GraphQLResponse<Result>>,
   { onResult, silenceLimitMs, signal }: Listener<Result>,
-  firstLimitMs: number,
-): Promise<End> {
+  firstResultLimitMs: number,
+): Promise<EndReason> {
   const connection = new AbortController();
-  let timer = setTimeout(() => connection.abort(), firstLimitMs);
-  let end: End = 'silent';
+  let silenceTimer = setTimeout(() => connection.abort(), firstResultLimitMs);
+  let endReason: EndReason = 'silent';
+
   try {
-    for await (const response of open(AbortSignal.any([signal, connection.signal]))) {
+    const responses = open(AbortSignal.any([signal, connection.signal]));
+    for await (const response of responses) {
       signal.throwIfAborted();
       onResult(readResponse(response));
-      end = 'closed';
-      clearTimeout(timer);
-      timer = setTimeout(() => connection.abort(), silenceLimitMs);
+      endReason = 'closed';
+
+      clearTimeout(silenceTimer);
+      silenceTimer = setTimeout(() => connection.abort(), silenceLimitMs);
     }
   } catch (error) {
-    if (error instanceof ApiError && error.code !== 'NO_RESPONSE') end = error;
+    // Aborts and network errors only end the connection.
+    const isFromGateway = error instanceof ApiError && error.code !== 'NO_RESPONSE';
+    if (isFromGateway) endReason = error;
   }
-  clearTimeout(timer);
+
+  clearTimeout(silenceTimer);
   connection.abort();
-  return end;
+  return endReason;
 }
 
-async function* overSocket<Result>(
+async function* subscribeOverSocket<Result>(
   subscription: Subscription,
   signal: AbortSignal,
 ): AsyncGenerator<GraphQLResponse<Result>> {
   const { token } = tokenState();
   const client = createClient({
     url: endpoint.href.replace(/^http/, 'ws'),
-    connectionParams: authorizationHeader(token),
+    connectionParams: buildAuthorizationHeader(token),
     retryAttempts: 0,
   });
   signal.addEventListener('abort', () => client.terminate());
@@ -64,13 +80,14 @@ async function* overSocket<Result>(
     yield* client.iterate<Result>(subscription);
   } catch (error) {
     if (isTokenRejection(error)) rejectToken(token, error.reason);
+    // graphql-ws throws an array for GraphQL errors. Anything else is a failure of the connection.
     if (!Array.isArray(error)) throw error;
     yield { errors: error };
   }
 }
 
-/** Ends in a hidden tab: browsers have only six HTTP/1.1 connections to a host for all their tabs. */
-async function* overEventStream<Result>(
+/** Yields responses from server-sent events. Ends in a hidden tab: all tabs of a browser share six HTTP/1.1 connections to a host. */
+async function* subscribeOverEventStream<Result>(
   subscription: Subscription,
   signal: AbortSignal,
 ): AsyncGenerator<GraphQLResponse<Result>> {
@@ -79,22 +96,28 @@ async function* overEventStream<Result>(
     headers: {
       'content-type': 'application/json',
       accept: 'text/event-stream',
-      ...authorizationHeader(tokenState().token),
+      ...buildAuthorizationHeader(tokenState().token),
     },
     body: JSON.stringify(subscription),
     signal,
   });
   if (!response.ok || response.body === null) {
+    // The body of a refused request is a single response with errors.
     yield await response.json();
     return;
   }
+
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = '';
+  const dataPrefix = 'data: ';
+  let partialLine = '';
   while (!document.hidden) {
     const { done, value } = await reader.read();
     if (done) return;
-    const lines = (rest + value).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) if (line.startsWith('data: ')) yield JSON.parse(line.slice('data: '.length));
+
+    const lines = (partialLine + value).split('\n');
+    partialLine = lines.pop() ?? '';
+    for (const line of lines) {
+      if (line.startsWith(dataPrefix)) yield JSON.parse(line.slice(dataPrefix.length));
+    }
   }
 }
