@@ -1,31 +1,38 @@
-/** Operations about the cluster. Those of declared spaces are in records.ts. */
+/*
+ * The GraphQL operations about the database cluster, and the types of their results. A cluster is one replica set, or several (shards),
+ * and each elects a leader. The operations on rows are in records.ts.
+ */
 
 /** A GraphQL operation with the types of its result and variables. */
 export interface Operation<Result, Variables> {
   readonly name: string;
   readonly text: string;
-  /** Only for type inference; never set. */
+  /** Carries the type parameters for inference. Never set at run time. */
   readonly types?: (variables: Variables) => Result;
 }
 
+/** One direction of the replication between two nodes. */
 export interface StreamState {
   readonly status: string;
   readonly lagSeconds: number | null;
   readonly message: string | null;
 }
 
+/** The replication of a node with one peer. The node receives `upstream`, and sends `downstream`. Null if it reports no such stream. */
 export interface LinkState {
   readonly peer: string;
   readonly upstream: StreamState | null;
   readonly downstream: StreamState | null;
 }
 
+/** Why a node is sick, which means running but too slow. `STARVED` is a lack of CPU time. */
 export type SicknessReason = 'SLOW_DISK' | 'STARVED';
 
 export interface SicknessState {
   readonly reason: SicknessReason;
+  /** How long the node has been sick. */
   readonly seconds: number;
-  /** Why a sick leader does not resign. */
+  /** What keeps a sick leader from resigning; null if nothing does. */
   readonly obstacle: 'ASYNCHRONOUS_WRITES' | 'COOLDOWN' | 'NO_HEALTHY_MAJORITY' | null;
 }
 
@@ -34,7 +41,7 @@ export interface NodeState {
   readonly uri: string;
   readonly role: 'CANDIDATE' | 'FOLLOWER' | 'LEADER' | 'UNREACHABLE';
   readonly reachable: boolean;
-  /** The node through which the gateway reaches this one. */
+  /** The node through which the gateway reaches this node; null for a direct connection. */
   readonly via: string | null;
   readonly health: { readonly sickness: SicknessState | null } | null;
   readonly writable: boolean;
@@ -48,19 +55,26 @@ export interface NodeState {
   readonly replication: readonly LinkState[];
 }
 
+/** The bucket counts of one shard. A bucket is a set of rows that moves between shards as a unit. */
 export interface BucketsState {
+  /** The number of buckets in the whole cluster. */
   readonly total: number;
   readonly active: number;
+  /** The number of buckets that the shard should have after rebalancing. */
   readonly target: number;
   readonly sending: number;
   readonly receiving: number;
+  /** The number of buckets that have moved away, and whose rows are not deleted yet. */
   readonly garbage: number;
+  /** True for the shard that stores the data without a sharding key. */
   readonly isHome: boolean;
+  /** What the shard must finish before buckets can move; null if it is ready. */
   readonly preparing: string | null;
 }
 
+/** The state of one replica set. */
 export interface TopologyState {
-  /** Null without sharding. */
+  /** The name of the shard; null without sharding. */
   readonly shard: string | null;
   readonly buckets: BucketsState | null;
   readonly term: number;
@@ -71,6 +85,7 @@ export interface TopologyState {
   readonly declarationProblems: readonly { readonly path: string; readonly message: string }[];
 }
 
+/** A change of leadership in a replica set, as the gateway has observed it. */
 export interface Change {
   readonly shard: string | null;
   readonly sequence: number;
@@ -78,40 +93,41 @@ export interface Change {
   readonly term: number;
   readonly at: string;
   readonly leaderlessMs: number | null;
-  /** False for ELECTED if the gateway has only reconnected to the leader, or reaches it another way. */
+  /** False in an ELECTED entry if the gateway has only reconnected to the same leader, or reaches it by another route. */
   readonly isElection: boolean;
+  /** The node through which the gateway reaches the leader; null for a direct connection. */
   readonly via: string | null;
-  /** Why `previousLeader` has resigned. */
+  /** The sickness that made `previousLeader` resign; null if the change had another cause. */
   readonly reason: SicknessReason | null;
   readonly leader: { readonly name: string } | null;
   readonly previousLeader: { readonly name: string } | null;
 }
 
-/** All that the page shows of the cluster. Its times are of the clock of one gateway. */
+/** Everything that the page shows about the cluster. All times come from the clock of one gateway. */
 export interface Snapshot {
-  /** One for each replica set. */
+  /** The state of each replica set. */
   readonly topologies: readonly TopologyState[];
-  /** Oldest first. */
+  /** The changes of leadership, oldest first. */
   readonly history: readonly Change[];
   readonly at: string;
 }
 
-const stream = '{ status lagSeconds message }';
-const topology = `{
+const streamSelection = '{ status lagSeconds message }';
+const topologySelection = `{
   shard buckets { total active target sending receiving garbage isHome preparing }
   term writable quorum leader { name } declarationProblems { path message }
   nodes {
     name uri role reachable writable readOnlyReason term version packageVersion declarationHash uptimeSeconds lastSeenAt
     via health { sickness { reason seconds obstacle } }
-    replication { peer upstream ${stream} downstream ${stream} }
+    replication { peer upstream ${streamSelection} downstream ${streamSelection} }
   }
 }`;
-const change =
+const changeSelection =
   '{ shard sequence kind term at leaderlessMs isElection via reason leader { name } previousLeader { name } }';
 
 export const Snapshots: Operation<{ readonly snapshot: Snapshot }, never> = {
   name: 'Snapshots',
-  text: `subscription Snapshots { snapshot: topologySnapshots { at topologies ${topology} history ${change} } }`,
+  text: `subscription Snapshots { snapshot: topologySnapshots { at topologies ${topologySelection} history ${changeSelection} } }`,
 };
 
 export const TransferLeadership: Operation<object, { readonly to: string }> = {
@@ -121,7 +137,7 @@ export const TransferLeadership: Operation<object, { readonly to: string }> = {
 
 export const Ping: Operation<object, object> = { name: 'Ping', text: 'query Ping { __typename }' };
 
-/** A subscription as a transport sends it. */
+/** The request that starts a subscription over a WebSocket or an event stream. */
 export interface Subscription {
   readonly query: string;
   readonly variables?: Record<string, unknown>;

@@ -1,6 +1,11 @@
+/*
+ * Builds the GraphQL operations that read and write the rows of a space (a table), and reads values from their results. The description
+ * of a space supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
+ */
+
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { Operation } from './operations.js';
-import { invalidMarkOf } from './response.js';
+import { toInvalidMarkKey } from './response.js';
 
 export type Value = string | number | boolean | null;
 
@@ -10,24 +15,28 @@ export interface Row {
   readonly [name: string]: Value | Readonly<Record<string, Value>>;
 }
 
-/** Null also if the user may not read the field. */
-export function valueOf(row: Row, name: string): Value {
+/** Returns a value of a row. Null if the value is null, is an object, or is missing because the user may not read it. */
+export function getScalarValue(row: Row, name: string): Value {
   const value = row[name] ?? null;
   return typeof value === 'object' ? null : value;
 }
 
-/** The same, with JSON as its text. */
-export const fieldValueOf = (row: Row, { name, input }: FieldDescription): Value =>
-  input === 'json' && row[name] != null ? JSON.stringify(row[name]) : valueOf(row, name);
+/** Returns the value of a field, serialized if the field holds JSON. Null if there is no value, or the user may not read it. */
+export function fieldValueOf(row: Row, { name, input }: FieldDescription): Value {
+  if (input === 'json' && row[name] != null) return JSON.stringify(row[name]);
+  return getScalarValue(row, name);
+}
 
-/** True if the stored value does not fit the field. */
-export const isInvalid = (row: Row, { name }: FieldDescription): boolean => invalidMarkOf(name) in row;
+/** True if the gateway has reported that the stored value does not fit the type of the field. */
+export const hasInvalidStoredValue = (row: Row, { name }: FieldDescription): boolean =>
+  toInvalidMarkKey(name) in row;
 
 /** Where and how the text of the search box is looked for. */
 export interface Search {
+  /** `words` is full-text search. */
   readonly operator: 'words' | 'contains' | 'startsWith';
   readonly fields: readonly FieldDescription[];
-  /** Beside words: the fields that match if the text is their whole value. */
+  /** Further fields of a full-text search, which match only if the text is their whole value. */
   readonly exact?: readonly FieldDescription[];
 }
 
@@ -42,63 +51,76 @@ export interface Page {
   };
   /** Missing if the cluster cannot count these rows. */
   readonly totalCount?: number;
+  /** The node that has served the read; null if unknown. */
   readonly answeredBy: string | null;
+  /** The strategy with which the console has requested this page. */
   readonly search?: Search;
 }
 
 export interface Written {
+  /** A token that makes a later read see this write, even on a replica. */
   readonly bookmark: string;
-  /** Of a mutation that adds or changes one row. */
+  /** The affected row. Missing for mutations of several rows. */
   readonly row?: Row;
 }
 
 export type Mutation<Payload> = Operation<{ readonly written: Payload | null }, { readonly input: object }>;
 
-/** The fields that the user may read. */
-export const selectionOf = ({ fields }: SpaceDescription): string =>
-  [{ name: 'id', relation: null }, ...fields.filter(({ name, isReadable }) => isReadable && name !== 'id')]
-    .map(({ name, relation }) =>
-      relation === null ? name : `${name} ${relation.name} { id ${relation.labelFields.join(' ')} }`,
-    )
-    .join(' ');
+/** Returns the GraphQL selection of `id` and of all fields that the user may read. */
+export function buildRowSelection({ fields }: SpaceDescription): string {
+  const readableFields = fields.filter(({ name, isReadable }) => isReadable && name !== 'id');
+  return ['id', ...readableFields.map(buildFieldSelection)].join(' ');
+}
 
-/** All operations are pure functions of a space. */
+/** Selects a field. For a reference, also selects the id and the label of the row that it refers to. */
+function buildFieldSelection({ name, relation }: FieldDescription): string {
+  if (relation === null) return name;
+  return `${name} ${relation.name} { id ${relation.labelFields.join(' ')} }`;
+}
+
+/** Builds the query for one page of rows. `isCounted` also asks for the total number of matching rows. */
 export function listOperation(
   space: SpaceDescription,
   { isCounted = true } = {},
 ): Operation<{ readonly page: Page }, object> {
   const { type, types, many } = space;
-  const variables = [
-    ['first', 'Int'],
-    ['after', 'String'],
-    ['last', 'Int'],
-    ['before', 'String'],
-    ['offset', 'Int'],
-    ['filter', `${type}Filter`],
-    ['orderBy', `${type}Order`],
-    ['read', 'ReadOptions'],
-  ];
-  const declared = variables.map(([name, inputType]) => `$${name}: ${inputType}`).join(', ');
-  const passed = variables.map(([name]) => `${name}: $${name}`).join(', ');
+  const variableTypes = {
+    first: 'Int',
+    after: 'String',
+    last: 'Int',
+    before: 'String',
+    offset: 'Int',
+    filter: `${type}Filter`,
+    orderBy: `${type}Order`,
+    read: 'ReadOptions',
+  };
+  const definitions = Object.entries(variableTypes).map(([name, inputType]) => `$${name}: ${inputType}`);
+  const listArguments = Object.keys(variableTypes).map((name) => `${name}: $${name}`);
+
+  const pageInfo = 'pageInfo { hasNextPage hasPreviousPage startCursor endCursor }';
+  const totalCount = isCounted ? 'totalCount' : '';
+  const selection = `nodes { ${buildRowSelection(space)} } ${pageInfo} ${totalCount} answeredBy`;
   return {
     name: types,
-    text: `query ${types}(${declared}) { page: ${many}(${passed}) { nodes { ${selectionOf(space)} } pageInfo { hasNextPage hasPreviousPage startCursor endCursor } ${isCounted ? 'totalCount' : ''} answeredBy } }`,
+    text: `query ${types}(${definitions.join(', ')}) { page: ${many}(${listArguments.join(', ')}) { ${selection} } }`,
   };
 }
 
-/** The text of a query with variables as a live query. */
+/** Inserts `@live` after the variable definitions, which the query must have. The gateway then sends a new result whenever it changes. */
 export const liveText = ({ text }: { readonly text: string }): string => text.replace(') {', ') @live {');
 
+/** Builds the query for one row by its id. */
 export function rowOperation(
   space: SpaceDescription,
 ): Operation<{ readonly row: Row | null }, { readonly id: string; readonly read?: object }> {
   const name = `${space.type}Now`;
   return {
     name,
-    text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${space.one}(id: $id, read: $read) { ${selectionOf(space)} } }`,
+    text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${space.one}(id: $id, read: $read) { ${buildRowSelection(space)} } }`,
   };
 }
 
+/** Builds the mutation of one row, such as `addEmployee`. */
 export function writeOperation(
   kind: 'add' | 'update' | 'remove',
   space: SpaceDescription,
@@ -107,17 +129,17 @@ export function writeOperation(
   const name = `${field.charAt(0).toUpperCase()}${field.slice(1)}`;
   return {
     name,
-    text: `mutation ${name}($input: ${name}Input!) { written: ${field}(input: $input) { bookmark row: ${space.one} { ${selectionOf(space)} } } }`,
+    text: `mutation ${name}($input: ${name}Input!) { written: ${field}(input: $input) { bookmark row: ${space.one} { ${buildRowSelection(space)} } } }`,
   };
 }
 
-/** Changes all rows of its input, or none. */
+/** Builds the mutation that updates several rows atomically. */
 export const updateManyOperation = ({ types, updateMany }: SpaceDescription): Mutation<Written> => ({
   name: `Update${types}`,
   text: `mutation Update${types}($input: ${updateMany.input}!) { written: ${updateMany.name}(input: $input) { bookmark } }`,
 });
 
-/** Removes all rows of its input, or none. */
+/** Builds the mutation that removes several rows atomically. */
 export const removeManyOperation = ({ types, removeMany }: SpaceDescription): Mutation<Written> => ({
   name: `Remove${types}`,
   text: `mutation Remove${types}($input: ${removeMany.input}!) { written: ${removeMany.name}(input: $input) { bookmark } }`,

@@ -1,15 +1,15 @@
 /** An error of the gateway, or a missing response. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
-  /** As in docs/errors.md; `NO_RESPONSE` if the gateway is unreachable. */
+  /** An error code from docs/errors.md, or `NO_RESPONSE` if the gateway is unreachable. */
   readonly code: string;
-  /** Path of the invalid argument, such as `input.title`. */
+  /** The path of the invalid argument, such as `input.title`; null if the error is not about an argument. */
   readonly field: string | null;
-  /** The problem with that argument. */
+  /** What is wrong with the argument that `field` names, such as `must not be blank`. */
   readonly reason: string | null;
   /** True if the same request can be sent again. */
   readonly retryable: boolean;
-  /** One for each invalid argument; otherwise only this one. */
+  /** One error for each invalid argument, if the gateway lists them. Otherwise the list contains only this error. */
   readonly errors: readonly ApiError[];
 
   constructor(
@@ -36,45 +36,56 @@ interface ResponseError {
   readonly extensions?: Readonly<Record<string, unknown>>;
 }
 
-/** The property that a row gets if the stored value of this field does not fit. No field has such a name. */
-export const invalidMarkOf = (field: string): string => `${field} is invalid`;
+/** Returns the key that marks a row whose stored value does not fit this field. The spaces keep it from colliding with a field name. */
+export const toInvalidMarkKey = (fieldName: string): string => `${fieldName} is invalid`;
 
-/** @throws ApiError for the first error, except those of stored values: these are marked in their rows */
+/**
+ * Returns the data of a response. An invalid stored value does not fail the whole response: its row in `data` gets a mark instead.
+ * @throws ApiError for the first other error, or if there is no data
+ */
 export function readResponse<Result>({ data, errors = [] }: GraphQLResponse<Result>): Result {
   for (const error of errors) {
     const { path = [], extensions } = error;
-    const row = path
-      .slice(0, -1)
-      .reduce<unknown>(
-        (parent, key) =>
-          typeof parent === 'object' && parent !== null ? Reflect.get(parent, key) : undefined,
-        data,
-      );
+    const row = findAtPath(data, path.slice(0, -1));
     if (extensions?.['code'] !== 'INVALID_STORED_VALUE' || row == null) throw toApiError(error);
-    Object.assign(row, { [invalidMarkOf(String(path.at(-1)))]: true });
+
+    const fieldName = String(path.at(-1));
+    Object.assign(row, { [toInvalidMarkKey(fieldName)]: true });
   }
-  if (data == null) throw noResponse('The response has no data');
+
+  if (data == null) throw createNoResponseError('The response has no data');
   return data;
+}
+
+/** Follows the keys through nested objects and arrays. Undefined if the path does not exist. */
+function findAtPath(root: unknown, path: readonly (string | number)[]): unknown {
+  let value = root;
+  for (const key of path) {
+    if (typeof value !== 'object' || value === null) return undefined;
+    value = Reflect.get(value, key);
+  }
+  return value;
 }
 
 const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
 function toApiError({ message, extensions = {} }: ResponseError): ApiError {
-  const { errors } = extensions;
-  return new ApiError(message, {
-    code: asString(extensions['code']) ?? 'INTERNAL_SERVER_ERROR',
-    field: asString(extensions['field']),
-    reason: asString(extensions['reason']),
-    retryable: extensions['retryable'] === true,
-    ...(Array.isArray(errors) && {
-      errors: errors.map((each) =>
-        toApiError({ message, extensions: { ...each, code: extensions['code'] } }),
-      ),
-    }),
-  });
+  const { code, field, reason, retryable, errors } = extensions;
+  const facts = {
+    code: asString(code) ?? 'INTERNAL_SERVER_ERROR',
+    field: asString(field),
+    reason: asString(reason),
+    retryable: retryable === true,
+  };
+  if (!Array.isArray(errors)) return new ApiError(message, facts);
+
+  // Each entry describes one invalid argument, and inherits the message and the code.
+  const argumentErrors = errors.map((entry) => toApiError({ message, extensions: { ...entry, code } }));
+  return new ApiError(message, { ...facts, errors: argumentErrors });
 }
 
-export function noResponse(message: string, cause?: unknown): ApiError {
+/** Creates the retryable error for a request that got no usable response. */
+export function createNoResponseError(message: string, cause?: unknown): ApiError {
   const error = new ApiError(message, { code: 'NO_RESPONSE', field: null, reason: null, retryable: true });
   error.cause = cause;
   return error;

@@ -1,32 +1,36 @@
 import type { SpaceDescription } from '../../spaces.js';
 import type { Operation } from './operations.js';
-import { type Page, type Row, selectionOf } from './records.js';
+import { type Page, type Row, buildRowSelection } from './records.js';
 
-/* The queries of the picker and of the page of a row. All are pure functions of spaces. */
+/*
+ * Builds the GraphQL queries for the suggestions of a reference input, and for the detail page of a row. The children of a row are the
+ * rows that refer to it. `space.one` and `space.many` are the query fields of a space (a table), such as `employee` and `employees`.
+ */
 
 export const maxSuggestions = 10;
 
-/** Finds rows that a reference can have. */
+/** Builds the query for the rows that the input of a reference suggests. */
 export const searchOperation = (
   space: SpaceDescription,
 ): Operation<{ readonly page: Pick<Page, 'nodes'> }, { readonly filter: object }> => ({
   name: 'Search',
-  text: `query Search($filter: ${space.type}Filter) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${selectionOf(space)} } } }`,
+  text: `query Search($filter: ${space.type}Filter) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
 });
 
 /** The rows of one space that refer to a row. */
 export interface ChildList {
-  /** Of the list in its parent. */
+  /** The GraphQL field of the parent that lists the children. */
   readonly name: string;
-  /** Without the reference to the parent. */
+  /** The space of the children, without the field that refers to the parent. */
   readonly space: SpaceDescription;
+  /** The name of the field by which a child refers to the parent. */
   readonly reference: string;
 }
 
 export interface Children {
   readonly nodes: readonly Row[];
   readonly pageInfo: { readonly hasNextPage: boolean };
-  /** Missing if the cluster cannot count them. */
+  /** The number of all children in the list. Missing if the cluster cannot count them. */
   readonly totalCount?: number;
 }
 
@@ -36,28 +40,34 @@ export interface Family {
   readonly children?: Readonly<Record<string, Children | null>> | null;
 }
 
-const shownChildren = 10;
+const maxChildrenPerList = 10;
 
+/** Builds the query for a row and the first children in each list. `isCounted` also asks for the length of each list. */
 export function familyOperation(
   space: SpaceDescription,
   lists: readonly ChildList[],
   { isCounted }: { readonly isCounted: boolean },
 ): Operation<Family, { readonly id: string; readonly read: object }> {
-  const row = `${space.one}(id: $id, read: $read)`;
-  const children = lists.map(
-    (list) =>
-      `${list.name}(first: ${shownChildren}) { nodes { ${selectionOf(list.space)} } pageInfo { hasNextPage } ${isCounted ? 'totalCount' : ''} }`,
-  );
+  const totalCount = isCounted ? 'totalCount' : '';
+  const listSelections = lists.map((list) => {
+    const nodes = `nodes { ${buildRowSelection(list.space)} }`;
+    return `${list.name}(first: ${maxChildrenPerList}) { ${nodes} pageInfo { hasNextPage } ${totalCount} }`;
+  });
+
+  // The row is selected under two aliases, which keeps its own values apart from its lists.
+  const rowField = `${space.one}(id: $id, read: $read)`;
+  const row = `row: ${rowField} { ${buildRowSelection(space)} }`;
+  const children = lists.length === 0 ? '' : `children: ${rowField} { ${listSelections.join(' ')} }`;
+
   const name = `${space.type}Page`;
-  return {
-    name,
-    text: `query ${name}($id: ID!, $read: ReadOptions) { row: ${row} { ${selectionOf(space)} } ${lists.length === 0 ? '' : `children: ${row} { ${children.join(' ')} }`} }`,
-  };
+  return { name, text: `query ${name}($id: ID!, $read: ReadOptions) { ${row} ${children} }` };
 }
 
+/** A recorded change of a row. An added row has no `before`, and a removed row has no `after`. */
 export interface PastChange {
   readonly kind: 'ADDED' | 'UPDATED' | 'REMOVED';
   readonly at: string;
+  /** The user who made the change; null if unknown. */
   readonly subject: string | null;
   readonly operation: string | null;
   readonly transaction: string;
@@ -68,12 +78,19 @@ export interface PastChange {
 export interface History {
   readonly nodes: readonly PastChange[];
   readonly nextCursor: string | null;
+  /** The time since which changes are kept. */
   readonly reachesBackTo: string;
 }
 
-export const historyOperation = (
+/** Builds the query for one page of the recorded changes of a row. */
+export function historyOperation(
   space: SpaceDescription,
-): Operation<{ readonly page: History }, { readonly id: string; readonly after: string | null }> => ({
-  name: 'History',
-  text: `query History($id: ID, $after: String) { page: ${space.history}(id: $id, after: $after) { nodes { kind at subject operation transaction before { ${selectionOf(space)} } after { ${selectionOf(space)} } } nextCursor reachesBackTo } }`,
-});
+): Operation<{ readonly page: History }, { readonly id: string; readonly after: string | null }> {
+  const row = buildRowSelection(space);
+  const change = `kind at subject operation transaction before { ${row} } after { ${row} }`;
+  const page = `nodes { ${change} } nextCursor reachesBackTo`;
+  return {
+    name: 'History',
+    text: `query History($id: ID, $after: String) { page: ${space.history}(id: $id, after: $after) { ${page} } }`,
+  };
+}
