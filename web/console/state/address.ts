@@ -1,91 +1,101 @@
 /*
- * The fragment of the address is the only record of what the user has chosen:
- * `#space=employees&name-contains=Ada&order=SALARY&edit=7`. All functions are pure.
+ * An address is the navigation state of the console: the space (table), filter, order, page and open dialog that the user has chosen.
+ * It is stored only in the fragment of the URL: `#space=employees&name-contains=Ada&order=SALARY&edit=7`.
  */
 
-/** `department.title-eq=Sales`, with the value as it was typed. */
+/** One condition of the filter. In the URL it is `path-operator=text`, such as `department.title-eq=Sales`. */
 export interface Condition {
   readonly path: string;
   readonly operator: string;
+  /** The operand as the user typed it. */
   readonly text: string;
 }
 
-export const conditionKey = ({ path, operator }: Condition): string =>
+/** Returns the name of the URL parameter of a condition. */
+export const formatConditionKey = ({ path, operator }: Condition): string =>
   operator === '' ? path : `${path}-${operator}`;
 
-/** An empty text means that nothing is chosen. */
+/** All URL parameters other than conditions, with their default values. An empty string means that nothing is chosen. */
 const defaults = {
   /** `data`, `relations` or `cluster`. */
   view: 'data',
   space: '',
-  /** A consistency, unless `node` names the node to read from. */
+  /** The consistency of reads. Ignored if `node` names the node to read from. */
   read: 'LEADER',
   node: '',
-  /** The only row of the list. */
+  /** Restricts the list to the row with this id. */
   id: '',
   search: '',
   /** `any` if one of the conditions is enough. */
   match: 'all',
   order: 'ID',
   direction: 'ASC',
-  /** The second order: `NAME` or `NAME-DESC`. */
+  /** The secondary sort order, such as `NAME` or `NAME-DESC`. */
   thenBy: '',
   page: '1',
-  /** Rows on a page. */
+  /** The number of rows on a page. */
   size: '',
-  /** The names of the fields in the table, with commas. */
+  /** The names of the fields that the table shows, separated by commas. */
   columns: '',
-  /** What the rows are grouped by: `COUNTRY`, or `*` for the usual field. */
+  /** The key to group the rows by, such as `COUNTRY`. With `*`, the console chooses the key. */
   groups: '',
   /** What the bars of groups show, if not the count: `sum-TOTAL` or `average-TOTAL`. */
   measure: '',
-  /** `value` or `size`, if the groups are not in their usual order. */
+  /** Sorts the groups by `value` or by `size`. If empty, the order depends on the type of the key. */
   rank: '',
   /** The id of the row whose page is shown. */
   row: '',
-  /** Cursors. */
+  /** The cursor after which the page starts. */
   after: '',
+  /** The cursor before which the page ends. */
   before: '',
-  /** The id of the row in the open dialog; `edit=new` adds one. */
+  /** The id of the row in the edit dialog, or `new` to add a row. */
   edit: '',
+  /** The id of the row in the remove dialog. */
   remove: '',
 };
 
 export type Address = Readonly<typeof defaults> & { readonly filter: readonly Condition[] };
 
+/** The changes to an address that go to the first page. */
 export const firstPage = { page: '1', after: '', before: '' };
+/** The changes to an address that go to the first page, and lift the restriction to one row. */
 export const newList = { ...firstPage, id: '' };
+/** The changes to an address that show rows instead of groups. */
 export const ungrouped = { ...firstPage, groups: '', measure: '', rank: '' };
+/** The changes to an address that clear the search and the filter. */
 export const allRows = { ...newList, search: '', match: 'all', filter: [] };
 
-/** Every unknown key counts as a filter, so that none is dropped without a message. */
+/** Parses a fragment with its leading `#`. Every unknown parameter becomes a condition, so that a typo is reported, not ignored. */
 export function parseAddress(fragment: string): Address {
-  const entries = [...new URLSearchParams(fragment.slice(1))];
-  return {
-    ...defaults,
-    ...Object.fromEntries(entries.filter(([key, value]) => Object.hasOwn(defaults, key) && value !== '')),
-    filter: entries
-      .filter(([key]) => !Object.hasOwn(defaults, key))
-      .map(([key, text]) => {
-        const [path = '', ...rest] = key.split('-');
-        return { path, operator: rest.join('-'), text };
-      }),
-  };
+  const choices: Record<string, string> = {};
+  const filter: Condition[] = [];
+  for (const [key, value] of new URLSearchParams(fragment.slice(1))) {
+    if (!Object.hasOwn(defaults, key)) filter.push(parseCondition(key, value));
+    else if (value !== '') choices[key] = value;
+  }
+  return { ...defaults, ...choices, filter };
 }
 
+function parseCondition(key: string, text: string): Condition {
+  const [path = '', ...operatorParts] = key.split('-');
+  return { path, operator: operatorParts.join('-'), text };
+}
+
+/** Returns the fragment with its leading `#`. Parameters that have their default value are omitted. */
 export function formatAddress({ filter, ...choices }: Address): string {
-  const omitted = new Map(Object.entries(defaults));
-  const entries = [
-    ...Object.entries(choices).filter(([key, value]) => value !== omitted.get(key)),
-    ...filter.map((condition): [string, string] => [conditionKey(condition), condition.text]),
-  ];
-  return `#${new URLSearchParams(entries).toString()}`;
+  const defaultValues = new Map(Object.entries(defaults));
+  const changedChoices = Object.entries(choices).filter(([key, value]) => value !== defaultValues.get(key));
+
+  const parameters = new URLSearchParams(changedChoices);
+  for (const condition of filter) parameters.append(formatConditionKey(condition), condition.text);
+  return `#${parameters.toString()}`;
 }
 
-/** Changes while the user types. */
+/** Returns a string that changes whenever the user types in the search box or edits a condition. */
 export const typedIn = ({ search, filter }: Address): string => JSON.stringify([search, filter]);
 
-/** The first page of a space, read from the same source. */
+/** Returns the address of the first page of a space. Keeps only the source of reads and the page size. */
 export const inSpace = ({ read, node, size }: Address, space: string): Address => ({
   ...defaults,
   filter: [],
@@ -95,6 +105,11 @@ export const inSpace = ({ read, node, size }: Address, space: string): Address =
   space,
 });
 
-/** An id that would mean no row, or a new one, gets a `~` in front. */
-export const toAddress = (id: string): string => (/^(new$|~|$)/.test(id) ? `~${id}` : id);
+/** Escapes a row id with a leading `~` where needed: in an address, the empty string means no row, and `new` means a new row. */
+export function toAddress(id: string): string {
+  const needsEscape = id === '' || id === 'new' || id.startsWith('~');
+  return needsEscape ? `~${id}` : id;
+}
+
+/** Reverses `escapeRowId`. */
 export const fromAddress = (text: string): string => text.replace(/^~/, '');

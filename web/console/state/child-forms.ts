@@ -9,92 +9,122 @@ import {
   parseForm,
 } from './record-form.js';
 
-/* The form of a row together with the forms of its new children. One mutation saves all. All functions are pure. */
+/*
+ * A family form is the form of a parent row together with the forms of its new children, which are rows that refer to the parent: an
+ * order and its new lines, for example. One mutation saves the whole family.
+ */
 
 /** The edits of each new child, by the name of its list. */
 export type ChildEdits = Readonly<Record<string, readonly Edits[]>>;
 
-/** What one mutation takes in one list. */
+/** The largest number of children that one mutation can add to one list. */
 export const maxNewChildren = 100;
 
-/** The lists of children that the user may read; with `kind`, those to which such a mutation of the parent can add. */
-export const childListsOf = (
-  { referrers }: SpaceDescription,
-  spaces: readonly SpaceDescription[],
-  kind?: 'add' | 'update',
-): readonly ChildList[] =>
-  referrers.flatMap(({ name, many, field: reference, canAddIn }) => {
-    const space = spaces.find((each) => each.many === many);
-    if (space === undefined || (kind !== undefined && !canAddIn[kind])) return [];
-    return {
-      name,
-      reference,
-      space: { ...space, fields: space.fields.filter((each) => each.name !== reference) },
-    };
-  });
+/**
+ * Returns the lists of children that a row of `parentSpace` has in the spaces (tables) that the user may read. With `mutationKind`,
+ * returns only the lists to which that mutation of the parent can add children.
+ */
+export function childListsOf(
+  parentSpace: SpaceDescription,
+  readableSpaces: readonly SpaceDescription[],
+  mutationKind?: 'add' | 'update',
+): readonly ChildList[] {
+  const lists: ChildList[] = [];
+  for (const referrer of parentSpace.referrers) {
+    const childSpace = readableSpaces.find((space) => space.many === referrer.many);
+    if (childSpace === undefined) continue;
+    if (mutationKind !== undefined && !referrer.canAddIn[mutationKind]) continue;
+
+    // The reference to the parent is implied, so it needs neither a column nor an input.
+    const fields = childSpace.fields.filter((field) => field.name !== referrer.field);
+    lists.push({ name: referrer.name, reference: referrer.field, space: { ...childSpace, fields } });
+  }
+  return lists;
+}
 
 export interface FamilyForm {
+  /** The space of the parent. */
   readonly space: SpaceDescription;
+  /** The form of the parent. Its `row` is null if the parent is new. */
   readonly form: Form;
   readonly lists: readonly ChildList[];
   readonly children: ChildEdits;
 }
 
-/** The form of one row. The names of its inputs begin with `prefix`, as in the errors of the gateway: `lines[2].`. */
+/** The form of one row of a family. */
 export interface Part {
+  /** The path of the row in the mutation input, as errors of the gateway write it: `lines[2].`. Empty for the parent. */
   readonly prefix: string;
   readonly space: SpaceDescription;
   readonly form: Form;
 }
 
-export const partsOfList = ({ form, children }: FamilyForm, { name, space }: ChildList): readonly Part[] =>
-  (children[name] ?? []).map((edits, at) => ({
-    prefix: `${name}${form.row === null ? '' : '.add'}[${at}].`,
+/** Returns a form for each new child in one list. */
+export function partsOfList(family: FamilyForm, { name, space }: ChildList): readonly Part[] {
+  // A new parent takes its children as `lines: [...]`, an existing parent as `lines: { add: [...] }`.
+  const listPath = family.form.row === null ? name : `${name}.add`;
+  const newChildren = family.children[name] ?? [];
+  return newChildren.map((edits, index) => ({
+    prefix: `${listPath}[${index}].`,
     space,
     form: { row: null, edits },
   }));
-
-/** The places at which a problem is shown: each input, and then its child as a whole. */
-export function placesOf(family: FamilyForm): readonly { readonly name: string }[] {
-  const ofChildren = family.lists
-    .flatMap((list) => partsOfList(family, list))
-    .flatMap(({ prefix, space }) => [
-      ...inputsOf(space, null).map(({ name }) => prefix + name),
-      prefix.slice(0, -1),
-    ]);
-  return [...inputsOf(family.space, family.form.row), ...ofChildren.map((name) => ({ name }))];
 }
 
-/** A child in which nothing was typed is not meant to be saved. */
-export const withoutBlanks = (children: ChildEdits): ChildEdits =>
-  Object.fromEntries(
-    Object.entries(children).map(([name, all]) => [
-      name,
-      all.filter((edits) => Object.keys(edits).length > 0),
-    ]),
-  );
+/** Returns the paths at which the form can show a problem. A child as a whole comes after its inputs, which are more specific. */
+export function placesOf(family: FamilyForm): readonly { readonly name: string }[] {
+  const locations: { readonly name: string }[] = inputsOf(family.space, family.form.row);
+
+  const childForms = family.lists.flatMap((list) => partsOfList(family, list));
+  for (const { prefix, space, form } of childForms) {
+    for (const field of inputsOf(space, form.row)) locations.push({ name: prefix + field.name });
+
+    const prefixWithoutDot = prefix.slice(0, -1);
+    locations.push({ name: prefixWithoutDot });
+  }
+  return locations;
+}
+
+/** Returns the edits without the children in which the user has typed nothing. */
+export function withoutBlanks(children: ChildEdits): ChildEdits {
+  const editedChildren: Record<string, readonly Edits[]> = {};
+  for (const [listName, newChildren] of Object.entries(children)) {
+    editedChildren[listName] = newChildren.filter((edits) => Object.keys(edits).length > 0);
+  }
+  return editedChildren;
+}
 
 interface ParsedFamily {
   readonly input: object;
   readonly problems: FormProblems;
-  /** True if the gateway is certain to refuse the input, so that it can be sent for further problems: see `invalidInputOf`. */
+  /** True if the gateway is certain to refuse the input. It can then be sent safely, to learn the problems of the other fields. */
   readonly isRefused: boolean;
 }
 
+/** Converts the forms of a family to the input of one mutation, and collects their problems by path. */
 export function parseFamily(family: FamilyForm): ParsedFamily {
   const problems: Record<string, string> = {};
   let isRefused = false;
-  function parse({ prefix, space, form }: Part): object {
+
+  /** Returns the input for one row. If the row has problems, the input is made invalid on purpose where that is possible. */
+  function parseAndRecordProblems({ prefix, space, form }: Part): object {
     const parsed = parseForm(space, form);
     for (const [name, problem] of Object.entries(parsed.problems)) problems[prefix + name] = problem;
-    const invalid = invalidInputOf(space, parsed);
-    isRefused ||= invalid !== null;
-    return invalid ?? parsed.input;
+
+    const invalidInput = invalidInputOf(space, parsed);
+    if (invalidInput === null) return parsed.input;
+    isRefused = true;
+    return invalidInput;
   }
-  const lists = family.lists.flatMap((list) => {
-    const add = partsOfList(family, list).map(parse);
-    return add.length === 0 ? [] : [[list.name, family.form.row === null ? add : { add }] as const];
-  });
-  const input: object = { ...parse({ ...family, prefix: '' }), ...Object.fromEntries(lists) };
-  return { input, problems, isRefused };
+
+  const isParentNew = family.form.row === null;
+  const listInputs: Record<string, object> = {};
+  for (const list of family.lists) {
+    const childInputs = partsOfList(family, list).map(parseAndRecordProblems);
+    if (childInputs.length === 0) continue;
+    listInputs[list.name] = isParentNew ? childInputs : { add: childInputs };
+  }
+
+  const parentInput = parseAndRecordProblems({ prefix: '', space: family.space, form: family.form });
+  return { input: { ...parentInput, ...listInputs }, problems, isRefused };
 }

@@ -1,15 +1,18 @@
 import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { type Condition, conditionKey } from './address.js';
+import { type Condition, formatConditionKey } from './address.js';
 import { inputOf } from './inputs.js';
 import { fieldTitle, parseValue, problemOf } from './values.js';
 
-/* The conditions that a user can put on a list. All functions are pure. */
+/*
+ * Lists the fields and operators by which a user can filter the rows of a space (a table), and converts conditions to GraphQL filters.
+ * A condition is a field path, an operator and a typed text, as stored in the URL.
+ */
 
 interface Operator {
-  /** In the address. */
+  /** The name of the operator in the URL. */
   readonly name: string;
   readonly label: string;
-  /** The operand of `isNull`, for the operators that need no value. */
+  /** Set for the operators that need no typed value. They are sent as the API operator `isNull`, with this operand. */
   readonly isNull?: boolean;
 }
 
@@ -28,7 +31,7 @@ const operators: readonly Operator[] = [
 
 /** A field of the listed rows, or of a row that they refer to. */
 export interface FilterField {
-  /** The keys in the filter: `name`, `department.title`. */
+  /** The path of the field in the GraphQL filter, such as `name` or `department.title`. */
   readonly path: string;
   readonly title: string;
   readonly field: FieldDescription;
@@ -38,7 +41,7 @@ export interface FilterField {
 /** The operators of the API that are not offered by their own name: the form has no input for a list, and two entries for `isNull`. */
 const omittedOperators = ['in', 'isNull'];
 
-/** Returns the operators that the console offers for a field. An operator without a label above is called by the words of its name. */
+/** Returns the operators that the console offers for a field. An operator that is missing from `operators` gets a label made from its name. */
 function listOperators(field: FieldDescription): readonly Operator[] {
   const labeled = operators.filter(({ name, isNull }) =>
     field.operators.includes(isNull === undefined ? name : 'isNull'),
@@ -48,7 +51,8 @@ function listOperators(field: FieldDescription): readonly Operator[] {
   return [...labeled, ...otherNames.map((name) => ({ name, label: wordsOf(name) }))];
 }
 
-function ownFieldsOf({ fields }: SpaceDescription): readonly FilterField[] {
+/** Returns the filterable fields of the space itself, without those of related rows. */
+function listDirectFields({ fields }: SpaceDescription): readonly FilterField[] {
   return fields
     .filter((field) => field.operators.length > 0)
     .map((field) => ({
@@ -59,72 +63,92 @@ function ownFieldsOf({ fields }: SpaceDescription): readonly FilterField[] {
     }));
 }
 
-/** `spaces` are all that the user may read. */
+/** Returns the filterable fields of the row that `reference` refers to, except its id. Empty if the field is no filterable reference. */
+function listRelatedFields(
+  reference: FieldDescription,
+  readableSpaces: readonly SpaceDescription[],
+): readonly FilterField[] {
+  const { relation } = reference;
+  const relatedSpace = readableSpaces.find(({ many }) => many === relation?.many);
+  if (relation?.canFilter !== true || relatedSpace === undefined) return [];
+
+  return listDirectFields(relatedSpace)
+    .filter(({ path }) => path !== 'id')
+    .map((relatedField) => ({
+      ...relatedField,
+      path: `${relation.name}.${relatedField.path}`,
+      title: `${titleOf(relation.name)} › ${relatedField.title}`,
+    }));
+}
+
+/** Returns all fields by which the user can filter a space: first its own fields, then the fields of related rows. */
 export function filterFieldsOf(
   space: SpaceDescription,
-  spaces: readonly SpaceDescription[],
+  readableSpaces: readonly SpaceDescription[],
 ): readonly FilterField[] {
-  const related = space.fields.flatMap(({ relation }) => {
-    const target = spaces.find(({ many }) => many === relation?.many);
-    if (relation?.canFilter !== true || target === undefined) return [];
-    return ownFieldsOf(target)
-      .filter(({ path }) => path !== 'id')
-      .map((each) => ({
-        ...each,
-        path: `${relation.name}.${each.path}`,
-        title: `${titleOf(relation.name)} › ${each.title}`,
-      }));
-  });
-  return [...ownFieldsOf(space), ...related];
+  const relatedFields = space.fields.flatMap((field) => listRelatedFields(field, readableSpaces));
+  return [...listDirectFields(space), ...relatedFields];
 }
 
-/** The texts of related rows that the table shows for its references. */
+/** Returns the searchable text fields of related rows that the table shows in place of ids, such as `department.title`. */
 export function relatedLabelsOf(
   space: SpaceDescription,
-  spaces: readonly SpaceDescription[],
+  readableSpaces: readonly SpaceDescription[],
 ): readonly FilterField[] {
-  const shown = space.fields.flatMap(
-    ({ relation }) => relation?.labelFields.map((name) => `${relation.name}.${name}`) ?? [],
-  );
-  return filterFieldsOf(space, spaces).filter(
-    ({ path, field }) => shown.includes(path) && field.operators.includes('contains'),
+  const labelPaths = space.fields.flatMap(({ relation }) => {
+    if (relation === null) return [];
+    return relation.labelFields.map((name) => `${relation.name}.${name}`);
+  });
+  return filterFieldsOf(space, readableSpaces).filter(
+    ({ path, field }) => labelPaths.includes(path) && field.operators.includes('contains'),
   );
 }
 
-/** With the usual operator of the field, and no value yet. */
+/** Creates a condition with the default operator for the type of the field, and no value yet. */
 export function newCondition({ path, field }: FilterField): Condition {
   const { operator } = inputOf(field);
   return { path, operator: field.operators.includes(operator) ? operator : 'eq', text: '' };
 }
 
-/** Null if the address names a field or an operator that the user does not have. */
+/** Looks up the field and the operator that a condition names. Null if either is not available to the user. */
 export function resolveCondition(fields: readonly FilterField[], condition: Condition) {
-  const found = fields.find(({ path }) => path === condition.path);
-  const operator = found?.operators.find(({ name }) => name === condition.operator);
-  return found === undefined || operator === undefined ? null : { ...found, operator };
+  const filterField = fields.find(({ path }) => path === condition.path);
+  if (filterField === undefined) return null;
+
+  const operator = filterField.operators.find(({ name }) => name === condition.operator);
+  return operator === undefined ? null : { ...filterField, operator };
 }
 
-/** Why a condition cannot be sent; null if it can. */
+/** Returns the message that says what is wrong with a condition. Null if the condition is valid, or has no value yet. */
 export function problemOfCondition(fields: readonly FilterField[], condition: Condition): string | null {
-  const { text } = condition;
   const resolved = resolveCondition(fields, condition);
   if (resolved === null)
-    return `The filter ${conditionKey(condition)} does not exist, or needs a permission.`;
-  return text === '' || filterOfCondition(fields, condition) !== null
-    ? null
-    : problemOf(resolved.field, text);
+    return `The filter ${formatConditionKey(condition)} does not exist, or needs a permission.`;
+  if (condition.text === '') return null;
+
+  const isValid = buildConditionFilter(fields, condition) !== null;
+  return isValid ? null : problemOf(resolved.field, condition.text);
 }
 
+/** The `filter` argument of a list, such as `{ department: { title: { eq: 'Sales' } } }`. */
 export type Filter = Readonly<Record<string, object | string>>;
 
-/** Null while the condition has no valid value. */
-export function filterOfCondition(fields: readonly FilterField[], condition: Condition): Filter | null {
+/** Converts a condition to a GraphQL filter. Null if its field or operator is unknown, or it has no valid value. */
+export function buildConditionFilter(fields: readonly FilterField[], condition: Condition): Filter | null {
   const resolved = resolveCondition(fields, condition);
   if (resolved === null) return null;
+
   const { name, isNull } = resolved.operator;
-  const operand = isNull ?? (condition.text === '' ? null : parseValue(condition.text, resolved.field));
-  if (operand === null) return null;
-  const test = { [isNull === undefined ? name : 'isNull']: operand };
-  const [key = '', relatedKey] = condition.path.split('.');
-  return { [key]: relatedKey === undefined ? test : { [relatedKey]: test } };
+  if (isNull !== undefined) return nestUnderPath(condition.path, { isNull });
+  if (condition.text === '') return null;
+
+  const operand = parseValue(condition.text, resolved.field);
+  return operand === null ? null : nestUnderPath(condition.path, { [name]: operand });
+}
+
+/** Returns `{ a: comparison }` for the path `a`, and `{ a: { b: comparison } }` for the path `a.b`. */
+function nestUnderPath(path: string, comparison: object): Filter {
+  const [key = '', relatedKey] = path.split('.');
+  if (relatedKey === undefined) return { [key]: comparison };
+  return { [key]: { [relatedKey]: comparison } };
 }

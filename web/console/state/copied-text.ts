@@ -1,45 +1,60 @@
 import type { FieldDescription } from '../../spaces.js';
-import { fieldValueOf, isInvalid, type Row } from '../graphql/records.js';
+import { fieldValueOf, hasInvalidStoredValue, type Row } from '../graphql/records.js';
 import { declaredText, formatValue, inputText, isNumber, relatedLabel } from './values.js';
 
-/* Cells as a spreadsheet takes them from the clipboard. All functions are pure. */
+/* Formats table cells for the clipboard, as tab-separated text that spreadsheets and the import of the gateway can read. */
 
-/** What a cell shows, but not cut; empty without a value. */
+/** Returns the text that a cell displays, without truncation. Empty if the cell has no value. */
 export function wholeText(row: Row, field: FieldDescription): string {
   const value = fieldValueOf(row, field);
   if (value === null) return '';
-  const shown = formatValue(row, field);
-  return shown.endsWith('…') ? (relatedLabel(row, field) ?? String(value)) : shown;
+
+  const displayedText = formatValue(row, field);
+  const isTruncated = displayedText.endsWith('…');
+  if (!isTruncated) return displayedText;
+  return relatedLabel(row, field) ?? String(value);
 }
 
-/** What a spreadsheet would run, or an import would take for a marker: as in src/import-export/markers.ts. */
-const special = /^'*(?:[\t\r\n]|\s*[-=+@－＝＋＠]|#HIDDEN$|#INCOMPLETE)/;
+/**
+ * Matches a text that a spreadsheet could run as a formula (it starts with a tab, a line break, or `-`, `=`, `+`, `@` in normal or full
+ * width), or that an import would take for the marker `#HIDDEN` or `#INCOMPLETE`. Leading apostrophes are skipped, so that a text that
+ * already looks escaped is escaped again. Must agree with src/import-export/markers.ts.
+ */
+const formulaOrMarkerPattern = /^'*(?:[\t\r\n]|\s*[-=+@－＝＋＠]|#HIDDEN$|#INCOMPLETE)/;
 
-/** The cell that an import reads as this text. The quotes tell the empty text from null. */
-export function cellOfText(whole: string): string {
-  const text = special.test(whole) ? `'${whole}` : whole;
-  return /^$|^"|[\t\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+/** Escapes and quotes a text so that an import reads it back unchanged. An empty text is quoted, because an empty cell means null. */
+export function cellOfText(text: string): string {
+  const escaped = formulaOrMarkerPattern.test(text) ? `'${text}` : text;
+  const hasSeparator = /[\t\n\r]/.test(escaped);
+  const needsQuotes = escaped === '' || escaped.startsWith('"') || hasSeparator;
+  return needsQuotes ? `"${escaped.replaceAll('"', '""')}"` : escaped;
 }
 
-/** As in an export, so that it pastes back equal: a reference is its id, and an unknown value is left alone. */
+/** Formats a cell as an export does, so that pasting it back changes nothing. A reference is written as its id. */
 export function copiedCell(row: Row, field: FieldDescription): string {
   const value = fieldValueOf(row, field);
-  if (value === null) return !field.isReadable || field.hasReadRule || isInvalid(row, field) ? '#HIDDEN' : '';
-  return isNumber(field) ? String(value) : cellOfText(declaredText(String(value), field));
+  if (value === null) {
+    // The marker tells an import to keep the stored value.
+    const mayHideStoredValue = !field.isReadable || field.hasReadRule || hasInvalidStoredValue(row, field);
+    return mayHideStoredValue ? '#HIDDEN' : '';
+  }
+
+  if (isNumber(field)) return String(value);
+  return cellOfText(declaredText(String(value), field));
 }
 
-/** The clipboard has the copied text in this type too. A paste then knows that `1.250` has a decimal point. */
+/** The MIME type of a second copy of the text, which marks it as copied from the console. A paste then knows that `1.250` has a decimal point. */
 export const ownCopyType = 'text/x-employee-gateway';
 
-/** The clipboard has the values for the inputs of a console in this type. */
+/** The MIME type under which the clipboard holds the unescaped values, for pasting into inputs of the console. */
 export const copiedValuesType = 'text/x-employee-gateway-values';
 
-/** The text that gives an input the value of this cell; empty if the value is null or hidden. */
+/** Returns the value of a cell as it would be typed into an input. Empty if the value is null or hidden. */
 export function copiedValue(row: Row, field: FieldDescription): string {
   const value = fieldValueOf(row, field);
   if (value === null) return '';
   return field.input === 'time' ? inputText(row, field) : declaredText(String(value), field);
 }
 
-export const copiedText = (cells: readonly (readonly string[])[]): string =>
-  cells.map((line) => line.join('\t')).join('\n');
+export const copiedText = (rows: readonly (readonly string[])[]): string =>
+  rows.map((cells) => cells.join('\t')).join('\n');

@@ -1,35 +1,39 @@
-/** `14 ms`, `1.9 s`, `4 min 10 s`, `2 h 5 min`, `3 d 4 h`: at most two units. All functions here are pure. */
+/** Formats a duration with at most two units: `14 ms`, `1.9 s`, `4 min 10 s`, `2 h 5 min`, `3 d 4 h`. */
 export function formatDuration(ms: number): string {
   if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ms`;
+  // Longer durations would be rounded to `10.0 s`.
   if (ms < 9_950) return `${(ms / 1_000).toFixed(1)} s`;
+
   const seconds = Math.round(ms / 1_000);
   if (seconds < 60) return `${seconds} s`;
+
   const minutes = Math.floor(seconds / 60);
-  if (minutes < 60) return withRest(minutes, 'min', seconds % 60, 's');
+  if (minutes < 60) return `${minutes} min${formatRemainder(seconds % 60, 's')}`;
+
   const hours = Math.floor(minutes / 60);
-  return hours < 24
-    ? withRest(hours, 'h', minutes % 60, 'min')
-    : withRest(Math.floor(hours / 24), 'd', hours % 24, 'h');
+  if (hours < 24) return `${hours} h${formatRemainder(minutes % 60, 'min')}`;
+
+  const days = Math.floor(hours / 24);
+  return `${days} d${formatRemainder(hours % 24, 'h')}`;
 }
 
-/** The largest unit only: `2 h`. */
-export const formatUptime = (seconds: number): string =>
-  formatDuration(Math.max(1, Math.round(seconds)) * 1_000)
-    .replace('.0', '')
-    .split(' ')
-    .slice(0, 2)
-    .join(' ');
+const formatRemainder = (value: number, unit: string): string => (value === 0 ? '' : ` ${value} ${unit}`);
 
-function withRest(value: number, unit: string, rest: number, restUnit: string): string {
-  return rest === 0 ? `${value} ${unit}` : `${value} ${unit} ${rest} ${restUnit}`;
+/** Formats a duration as a whole number of its largest unit, such as `2 h`. The minimum is `1 s`. */
+export function formatUptime(seconds: number): string {
+  const wholeSeconds = Math.max(1, Math.round(seconds));
+  const duration = formatDuration(wholeSeconds * 1_000).replace('.0', '');
+  const [value, largestUnit] = duration.split(' ');
+  return `${value} ${largestUnit}`;
 }
 
-/** Separates the number from its unit, for large type. */
+/** Splits a formatted duration after its first number, which the page shows in a larger font: `4` and `min 10 s`. */
 export function splitDuration(ms: number): { readonly value: string; readonly unit: string } {
-  const [value = '', unit = '', ...rest] = formatDuration(ms).split(' ');
-  return { value, unit: [unit, ...rest].join(' ') };
+  const [value = '', ...rest] = formatDuration(ms).split(' ');
+  return { value, unit: rest.join(' ') };
 }
 
+/** Formats a replication lag, ignoring its sign. Lags below 10 ms get one decimal place. */
 export function formatLag(seconds: number): string {
   const ms = Math.abs(seconds) * 1_000;
   if (ms < 0.1) return '0 ms';
@@ -37,18 +41,26 @@ export function formatLag(seconds: number): string {
   return formatDuration(ms);
 }
 
-const clock = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
-const day = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' });
+const timeFormat = new Intl.DateTimeFormat('en-GB', {
+  hour: '2-digit',
+  minute: '2-digit',
+  second: '2-digit',
+});
+const dateFormat = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' });
 
-/** The local time of day, with the date unless it is that of `now`. Both are ISO times of one clock. */
+/** Formats `at` as a local time, with its date unless that is today. `at` and `now` are ISO timestamps from the same clock. */
 export function formatTime(at: string, now: string): string {
-  const [date, time] = [day.format(new Date(at)), clock.format(new Date(at))];
-  return date === day.format(new Date(now)) ? time : `${date}, ${time}`;
+  const date = dateFormat.format(new Date(at));
+  const time = timeFormat.format(new Date(at));
+  const today = dateFormat.format(new Date(now));
+  return date === today ? time : `${date}, ${time}`;
 }
 
-const number = new Intl.NumberFormat('en-GB');
-/** For counts: `23,000`. Values of rows have no separators, so that they can be typed as they are displayed. */
-export const formatCount = (value: number): string => number.format(value);
+const countFormat = new Intl.NumberFormat('en-GB');
 
+/** Formats a count with separators: `23,000`. Not meant for the values of rows, which are displayed as they must be typed. */
+export const formatCount = (value: number): string => countFormat.format(value);
+
+/** Returns `1 row` or `2,000 rows`. */
 export const counted = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;

@@ -1,27 +1,36 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { Operation } from '../graphql/operations.js';
-import { isInvalid, type Row, type Value, valueOf } from '../graphql/records.js';
+import { hasInvalidStoredValue, type Row, type Value, getScalarValue } from '../graphql/records.js';
 import { type Address, type Condition, ungrouped } from './address.js';
-import { filterFieldsOf, filterOfCondition } from './conditions.js';
+import { filterFieldsOf, buildConditionFilter } from './conditions.js';
 import { fieldTitle, formatValue, inputText, isNumber } from './values.js';
 
-/* The groups of a list. All functions are pure. */
+/*
+ * The logic of the Groups view, which aggregates the rows of a space (a table) like GROUP BY, and draws a bar for each group.
+ * An address is the navigation state in the URL, which includes the filter and the choices of this view.
+ */
 
 export const groupsPerPage = 100;
 
-type Described<Item> = Omit<Item, 'field'> & { readonly field: FieldDescription; readonly title: string };
-export type GroupKey = Described<SpaceDescription['groups']['keys'][number]>;
-export type NumberField = Described<SpaceDescription['groups']['numbers'][number]>;
+/** An item whose field name is replaced by the description of the field, and that has a title to display. */
+type WithField<Item> = Omit<Item, 'field'> & { readonly field: FieldDescription; readonly title: string };
+/** A field to group by. If `period` is not null, dates are grouped by their year, month or day. */
+export type GroupKey = WithField<SpaceDescription['groups']['keys'][number]>;
+/** A field that has a sum and an average. */
+export type NumberField = WithField<SpaceDescription['groups']['numbers'][number]>;
+/** The aggregate that the bars show. */
 export type Measure = 'count' | 'sum' | 'average';
 
-/** What the address has chosen, among what the space offers. */
+/** The keys and number fields that a space offers, and the current choice among them. */
 export interface Grouping {
   readonly keys: readonly GroupKey[];
   readonly numbers: readonly NumberField[];
-  /** Undefined if the space has none. */
+  /** The chosen key; undefined if the space offers no key. */
   readonly key: GroupKey | undefined;
+  /** The field whose sum and average are shown; undefined if no field is suitable. */
   readonly number: NumberField | undefined;
   readonly measure: Measure;
+  /** The order of the groups: by the value of the key, or by the size of the measure. */
   readonly rank: 'value' | 'size';
 }
 
@@ -32,104 +41,175 @@ export interface Totals {
 }
 
 export interface Group extends Totals {
+  /** The value of the key that the rows of the group share, under the `graphqlName` of the key. */
   readonly by: Row;
 }
 
 export interface Groups {
+  /** The totals over all rows, as a single group. */
   readonly all: readonly Totals[];
+  /** Missing if there is no key to group by. */
   readonly groups?: readonly Group[];
 }
 
-export function groupingOf({ groups, fields, upsertKeys }: SpaceDescription, address: Address): Grouping {
-  const withField = <Item extends { readonly field: string }>(item: Item) =>
-    fields
-      .filter(({ name }) => name === item.field)
-      .map((field) => ({ ...item, field, title: fieldTitle(field) }));
-  const keys = groups.keys
-    .flatMap(withField)
-    .map((key) => (key.period === null ? key : { ...key, title: `${key.title}: ${key.period}` }));
-  const numbers = groups.numbers.flatMap(withField).filter(({ field }) => !field.isKey);
-  const key = keys.find(({ name }) => name === address.groups) ?? keys.find(hasFewValues) ?? keys[0];
-  const [kind, numberName] = address.measure.split('-');
-  const measured = numbers.find(({ name }) => name === numberName);
-  const measure = measured !== undefined && (kind === 'sum' || kind === 'average') ? kind : 'count';
-  const isOrdinal = key !== undefined && (['day', 'time'].includes(key.field.input) || isNumber(key.field));
-  const rank = address.rank === 'value' || (address.rank === '' && isOrdinal) ? 'value' : 'size';
-  // A unique number names its row: its sum means nothing.
-  const amount = numbers.find(({ field }) => !upsertKeys.some((names) => names.includes(field.name)));
-  return { keys, numbers, key, number: measured ?? amount, measure, rank };
+/** Resolves the choices of an address against a space. Missing and unknown choices get defaults. */
+export function groupingOf(space: SpaceDescription, address: Address): Grouping {
+  const keys = attachFields(space.groups.keys, space).map(withPeriodInTitle);
+  const requestedKey = keys.find(({ name }) => name === address.groups);
+  const key = requestedKey ?? keys.find(hasFewValues) ?? keys[0];
+
+  // `address.measure` is empty, or has the form `sum-TOTAL`.
+  const [aggregate, numberName] = address.measure.split('-');
+  const numbers = attachFields(space.groups.numbers, space).filter(({ field }) => !field.isKey);
+  const requestedNumber = numbers.find(({ name }) => name === numberName);
+  const isSumOrAverage = aggregate === 'sum' || aggregate === 'average';
+  const measure = requestedNumber !== undefined && isSumOrAverage ? aggregate : 'count';
+
+  // A number in a unique key identifies its row, so its sum would be a meaningless default.
+  const uniqueKeyFields = space.upsertKeys.flat();
+  const number = requestedNumber ?? numbers.find(({ field }) => !uniqueKeyFields.includes(field.name));
+
+  return { keys, numbers, key, number, measure, rank: chooseRank(address.rank, key) };
 }
 
-const hasFewValues = ({ field: { values, relation, input }, period }: GroupKey): boolean =>
-  values !== null || relation !== null || input === 'boolean' || period === 'month';
+/** Looks up the field that each item names. Items with an unknown field are dropped. */
+function attachFields<Item extends { readonly field: string }>(
+  items: readonly Item[],
+  space: SpaceDescription,
+): WithField<Item>[] {
+  return items.flatMap((item) => {
+    const field = space.fields.find(({ name }) => name === item.field);
+    return field === undefined ? [] : [{ ...item, field, title: fieldTitle(field) }];
+  });
+}
 
-/** Reads the totals of all rows, and one group more than the page has. */
+const withPeriodInTitle = (key: GroupKey): GroupKey =>
+  key.period === null ? key : { ...key, title: `${key.title}: ${key.period}` };
+
+/** True if the key probably yields few groups, which makes it a good default. */
+function hasFewValues({ field, period }: GroupKey): boolean {
+  const isEnumOrReference = field.values !== null || field.relation !== null;
+  return isEnumOrReference || field.input === 'boolean' || period === 'month';
+}
+
+/** Returns the requested order of the groups. By default, dates and numbers are ordered by value, and other keys by size. */
+function chooseRank(requestedRank: string, key: GroupKey | undefined): Grouping['rank'] {
+  if (requestedRank === 'value') return 'value';
+  if (requestedRank !== '' || key === undefined) return 'size';
+
+  const hasNaturalOrder = ['day', 'time'].includes(key.field.input) || isNumber(key.field);
+  return hasNaturalOrder ? 'value' : 'size';
+}
+
+/** Builds the query for the totals of all rows, and for one page of groups. */
 export function groupsOperation(
   { type, many }: SpaceDescription,
-  { key, number, measure, rank }: Grouping,
+  grouping: Grouping,
 ): Operation<{ readonly list: Groups }, object> {
-  const value = `{ value: ${number?.field.name} }`;
-  const totals = number === undefined ? 'count' : `count sum ${value} average ${value}`;
-  const relation = key?.field.relation ?? null;
-  const related = relation === null ? '' : `${relation.name} { id ${relation.labelFields.join(' ')} }`;
-  const order =
-    rank === 'value'
-      ? ''
-      : `orderBy: { ${measure}: ${measure === 'count' ? 'true' : number?.name}, direction: DESC }`;
-  const groups = `groups(by: [${key?.name}], first: ${groupsPerPage + 1}, offset: $offset, ${order}) { by { ${key?.graphqlName} ${related} } ${totals} }`;
+  const { key, number } = grouping;
+  const offsetVariable = key === undefined ? '' : '$offset: Int';
+  const variables = `$filter: ${type}Filter, $read: ReadOptions, ${offsetVariable}`;
+
+  const groups = key === undefined ? '' : buildGroupsSelection(key, grouping);
+  const selection = `all: groups { ${buildTotalsSelection(number)} } ${groups}`;
+
   const name = `${type}Groups`;
   return {
     name,
-    text: `query ${name}($filter: ${type}Filter, $read: ReadOptions, ${key === undefined ? '' : '$offset: Int'}) { list: ${many}(first: 1, filter: $filter, read: $read) { all: groups { ${totals} } ${key === undefined ? '' : groups} } }`,
+    text: `query ${name}(${variables}) { list: ${many}(first: 1, filter: $filter, read: $read) { ${selection} } }`,
   };
 }
 
-export function labelOfGroup({ by }: Group, { field, period, graphqlName }: GroupKey): string {
-  const value = valueOf(by, graphqlName);
-  if (value === null) return isInvalid(by, { ...field, name: graphqlName }) ? 'invalid value' : 'No value';
-  if (value === '') return 'Empty text';
-  return period === null ? formatValue(by, field) : String(value);
+function buildTotalsSelection(number: NumberField | undefined): string {
+  if (number === undefined) return 'count';
+  const value = `{ value: ${number.field.name} }`;
+  return `count sum ${value} average ${value}`;
 }
 
-/** True if the address cannot have one more condition that all rows must match. */
+/** Selects one group more than a page shows, to learn whether there is a next page. */
+function buildGroupsSelection(key: GroupKey, { number, measure, rank }: Grouping): string {
+  const orderOperand = measure === 'count' ? 'true' : number?.name;
+  const orderBy = rank === 'value' ? '' : `orderBy: { ${measure}: ${orderOperand}, direction: DESC }`;
+  const groupArguments = `by: [${key.name}], first: ${groupsPerPage + 1}, offset: $offset, ${orderBy}`;
+
+  const { relation } = key.field;
+  const relatedRow = relation === null ? '' : `${relation.name} { id ${relation.labelFields.join(' ')} }`;
+  return `groups(${groupArguments}) { by { ${key.graphqlName} ${relatedRow} } ${buildTotalsSelection(number)} }`;
+}
+
+/** True if the stored value that the rows of the group share does not fit the type of the field. */
+const hasInvalidKey = (group: Group, key: GroupKey): boolean =>
+  hasInvalidStoredValue(group.by, { ...key.field, name: key.graphqlName });
+
+export function labelOfGroup(group: Group, key: GroupKey): string {
+  const value = getScalarValue(group.by, key.graphqlName);
+  if (value === null) return hasInvalidKey(group, key) ? 'invalid value' : 'No value';
+  if (value === '') return 'Empty text';
+  return key.period === null ? formatValue(group.by, key.field) : String(value);
+}
+
+/** True if the address joins several conditions with OR. A further condition then cannot narrow the list. */
 export const matchesAny = ({ match, filter }: Address): boolean => match === 'any' && filter.length > 1;
 
-/** The list with only the rows of a group. Null if no filter of the console can select them. */
+/** Returns the address that lists only the rows of a group. Null if no filter of the console can select these rows. */
 export function rowsOfGroup(
   group: Group,
   { key, space, address }: { key: GroupKey; space: SpaceDescription; address: Address },
 ): Address | null {
-  const added = conditionsOf(group, key);
+  const conditions = buildGroupConditions(group, key);
+  if (matchesAny(address) || hasInvalidKey(group, key)) return null;
+
   const fields = filterFieldsOf(space, []);
-  if (matchesAny(address) || isInvalid(group.by, { ...key.field, name: key.graphqlName })) return null;
-  if (added.some((condition) => filterOfCondition(fields, condition) === null)) return null;
-  return { ...address, ...ungrouped, match: 'all', filter: [...address.filter, ...added] };
+  const canFilter = conditions.every((condition) => buildConditionFilter(fields, condition) !== null);
+  if (!canFilter) return null;
+
+  return { ...address, ...ungrouped, match: 'all', filter: [...address.filter, ...conditions] };
 }
 
-function conditionsOf({ by }: Group, { field, period, graphqlName }: GroupKey): readonly Condition[] {
-  const condition = (operator: string, text: string) => ({ path: field.name, operator, text });
-  const value = valueOf(by, graphqlName);
-  if (value === null) return [condition('empty', '')];
-  if (period === null) return [condition('eq', inputText(by, field))];
+/** Returns the conditions that select the rows of a group. A period becomes a range of dates. */
+function buildGroupConditions({ by }: Group, { field, period, graphqlName }: GroupKey): readonly Condition[] {
+  const path = field.name;
+  const value = getScalarValue(by, graphqlName);
+  if (value === null) return [{ path, operator: 'empty', text: '' }];
+  if (period === null) return [{ path, operator: 'eq', text: inputText(by, field) }];
+
+  // The value of a period is `2026`, `2026-01` or `2026-01-31`.
   const [year = 0, month = 1, day = 1] = String(value).split('-').map(Number);
-  const startOf = (later: number) => {
-    const after = (unit: typeof period) => (unit === period ? later : 0);
-    const date = new Date(0);
-    date.setUTCFullYear(year + after('year'), month - 1 + after('month'), day + after('day'));
-    return date.toISOString().slice(0, field.input === 'day' ? 10 : 16);
-  };
-  return [condition('gte', startOf(0)), condition('lt', startOf(1))];
+  const start = { year, month, day };
+  const nextStart = { ...start, [period]: start[period] + 1 };
+  return [
+    { path, operator: 'gte', text: formatStartOfDay(start, field) },
+    { path, operator: 'lt', text: formatStartOfDay(nextStart, field) },
+  ];
 }
 
-export const measureOf = (totals: Totals, measure: Measure): number =>
-  Number(measure === 'count' ? totals.count : (totals[measure]?.value ?? 0));
+/** Formats midnight UTC for the input of a field. Months count from 1. A month or day beyond its range carries over. */
+function formatStartOfDay(
+  { year, month, day }: { year: number; month: number; day: number },
+  field: FieldDescription,
+): string {
+  // `Date.UTC` would add 1900 to the years below 100.
+  const date = new Date(0);
+  date.setUTCFullYear(year, month - 1, day);
 
-/** Where each bar begins, and its length, in percent. Bars begin at zero: negative ones go to the left. */
+  const format = field.input === 'day' ? 'YYYY-MM-DD' : 'YYYY-MM-DDThh:mm';
+  return date.toISOString().slice(0, format.length);
+}
+
+/** Returns the number that the bar of a group shows. A missing sum or average counts as 0. */
+export function measureOf(totals: Totals, measure: Measure): number {
+  const value = measure === 'count' ? totals.count : totals[measure]?.value;
+  return Number(value ?? 0);
+}
+
+/** Returns the left edge and the width of each bar, in percent of the chart. Bars start at zero, and negative bars extend to the left. */
 export function barsOf(values: readonly number[]): readonly { x: number; width: number }[] {
-  const finite = values.map((value) => (Number.isFinite(value) ? value : 0));
-  const lowest = Math.min(0, ...finite);
-  const range = Math.max(0, ...finite) - lowest || 1;
-  return finite.map((value) => ({
+  const finiteValues = values.map((value) => (Number.isFinite(value) ? value : 0));
+  const lowest = Math.min(0, ...finiteValues);
+  const highest = Math.max(0, ...finiteValues);
+  const range = highest === lowest ? 1 : highest - lowest;
+
+  return finiteValues.map((value) => ({
     x: ((Math.min(value, 0) - lowest) / range) * 100,
     width: (Math.abs(value) / range) * 100,
   }));

@@ -2,32 +2,39 @@ import type { FieldDescription } from '../../spaces.js';
 import type { Value } from '../graphql/records.js';
 import { readNumber } from './number-text.js';
 
-/* The kinds of inputs. Each field type names one of them (src/records/values/field-types.ts). */
+/*
+ * The kinds of form inputs: which control each kind uses, and how it parses the typed text. Each field type of the gateway names one
+ * kind (src/records/values/field-types.ts).
+ */
 
 interface InputKind {
   readonly control: 'choice' | 'day' | 'lines' | 'number' | 'text' | 'time';
-  /** That of a new condition. */
+  /** The default operator of a new filter condition. */
   readonly operator: 'contains' | 'eq' | 'gte';
-  /** Returns null if the text is no such value. The gateway checks the limits. */
+  /** Returns null if the text is not a value of this kind. Limits, such as a maximum, are checked by the gateway. */
   readonly parse: (text: string) => Value;
-  /** Says why `parse` returned null. */
+  /** Returns the message for a text that `parse` has rejected. */
   readonly problem?: (text: string) => string;
 }
 
-/** `convert` gets a number without separators; `explain` the meanings of an ambiguous one. */
-const numberInput = (
+/**
+ * Creates an input kind that accepts numbers in local formats, such as `1.234,5`.
+ * @param convert gets the number in normal form, such as `1234.5`, and returns null to reject it
+ * @param explain returns the error message. It gets both meanings of an ambiguous text such as `5.000`, or else an empty list.
+ */
+const createNumberInput = (
   convert: (text: string) => Value,
   explain: (meanings: readonly string[]) => string,
 ): InputKind => ({
   control: 'number',
   operator: 'gte',
   parse: (text) => {
-    const read = readNumber(text);
-    return read.kind === 'number' ? convert(read.text) : null;
+    const result = readNumber(text);
+    return result.kind === 'number' ? convert(result.text) : null;
   },
   problem: (text) => {
-    const read = readNumber(text);
-    return explain(read.kind === 'ambiguous' ? read.meanings : []);
+    const result = readNumber(text);
+    return explain(result.kind === 'ambiguous' ? result.meanings : []);
   },
 });
 
@@ -35,25 +42,52 @@ const explainFraction = (meanings: readonly string[]): string =>
   meanings.length === 0 ? 'Must be a number.' : `Can have two meanings: enter ${meanings.join(' or ')}.`;
 
 function explainInteger(meanings: readonly string[]): string {
-  const integers = meanings.flatMap((meaning) => inputs.integer.parse(meaning) ?? []);
-  return integers.length === 0
-    ? 'Must be an integer.'
-    : `Enter it without a separator: ${integers.join(' or ')}.`;
+  const integers = meanings.map(inputKinds.integer.parse).filter((value) => value !== null);
+  if (integers.length === 0) return 'Must be an integer.';
+  return `Enter it without a separator: ${integers.join(' or ')}.`;
 }
 
+const toSafeInteger = (text: string): Value => (Number.isSafeInteger(Number(text)) ? Number(text) : null);
+
+const toFiniteNumber = (text: string): Value => (Number.isFinite(Number(text)) ? Number(text) : null);
+
+/** Returns an integer of any size as a string. Accepts a fraction of zeros, as in `12.00`. */
 function toBigInteger(text: string): Value {
-  const [, whole = null] = /^(-?\d+)(?:\.0+)?$/.exec(text) ?? [];
-  return whole === null ? null : String(BigInt(whole));
+  const integerPart = /^(-?\d+)(?:\.0+)?$/.exec(text)?.[1];
+  return integerPart === undefined ? null : String(BigInt(integerPart));
 }
 
-/** As `datetime-local` has it, or typed in a browser without that input. */
-function parseTime(typed: string): string | null {
-  const text = typed.trim().replace(' ', 'T');
-  if (!/^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,9})?)?$/.test(text)) return null;
-  const time = new Date(`${text.slice(0, 23)}Z`);
-  // JavaScript takes February 30 for March 2.
-  const isValid = !Number.isNaN(time.getTime()) && time.toISOString().startsWith(text.slice(0, 10));
-  return isValid ? time.toISOString().replace('Z', `${text.slice(23)}Z`) : null;
+/** Matches `2026-01-31T12:00`, with optional seconds of up to nine decimal places. */
+const timePattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
+const dateLength = 'YYYY-MM-DD'.length;
+const millisecondTimeLength = 'YYYY-MM-DDThh:mm:ss.sss'.length;
+
+/** Converts the value of a `datetime-local` input, or a typed `2026-01-31 12:00`, to an ISO timestamp. The time is taken as UTC. */
+function parseTime(typedText: string): string | null {
+  const text = typedText.trim().replace(' ', 'T');
+  if (!timePattern.test(text)) return null;
+
+  const time = new Date(`${text.slice(0, millisecondTimeLength)}Z`);
+  if (Number.isNaN(time.getTime())) return null;
+
+  // `Date` silently turns February 30 into March 2.
+  const timestamp = time.toISOString();
+  if (!timestamp.startsWith(text.slice(0, dateLength))) return null;
+
+  // `Date` has only milliseconds, so finer digits are copied from the text.
+  const finerDigits = text.slice(millisecondTimeLength);
+  return timestamp.replace('Z', `${finerDigits}Z`);
+}
+
+function parseDay(text: string): string | null {
+  const midnight = parseTime(`${text.trim()}T00:00`);
+  return midnight?.slice(0, dateLength) ?? null;
+}
+
+/** Extracts the id from `12`, or from `12 · Research`, which is the text of a picked suggestion. */
+function parseGeneratedId(text: string): string | null {
+  const match = /^(-?\d+)(?: · |$)/.exec(text.trim());
+  return match?.[1] ?? null;
 }
 
 function compactJson(text: string): string | null {
@@ -64,7 +98,7 @@ function compactJson(text: string): string | null {
   }
 }
 
-const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
+const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
   text: { control: 'text', operator: 'contains', parse: (text) => text },
   code: { control: 'text', operator: 'eq', parse: (text) => text.trim() },
   key: { control: 'text', operator: 'eq', parse: (text) => text },
@@ -80,14 +114,14 @@ const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
     parse: (text) => (['true', 'false'].includes(text) ? text === 'true' : null),
     problem: () => 'Must be Yes or No.',
   },
-  integer: numberInput((text) => (Number.isSafeInteger(Number(text)) ? Number(text) : null), explainInteger),
-  bigInteger: numberInput(toBigInteger, explainInteger),
-  float: numberInput((text) => (Number.isFinite(Number(text)) ? Number(text) : null), explainFraction),
-  decimal: numberInput((text) => text, explainFraction),
+  integer: createNumberInput(toSafeInteger, explainInteger),
+  bigInteger: createNumberInput(toBigInteger, explainInteger),
+  float: createNumberInput(toFiniteNumber, explainFraction),
+  decimal: createNumberInput((text) => text, explainFraction),
   day: {
     control: 'day',
     operator: 'gte',
-    parse: (text) => parseTime(`${text.trim()}T00:00`)?.slice(0, 10) ?? null,
+    parse: parseDay,
     problem: () => 'Must be a date, such as 2026-01-31.',
   },
   time: {
@@ -99,11 +133,11 @@ const inputs: Readonly<Record<FieldDescription['input'], InputKind>> = {
   id: {
     control: 'text',
     operator: 'eq',
-    parse: (text) => /^(-?\d+)(?: · |$)/.exec(text.trim())?.[1] ?? null,
+    parse: parseGeneratedId,
     problem: () => 'Choose one from the list, or enter its id.',
   },
 };
 
-/** A gateway of another version can name an input that this page lacks. */
+/** Returns the input kind of a field. A gateway of another version can name a kind that this page lacks: that field gets a text input. */
 export const inputOf = ({ input }: Pick<FieldDescription, 'input'>): InputKind =>
-  inputs[input] ?? inputs.code;
+  inputKinds[input] ?? inputKinds.code;

@@ -1,3 +1,5 @@
+/* Turns the leadership history of a replica set into a timeline. Points in time are milliseconds since the epoch. */
+
 import type { Change, SicknessReason } from '../graphql/operations.js';
 
 /** A time with one leader, or without one (`leader` is null). `until` is null for the current interval. */
@@ -8,91 +10,107 @@ export interface LeaderInterval {
   readonly until: number | null;
 }
 
-/** Leaves out the beginnings and ends of detours during which the leader was not lost. */
-function withoutChangesOfWay(changes: readonly Change[]): readonly Change[] {
-  return changes.filter(
-    ({ kind, isElection }, index) =>
-      kind !== 'ELECTED' || isElection || changes[index - 1]?.kind !== 'ELECTED',
-  );
+/** Drops the entries that only say that the gateway now reaches the same leader by another route, without having lost it. */
+function dropRouteChanges(changes: readonly Change[]): readonly Change[] {
+  return changes.filter(({ kind, isElection }, index) => {
+    const hadLeader = changes[index - 1]?.kind === 'ELECTED';
+    const isRouteChange = hadLeader && kind === 'ELECTED' && !isElection;
+    return !isRouteChange;
+  });
 }
 
-/** Converts changes to intervals, oldest first. Pure. */
+/** Converts the history to intervals, oldest first. Each interval lasts from one change to the next. */
 export function leaderIntervalsOf(history: readonly Change[]): readonly LeaderInterval[] {
-  const changes = withoutChangesOfWay(history);
+  const changes = dropRouteChanges(history);
   return changes.map((change, index) => {
     const next = changes[index + 1];
     return {
       leader: change.kind === 'LOST' ? null : (change.leader?.name ?? null),
       term: change.term,
-      from: startOf(change),
-      until: next === undefined ? null : startOf(next),
+      from: Date.parse(change.at),
+      until: next === undefined ? null : Date.parse(next.at),
     };
   });
 }
 
-const startOf = (change: Change): number => Date.parse(change.at);
-
 /** A time between two leaders. */
 export interface LeaderlessInterval {
+  /** The name of the previous leader; null if unknown. */
   readonly from: string | null;
+  /** The name of the new leader. */
   readonly to: string;
+  /** The duration of the interval. */
   readonly ms: number;
   readonly term: number;
+  /** The time at which the interval ended. */
   readonly at: number;
-  /** Why `from` has resigned. */
+  /** The health problem that made the previous leader resign; null if the change had another cause. */
   readonly reason: SicknessReason | null;
 }
 
-/** The last completed time without a leader. Pure. */
+/** True for an election, or for a reconnection to the same leader after a gap, if the time without a leader is known. */
+function endsLeaderlessInterval({ kind, isElection, leaderlessMs }: Change): boolean {
+  if (kind !== 'ELECTED' || leaderlessMs === null) return false;
+  return isElection || leaderlessMs > 0;
+}
+
+/** Returns the last completed interval without a leader, or null if the history has no such interval. */
 export function lastLeaderlessInterval(changes: readonly Change[]): LeaderlessInterval | null {
-  const ended = changes.findLast(
-    ({ kind, isElection, leaderlessMs }) =>
-      kind === 'ELECTED' && leaderlessMs !== null && (isElection || leaderlessMs > 0),
-  );
-  if (ended?.leader == null || ended.leaderlessMs === null) return null;
-  const { leader, previousLeader, leaderlessMs, term, reason } = ended;
+  const change = changes.findLast(endsLeaderlessInterval);
+  if (change?.leader == null || change.leaderlessMs === null) return null;
+
+  const { leader, previousLeader, leaderlessMs, term, reason } = change;
   return {
     from: previousLeader?.name ?? null,
     to: leader.name,
     ms: leaderlessMs,
     term,
-    at: startOf(ended),
+    at: Date.parse(change.at),
     reason,
   };
 }
 
-/** Position and width in percent of the timeline. */
+/** An interval with its left edge and its width, in percent of the timeline. */
 export interface TimelineSegment extends LeaderInterval {
   readonly x: number;
   readonly width: number;
 }
 
-/** Keeps intervals of milliseconds visible. */
-const minWidth = 1;
+/** The minimum width of a segment, which keeps an interval of a few milliseconds visible. */
+const minWidthPercent = 1;
 
-/** The intervals of the last `spanMs` as segments of a timeline that ends now. Pure. */
+/** Returns the intervals of the last `spanMs` as segments of a timeline that ends now. */
 export function timelineOf(
   intervals: readonly LeaderInterval[],
   now: number,
   spanMs: number,
 ): readonly TimelineSegment[] {
   const start = now - spanMs;
+  const toPercent = (durationMs: number) => (durationMs / spanMs) * 100;
+
   return intervals.flatMap((interval) => {
     const from = Math.max(interval.from, start);
     const until = Math.min(interval.until ?? now, now);
     if (until < start || from > now) return [];
-    const width = Math.max(minWidth, ((until - from) / spanMs) * 100);
-    // A past loss must not cover the current leader.
-    const end = interval.leader === null && interval.until !== null ? 100 - minWidth : 100;
-    return [{ ...interval, x: Math.min(end - width, ((from - start) / spanMs) * 100), width }];
+
+    // A past interval without a leader must not cover the current leader at the right end.
+    const isPastLoss = interval.leader === null && interval.until !== null;
+    const maxRightEdge = isPastLoss ? 100 - minWidthPercent : 100;
+
+    const width = Math.max(minWidthPercent, toPercent(until - from));
+    const x = Math.min(maxRightEdge - width, toPercent(from - start));
+    return [{ ...interval, x, width }];
   });
 }
 
-const spans = [1, 2, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
+const minuteMs = 60_000;
+const shorterSpansMs = [1, 2, 5, 10, 15, 30].map((minutes) => minutes * minuteMs);
+const maxSpanMs = 60 * minuteMs;
+const intervalsToShow = 6;
 
-/** The shortest span that shows the last 6 changes, from 1 to 60 minutes. Pure. */
+/** Returns the shortest round duration that covers the latest intervals, but at most one hour. */
 export function timelineSpanOf(intervals: readonly LeaderInterval[], now: number): number {
-  const oldest = intervals.slice(-6)[0];
-  const needed = oldest === undefined ? 0 : now - oldest.from;
-  return spans.find((span) => span >= needed) ?? 3_600_000;
+  const oldestToShow = intervals.slice(-intervalsToShow)[0];
+  const neededMs = oldestToShow === undefined ? 0 : now - oldestToShow.from;
+  return shorterSpansMs.find((spanMs) => spanMs >= neededMs) ?? maxSpanMs;
 }

@@ -1,68 +1,95 @@
+/* Converts an address, which is the navigation state in the URL, to the variables of a list query. In an address, '' means not set. */
+
 import type { SpaceDescription } from '../../spaces.js';
 import type { Search } from '../graphql/records.js';
 import { type Address, formatAddress } from './address.js';
-import { type Filter, filterFieldsOf, filterOfCondition } from './conditions.js';
+import { type Filter, filterFieldsOf, buildConditionFilter } from './conditions.js';
 import { windowOf } from './pages.js';
 import { filterOfText } from './search.js';
 
 export interface ListRequest {
-  /** All that the user may read. */
+  /** All spaces (tables) that the user may read. */
   readonly spaces: readonly SpaceDescription[];
+  /** The space whose rows are listed. */
   readonly space: SpaceDescription;
   readonly address: Address;
 }
 
-/** Equal for addresses that list the same rows. Pure. */
+/** Returns a key that identifies the listed rows. It ignores the choices that affect only the display, such as columns and dialogs. */
 export const listKeyOf = (address: Address): string =>
   formatAddress({ ...address, view: '', columns: '', groups: '', row: '', edit: '', remove: '' });
 
-/** The variables of the query for a page, without `read`. Pure. */
+/** Returns the paging, filter and order variables of the query for a page. */
 export function variablesOf(request: ListRequest, search: Search) {
-  const { order, direction, thenBy } = request.address;
-  const [field, thenDirection = 'ASC'] = thenBy.split('-');
   return {
     ...windowOf(request.address),
-    filter: filterOf(request, search),
-    orderBy: {
-      field: order,
-      direction,
-      ...(thenBy !== '' && { thenBy: { field, direction: thenDirection } }),
-    },
+    filter: buildFilter(request, search),
+    orderBy: buildOrder(request.address),
   };
 }
 
-/** Reads from followers include the bookmark of the last mutation, so that they return the user's own writes. Pure. */
+interface OrderVariable {
+  readonly field: string | undefined;
+  readonly direction: string;
+  readonly thenBy?: OrderVariable;
+}
+
+function buildOrder({ order, direction, thenBy }: Address): OrderVariable {
+  const primaryOrder = { field: order, direction };
+  if (thenBy === '') return primaryOrder;
+
+  // `thenBy` has the form `NAME` or `NAME-DESC`.
+  const [secondField, secondDirection = 'ASC'] = thenBy.split('-');
+  return { ...primaryOrder, thenBy: { field: secondField, direction: secondDirection } };
+}
+
+/**
+ * Returns the `read` variable, which says where to read. `bookmark` identifies the user's last write, if there was one. A read that can go
+ * to a follower includes the bookmark, so that the result contains that write.
+ */
 export function readOptionsOf({ read, node }: Address, bookmark: string | null) {
-  const isFollower = node !== '' || read === 'REPLICA';
-  return {
-    ...(node === '' ? { consistency: read } : { node }),
-    ...(isFollower && bookmark !== null && { bookmark }),
-  };
+  const source = node === '' ? { consistency: read } : { node };
+  const mayReadFromFollower = node !== '' || read === 'REPLICA';
+  return mayReadFromFollower && bookmark !== null ? { ...source, bookmark } : source;
 }
 
-function filterOf({ spaces, space, address }: ListRequest, search: Search): Filter {
-  const { and, or } = space.filterKeys;
+/** Combines the valid conditions and the text of the search box into one filter. */
+function buildFilter({ spaces, space, address }: ListRequest, search: Search): Filter {
+  const { and: andKey, or: orKey } = space.filterKeys;
   const fields = filterFieldsOf(space, spaces);
-  const conditions = address.filter
-    .map((each) => filterOfCondition(fields, each))
-    .filter((each) => each !== null);
-  const text = address.search.trim();
-  const parts = [
-    ...(address.match === 'any' && conditions.length > 1 ? [{ [or]: conditions }] : conditions),
-    ...(text === '' ? [] : [filterOfText(space, search, text)]),
-  ];
-  return merge(parts) ?? { [and]: parts };
+  const conditionFilters = address.filter
+    .map((condition) => buildConditionFilter(fields, condition))
+    .filter((filter) => filter !== null);
+
+  const needsOr = address.match === 'any' && conditionFilters.length > 1;
+  const requiredFilters: Filter[] = needsOr ? [{ [orKey]: conditionFilters }] : conditionFilters;
+
+  const searchText = address.search.trim();
+  if (searchText !== '') requiredFilters.push(filterOfText(space, search, searchText));
+
+  // A single object is preferred, because the gateway can refuse `and` for a large space.
+  return mergeFilters(requiredFilters) ?? { [andKey]: requiredFilters };
 }
 
-/** One object is preferred to `and`, which a large space can refuse. Null if a part would overwrite another. */
-function merge(parts: readonly Filter[]): Filter | null {
+/**
+ * Merges filters into one object: `{ age: { gt: 1 } }` and `{ age: { lt: 9 } }` become `{ age: { gt: 1, lt: 9 } }`.
+ * Returns null if one filter would overwrite a part of another.
+ */
+function mergeFilters(filters: readonly Filter[]): Filter | null {
   const merged = new Map<string, object | string>();
-  for (const [key, part] of parts.flatMap((each) => Object.entries(each))) {
-    const known = merged.get(key);
-    if (known === undefined) merged.set(key, part);
-    else if (typeof known === 'string' || typeof part === 'string') return null;
-    else if (Object.keys(part).some((name) => Object.hasOwn(known, name))) return null;
-    else merged.set(key, { ...known, ...part });
+  const entries = filters.flatMap((filter) => Object.entries(filter));
+
+  for (const [key, value] of entries) {
+    const existing = merged.get(key);
+    if (existing === undefined) {
+      merged.set(key, value);
+      continue;
+    }
+
+    if (typeof existing === 'string' || typeof value === 'string') return null;
+    const overlaps = Object.keys(value).some((name) => Object.hasOwn(existing, name));
+    if (overlaps) return null;
+    merged.set(key, { ...existing, ...value });
   }
   return Object.fromEntries(merged);
 }

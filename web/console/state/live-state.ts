@@ -2,10 +2,11 @@ import type { Snapshot, TopologyState } from '../graphql/operations.js';
 
 /** The last snapshot of the cluster, and the connection to the gateway. */
 export interface LiveState<S = Snapshot> {
-  /** The snapshot is current only while this is `live`. */
+  /** The state of the connection. The snapshot is current only while the connection is `live`. */
   readonly link: 'connecting' | 'live' | 'lost' | 'forbidden';
   /** Why the link is `lost`. */
   readonly problem: string;
+  /** Null until the first snapshot arrives, and if the user may not view the cluster. */
   readonly snapshot: S | null;
   /** When the snapshot arrived, on the clock of the browser. */
   readonly receivedAt: number;
@@ -18,17 +19,24 @@ export interface ShardSnapshot extends Omit<Snapshot, 'topologies'> {
   readonly topology: TopologyState;
 }
 
-/** The state of the shard with this name, or else of the first replica set. Pure. */
-export function ofShard({ snapshot, ...live }: LiveState, name: string | null): LiveState<ShardSnapshot> {
-  const topology = snapshot?.topologies.find(({ shard }) => shard === name) ?? snapshot?.topologies[0];
-  if (snapshot === null || topology === undefined) return { ...live, snapshot: null };
+/** Narrows the state to the shard with this name, or to the first replica set if there is no such shard. */
+export function ofShard(state: LiveState, shardName: string | null): LiveState<ShardSnapshot> {
+  const { snapshot } = state;
+  const namedTopology = snapshot?.topologies.find(({ shard }) => shard === shardName);
+  const topology = namedTopology ?? snapshot?.topologies[0];
+  if (snapshot === null || topology === undefined) return { ...state, snapshot: null };
+
   const history = snapshot.history.filter(({ shard }) => shard === topology.shard);
-  return { ...live, snapshot: { at: snapshot.at, topology, history } };
+  return { ...state, snapshot: { at: snapshot.at, topology, history } };
 }
 
-/** Start of the current time without a leader, on the clock of the browser; null if there is a leader, or it is unknown. Pure. */
+/** Returns when the leader was lost, on the clock of the browser. Null if there is a leader, or the current state is unknown. */
 export function leaderlessSince({ link, snapshot, receivedAt }: LiveState<ShardSnapshot>): number | null {
-  const last = snapshot?.history.at(-1);
-  if (link !== 'live' || snapshot === null || last?.kind !== 'LOST') return null;
-  return receivedAt - (Date.parse(snapshot.at) - Date.parse(last.at));
+  if (link !== 'live' || snapshot === null) return null;
+  const lastChange = snapshot.history.at(-1);
+  if (lastChange?.kind !== 'LOST') return null;
+
+  // The clocks of the gateway and the browser can differ, so only a duration is taken from the gateway.
+  const leaderlessMs = Date.parse(snapshot.at) - Date.parse(lastChange.at);
+  return receivedAt - leaderlessMs;
 }

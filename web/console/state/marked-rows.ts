@@ -1,82 +1,126 @@
 import type { Page, Row } from '../graphql/records.js';
 
-/* What differs between two reads of a page. All functions are pure. */
+/* Compares two reads of one page of a list, and marks the rows that differ, so that the table can highlight them for a few seconds. */
 
-/** `new` and `gone` also if a row has entered or left the filter, or has moved to another page. */
+/** How a row differs from the previous read. `new` and `gone` also cover a row that enters or leaves the filter, or moves between pages. */
 export type Mark = 'new' | 'changed' | 'gone';
 
 export interface MarkedRow {
   readonly row: Row;
+  /** Missing if the row is not highlighted. */
   readonly mark?: Mark;
+  /** The time at which the mark expires. */
   readonly markedUntil?: number;
 }
 
-const markMs = 4_000;
-/** Rows that are gone keep their place while they are marked. This limits the length of a busy list. */
-const maxGone = 10;
+const markDurationMs = 4_000;
+/** Rows that are gone keep their place while they are marked. This limit keeps a busy list from growing. */
+const maxGoneRows = 10;
 
-interface Update {
+interface PageUpdate {
   readonly before: Page;
   readonly after: Page;
-  /** True if the page ends at a cursor: rows then move in and out at its start. */
+  /** True if the page ends at a cursor. Rows then shift in and out at its start, instead of its end. */
   readonly isBackward: boolean;
   readonly now: number;
 }
 
-/** The rows to show after another read. */
-export function markRows(shown: readonly MarkedRow[], update: Update): readonly MarkedRow[] {
-  const shifted = shiftedIds(update);
-  const marked = (row: Row, mark: Mark): MarkedRow => ({ row, mark, markedUntil: update.now + markMs });
-  const rows = update.after.nodes.map((row) => {
-    const known = shown.find((each) => each.row.id === row.id && each.mark !== 'gone');
-    if (known === undefined) return shifted.has(row.id) ? { row } : marked(row, 'new');
-    return JSON.stringify(known.row) === JSON.stringify(row) ? known : marked(row, 'changed');
+/** Returns the rows to display after another read: the rows of `update.after`, and between them the displayed rows that are gone. */
+export function markRows(displayedRows: readonly MarkedRow[], update: PageUpdate): readonly MarkedRow[] {
+  const shiftedIds = findShiftedIds(update);
+  const withMark = (row: Row, mark: Mark): MarkedRow => ({
+    row,
+    mark,
+    markedUntil: update.now + markDurationMs,
   });
-  let place = 0;
-  for (const each of shown) {
-    const index = rows.findIndex(({ row }) => row.id === each.row.id);
-    if (index >= 0) place = index + 1;
-    else if (!shifted.has(each.row.id) && rows.length < update.after.nodes.length + maxGone)
-      rows.splice(place++, 0, each.mark === 'gone' ? each : marked(each.row, 'gone'));
+
+  const rows = update.after.nodes.map((row) => {
+    const previous = displayedRows.find((entry) => entry.row.id === row.id && entry.mark !== 'gone');
+    if (previous === undefined) return shiftedIds.has(row.id) ? { row } : withMark(row, 'new');
+
+    const isUnchanged = JSON.stringify(previous.row) === JSON.stringify(row);
+    return isUnchanged ? previous : withMark(row, 'changed');
+  });
+
+  // Inserts each row that is gone below the row that was displayed above it.
+  const maxLength = rows.length + maxGoneRows;
+  let insertAt = 0;
+  for (const previous of displayedRows) {
+    const currentIndex = rows.findIndex(({ row }) => row.id === previous.row.id);
+    if (currentIndex >= 0) {
+      insertAt = currentIndex + 1;
+    } else if (!shiftedIds.has(previous.row.id) && rows.length < maxLength) {
+      const goneRow = previous.mark === 'gone' ? previous : withMark(previous.row, 'gone');
+      rows.splice(insertAt, 0, goneRow);
+      insertAt += 1;
+    }
   }
   return rows;
 }
 
-/** The rows that have crossed the edge of a full page only because others came or went. */
-function shiftedIds({ before, after, isBackward }: Update): ReadonlySet<string> {
-  function atEdge(page: Page, other: Page): readonly string[] {
-    if (other.pageInfo?.[isBackward ? 'hasPreviousPage' : 'hasNextPage'] !== true) return [];
-    const ids = (isBackward ? page.nodes.toReversed() : page.nodes).map(({ id }) => id);
-    return ids.slice(ids.findLastIndex((id) => other.nodes.some((row) => row.id === id)) + 1);
+/**
+ * Returns the ids of the rows that have only shifted, and so get no mark. On a full page, an insertion pushes the last row out to the
+ * next page, and a removal pulls a row in from there.
+ */
+function findShiftedIds({ before, after, isBackward }: PageUpdate): ReadonlySet<string> {
+  /** Returns the ids in `page` that lie beyond the last row that both pages share. Empty if the list ends with `otherPage`. */
+  function findIdsBeyond(page: Page, otherPage: Page): readonly string[] {
+    const listContinues = isBackward ? otherPage.pageInfo?.hasPreviousPage : otherPage.pageInfo?.hasNextPage;
+    if (listContinues !== true) return [];
+
+    const rows = isBackward ? page.nodes.toReversed() : page.nodes;
+    const lastSharedIndex = rows.findLastIndex(({ id }) => otherPage.nodes.some((row) => row.id === id));
+    return rows.slice(lastSharedIndex + 1).map(({ id }) => id);
   }
-  const [left, entered] = [atEdge(before, after), atEdge(after, before)];
-  // If rows at the edge were replaced, the total tells the cause from the effect.
-  const growth =
-    left.length > 0 && entered.length > 0 ? (after.totalCount ?? 0) - (before.totalCount ?? 0) : 0;
-  return new Set([...(growth < 0 ? [] : left), ...(growth > 0 ? [] : entered)]);
+
+  const pushedOutIds = findIdsBeyond(before, after);
+  const pulledInIds = findIdsBeyond(after, before);
+
+  // If rows have both left and entered at the edge, the total count tells which of them only shifted. In a list that has grown, the
+  // entering rows are really new. In a list that has shrunk, the leaving rows are really gone.
+  if (pushedOutIds.length > 0 && pulledInIds.length > 0) {
+    const growth = (after.totalCount ?? 0) - (before.totalCount ?? 0);
+    if (growth > 0) return new Set(pushedOutIds);
+    if (growth < 0) return new Set(pulledInIds);
+  }
+  return new Set([...pushedOutIds, ...pulledInIds]);
 }
 
-/** The current rows in the places of the held ones. Those that have left stay, and new ones follow, up to twice the page. */
-export function holdRows(held: readonly MarkedRow[], current: readonly MarkedRow[]): readonly MarkedRow[] {
-  const byId = new Map(
-    current.flatMap((each) => (each.mark === 'gone' ? [] : [[each.row.id, each] as const])),
-  );
-  const added = [...byId.values()].filter((each) => !held.some(({ row }) => row.id === each.row.id));
-  const kept = held.map(({ row }) => byId.get(row.id) ?? { row });
-  return [...kept, ...added.slice(0, Math.max(0, 2 * byId.size - kept.length))];
+/**
+ * Returns `heldRows` in their order but with current values, so that no row moves while the user edits. A held row that has left the page
+ * stays, without a mark. New rows are appended until the result is twice as long as the current page.
+ */
+export function holdRows(
+  heldRows: readonly MarkedRow[],
+  currentRows: readonly MarkedRow[],
+): readonly MarkedRow[] {
+  const presentRows = currentRows.filter(({ mark }) => mark !== 'gone');
+  const presentById = new Map(presentRows.map((entry) => [entry.row.id, entry]));
+  const updatedRows = heldRows.map(({ row }) => presentById.get(row.id) ?? { row });
+
+  const heldIds = new Set(heldRows.map(({ row }) => row.id));
+  const newRows = [...presentById.values()].filter(({ row }) => !heldIds.has(row.id));
+  const maxNewRows = Math.max(0, 2 * presentById.size - updatedRows.length);
+  return [...updatedRows, ...newRows.slice(0, maxNewRows)];
 }
 
-export const expireMarks = (rows: readonly MarkedRow[], now: number): readonly MarkedRow[] =>
-  rows.flatMap((each) => {
-    if ((each.markedUntil ?? Infinity) > now) return each;
-    return each.mark === 'gone' ? [] : { row: each.row };
-  });
+/** Returns the rows without their expired marks. A row that is gone disappears with its mark. */
+export function expireMarks(rows: readonly MarkedRow[], now: number): readonly MarkedRow[] {
+  const remainingRows: MarkedRow[] = [];
+  for (const entry of rows) {
+    const hasExpired = (entry.markedUntil ?? Infinity) <= now;
+    if (!hasExpired) remainingRows.push(entry);
+    else if (entry.mark !== 'gone') remainingRows.push({ row: entry.row });
+  }
+  return remainingRows;
+}
 
-/** `Rows on this page: 1 new, 2 changed`; empty without marks. */
+/** Returns a summary such as `Rows on this page: 1 new, 2 changed`. Empty if no row is marked. */
 export function describeMarks(rows: readonly MarkedRow[]): string {
-  const counts = (['new', 'changed', 'gone'] as const).flatMap((kind) => {
-    const { length } = rows.filter(({ mark }) => mark === kind);
-    return length === 0 ? [] : `${length} ${kind}`;
-  });
-  return counts.length === 0 ? '' : `Rows on this page: ${counts.join(', ')}`;
+  const phrases: string[] = [];
+  for (const mark of ['new', 'changed', 'gone']) {
+    const count = rows.filter((row) => row.mark === mark).length;
+    if (count > 0) phrases.push(`${count} ${mark}`);
+  }
+  return phrases.length === 0 ? '' : `Rows on this page: ${phrases.join(', ')}`;
 }

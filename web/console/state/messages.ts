@@ -10,10 +10,13 @@ import type { ApiError } from '../graphql/response.js';
 import { formatDuration, formatUptime } from './format.js';
 import type { LiveState } from './live-state.js';
 
-/** The texts of the console. All functions are pure. */
+/*
+ * The messages with which the console describes the cluster and errors. A topology is the state of one replica set, and a sharded cluster
+ * has one topology per shard. `link` is the state of the page's connection to the gateway: data is current only while it is `live`.
+ */
 
 export interface ClusterStatus {
-  /** Selects the colour. */
+  /** Selects the color of the status. */
   readonly tone: 'good' | 'electing' | 'bad' | 'unknown';
   readonly headline: string;
 }
@@ -26,14 +29,17 @@ export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
       tone: 'unknown',
       headline: link === 'lost' ? 'Cluster status unknown' : 'Loading cluster status…',
     };
+
   const { topologies } = snapshot;
+  // Without sharding, the only replica set has no shard name.
   if (topologies[0]?.shard === null) return replicaSetStatusOf(topologies[0], link);
   if (link !== 'live') return { tone: 'unknown', headline: 'Last known state of the shards' };
+
   const leaderless = topologies.filter(({ leader }) => leader === null);
   if (leaderless.length === 0) return { tone: 'good', headline: 'Every shard has a leader' };
   return {
     tone: leaderless.every(hasQuorum) ? 'electing' : 'bad',
-    headline: `No leader${inShards(leaderless)}`,
+    headline: `No leader${formatShardSuffix(leaderless)}`,
   };
 }
 
@@ -46,32 +52,44 @@ export function replicaSetStatusOf(topology: TopologyState, link: LiveState['lin
     : { tone: 'bad', headline: 'No leader: quorum lost' };
 }
 
-/** Empty without sharding. */
-function inShards(all: readonly { readonly shard: string | null }[]): string {
-  const names = all.flatMap(({ shard }) => shard ?? []);
+/** Returns a suffix such as ` in shard1, shard2`. Empty without sharding. */
+function formatShardSuffix(topologies: readonly TopologyState[]): string {
+  const names = topologies.map(({ shard }) => shard).filter((name) => name !== null);
   return names.length === 0 ? '' : ` in ${names.join(', ')}`;
 }
 
-/** Null if no request has to wait for a leader. None waits for a shard without buckets. */
+/** Returns a phrase such as `no leader in shard2`, or null if no request has to wait for a leader. */
 export function describeLeaderless(snapshot: Snapshot | null): string | null {
-  const all = snapshot?.topologies ?? [];
-  const led = all.flatMap(({ leader, buckets }) => (leader && buckets) ?? []);
-  if (led.reduce((sum, { active }) => sum + active, 0) === led[0]?.total) return null;
-  const leaderless = all.filter(({ leader }) => leader === null);
-  return leaderless.length === 0 ? null : `no leader${inShards(leaderless)}`;
+  const topologies = snapshot?.topologies ?? [];
+  if (hasLeaderForAllBuckets(topologies)) return null;
+
+  const leaderless = topologies.filter(({ leader }) => leader === null);
+  return leaderless.length === 0 ? null : `no leader${formatShardSuffix(leaderless)}`;
 }
 
-const countReachable = ({ nodes }: Pick<TopologyState, 'nodes'>): number =>
+/** True if the shards with a leader hold all buckets (partitions of the rows), so that any other shard is empty. False without sharding. */
+function hasLeaderForAllBuckets(topologies: readonly TopologyState[]): boolean {
+  const shardsWithLeader = topologies.filter(({ leader }) => leader !== null);
+  const bucketCounts = shardsWithLeader.flatMap(({ buckets }) => buckets ?? []);
+  const bucketsWithLeader = bucketCounts.reduce((sum, { active }) => sum + active, 0);
+  const bucketsInCluster = bucketCounts[0]?.total;
+  return bucketsWithLeader === bucketsInCluster;
+}
+
+const countReachable = (nodes: readonly NodeState[]): number =>
   nodes.filter(({ reachable }) => reachable).length;
 
-export const hasQuorum = (topology: TopologyState): boolean => countReachable(topology) >= topology.quorum;
+export const hasQuorum = ({ nodes, quorum }: TopologyState): boolean => countReachable(nodes) >= quorum;
 
+/** Returns a line such as `term 4 · 3 of 3 nodes reachable · quorum 2`, or a summary of several shards. */
 export function detailsOf(topologies: readonly TopologyState[]): string {
-  const nodes = topologies.flatMap((each) => each.nodes);
-  const reachable = `${countReachable({ nodes })} of ${nodes.length} nodes reachable`;
-  const [only] = topologies;
-  if (only === undefined || topologies.length > 1) return `${topologies.length} shards · ${reachable}`;
-  return `term ${only.term} · ${reachable} · quorum ${only.quorum}`;
+  const nodes = topologies.flatMap((topology) => topology.nodes);
+  const reachability = `${countReachable(nodes)} of ${nodes.length} nodes reachable`;
+
+  const [replicaSet] = topologies;
+  if (replicaSet === undefined || topologies.length > 1)
+    return `${topologies.length} shards · ${reachability}`;
+  return `term ${replicaSet.term} · ${reachability} · quorum ${replicaSet.quorum}`;
 }
 
 export function roleOf({ role, writable }: NodeState): string {
@@ -89,23 +107,26 @@ export function roleOf({ role, writable }: NodeState): string {
   }
 }
 
+/** Returns the text alternative of the drawing of a replica set. */
 export function describeTopology({ term, nodes }: TopologyState): string {
   const roles = nodes.map((node) => `${node.name}: ${roleOf(node).toLowerCase()}`);
   return `Term ${term}. ${roles.join('. ')}. Details are in the tables below.`;
 }
 
+/** The reasons why a node can be sick, which means running but too slow. */
 export const sicknessLabels: Readonly<Record<SicknessReason, string>> = {
   SLOW_DISK: 'slow disk',
   STARVED: 'too little CPU time',
 };
 
-const obstacles: Readonly<Record<NonNullable<SicknessState['obstacle']>, string>> = {
+/** The reasons why a sick leader does not resign. */
+const obstacleLabels: Readonly<Record<NonNullable<SicknessState['obstacle']>, string>> = {
   NO_HEALTHY_MAJORITY: 'the other healthy nodes are no majority',
   ASYNCHRONOUS_WRITES: 'another program has an asynchronous write in flight',
   COOLDOWN: 'the previous leader has just resigned too',
 };
 
-/** A sick node or a detour. */
+/** A warning about a sick node, or about a node that the gateway reaches only through another node (a detour). */
 export interface HealthNotice {
   /** A few words for the header. */
   readonly label: string;
@@ -130,19 +151,20 @@ export function listHealthNotices(topologies: readonly TopologyState[]): readonl
 
 function describeSickness(name: string, { reason, seconds, obstacle }: SicknessState): HealthNotice {
   const label = `${name} is sick: ${sicknessLabels[reason]}`;
-  const since = `${name} has been sick for ${formatUptime(seconds)}: ${sicknessLabels[reason]}.`;
-  if (obstacle === null) return { label, explanation: since, isSevere: false };
+  const explanation = `${name} has been sick for ${formatUptime(seconds)}: ${sicknessLabels[reason]}.`;
+  if (obstacle === null) return { label, explanation, isSevere: false };
   return {
     label,
-    explanation: `${since} It stays the leader, because ${obstacles[obstacle]}.`,
+    explanation: `${explanation} It stays the leader, because ${obstacleLabels[obstacle]}.`,
     isSevere: true,
   };
 }
 
-/** How the gateway reaches the leader after a change. */
+/** Says how the gateway reaches the leader. `via` is the node in between, or null. */
 export const describeWay = (via: string | null): string =>
   via === null ? 'reached directly' : `reached through ${via}`;
 
+/** Describes one entry of the leadership history. */
 export function describeChange(change: Change): string {
   const { kind, leader, previousLeader, term, leaderlessMs, isElection, via, reason } = change;
   const previous = previousLeader?.name ?? '';
@@ -151,24 +173,33 @@ export function describeChange(change: Change): string {
       ? `Leader ${previous} was lost`
       : `Leader ${previous} resigned: ${sicknessLabels[reason]}`;
   if (!isElection) return `Leader ${leader.name} is ${describeWay(via)}`;
+
   const cause = reason === null ? '' : `. ${previous} resigned: ${sicknessLabels[reason]}`;
-  const after = leaderlessMs === null ? '' : ` after ${formatDuration(leaderlessMs)} without a leader`;
-  return `${leader.name} was elected in term ${term}${after}${cause}`;
+  const downtime = leaderlessMs === null ? '' : ` after ${formatDuration(leaderlessMs)} without a leader`;
+  return `${leader.name} was elected in term ${term}${downtime}${cause}`;
 }
 
-/** The error and what the user can do. */
+/** Splits the code of an error about a row, such as `ORDER_LINE_NOT_FOUND`, into the type of the row and the problem. */
+const rowErrorPattern = /^(?<rowType>\w+)_(?<rowProblem>CHANGED|EXISTS|IN_USE|NOT_FOUND)$/;
+/** Matches the details at the end of an IN_USE message: `, or to a row that would be removed with it`, or `: see employees`. */
+const inUseDetailsPattern = /(, or to|: see) .*/;
+
+/** Returns a message for the user that says what went wrong, and what to do. */
 export function describeError({ code, message, reason }: ApiError): string {
-  const [, name = '', problem = ''] = /^(\w+)_(CHANGED|EXISTS|IN_USE|NOT_FOUND)$/.exec(code) ?? [];
-  const row = `This ${name.toLowerCase().replaceAll('_', ' ')}`;
-  switch (problem || code) {
+  const { rowType = '', rowProblem } = rowErrorPattern.exec(code)?.groups ?? {};
+  const thisRow = `This ${rowType.toLowerCase().replaceAll('_', ' ')}`;
+
+  switch (rowProblem ?? code) {
     case 'CHANGED':
-      return `${row} was changed in the meantime.`;
+      return `${thisRow} was changed in the meantime.`;
     case 'EXISTS':
       return 'This value is already taken.';
-    case 'IN_USE':
-      return `${row} is in use: other rows refer to it${/(, or to|: see) .*/.exec(message)?.[0] ?? ''}.`;
+    case 'IN_USE': {
+      const details = inUseDetailsPattern.exec(message)?.[0] ?? '';
+      return `${thisRow} is in use: other rows refer to it${details}.`;
+    }
     case 'NOT_FOUND':
-      return `${row} no longer exists.`;
+      return `${thisRow} no longer exists.`;
     case 'NO_RESPONSE':
       return 'Gateway unreachable.';
     case 'CLUSTER_UNAVAILABLE':
@@ -194,7 +225,7 @@ export function describeError({ code, message, reason }: ApiError): string {
   }
 }
 
-const interruptions: Readonly<Record<string, string>> = {
+const interruptionsByCode: Readonly<Record<string, string>> = {
   NO_RESPONSE: 'no connection',
   CLUSTER_UNAVAILABLE: 'no node responds',
   CHANGES_NOT_RECORDED: 'changes are not recorded',
@@ -202,24 +233,35 @@ const interruptions: Readonly<Record<string, string>> = {
   NODE_OUTDATED: 'a node is outdated',
 };
 
-/** Why a list does not follow its changes. */
+/** Returns the reason why a list gets no live updates. */
 export const describeInterruption = (error: ApiError): string =>
-  interruptions[error.code] ?? describeError(error);
+  interruptionsByCode[error.code] ?? describeError(error);
 
-/** `must not be blank` becomes `Must not be blank.` Users cannot change the declaration: its options are left out. */
-export const sentence = (text: string): string =>
-  `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/: that needs a field with .*/, '')}.`;
+/** Matches the gateway's advice on how to configure a field, which users of the console cannot follow. */
+const configurationAdvicePattern = /: that needs a field with .*/;
 
-/** A text of a row for lists, titles and the names of buttons: at most 100 characters. */
-export function beginningOf(text: string): string {
-  const [beginning = ''] = /^.{0,100}/su.exec(text) ?? [];
-  return beginning === text ? text : `${beginning.trimEnd()}…`;
+/** Turns `must not be blank` into `Must not be blank.`, and drops advice on the configuration. */
+export function sentence(reason: string): string {
+  const initial = reason.charAt(0).toUpperCase();
+  const rest = reason.slice(1).replace(configurationAdvicePattern, '');
+  return `${initial}${rest}.`;
 }
 
-/** Shortens a name in its middle: node names differ at the end. */
-export function shorten(text: string, length: number): string {
+/** Cuts a text after 100 characters, and marks the cut with an ellipsis. */
+export function beginningOf(text: string): string {
+  // Unlike `slice`, the pattern counts code points, so it never splits a surrogate pair.
+  const prefix = /^.{0,100}/su.exec(text)?.[0] ?? '';
+  return prefix === text ? text : `${prefix.trimEnd()}…`;
+}
+
+/** Replaces the middle of a long name with an ellipsis. The end is kept, because node names usually differ there. */
+export function shorten(text: string, maxLength: number): string {
   const characters = Array.from(text);
-  if (characters.length <= length) return text;
-  const tail = Math.floor((length - 1) / 2);
-  return `${characters.slice(0, length - 1 - tail).join('')}…${characters.slice(-tail).join('')}`;
+  if (characters.length <= maxLength) return text;
+
+  const keptLength = maxLength - '…'.length;
+  const tailLength = Math.floor(keptLength / 2);
+  const head = characters.slice(0, keptLength - tailLength).join('');
+  const tail = characters.slice(-tailLength).join('');
+  return `${head}…${tail}`;
 }

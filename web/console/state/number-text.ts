@@ -1,6 +1,6 @@
 import { parseLocalizedNumber, toHalfWidth } from '../../../src/base/localized-numbers.js';
 
-/** A typed number as programs write it, or the reason why the text is not accepted. */
+/** The result of reading a typed number: its normal form, such as `1234.5`, or the reason why the text is not accepted. */
 export type NumberText =
   | { readonly kind: 'number'; readonly text: string }
   | { readonly kind: 'invalid' }

@@ -1,82 +1,137 @@
 import type { Page } from '../graphql/records.js';
 import { type Address, firstPage } from './address.js';
 
-/* Page numbers, and the addresses that lead to them. All functions are pure. */
+/*
+ * The paging of a list. An address (the navigation state in the URL) selects a page either by its number, which becomes an offset, or by
+ * a cursor in `after` or `before`. The gateway can refuse a large offset, so distant pages are reached by cursor.
+ */
 
-/** The largest is the number of rows that one mutation can change. */
+/** The page sizes on offer. The largest is the number of rows that one mutation can change. */
 export const pageSizes = [10, 25, 50, 100];
 const defaultSize = 50;
-/** Every list can skip this many rows; further ones only with an index (docs/errors.md). */
-const maxSkippedRows = 10_000;
-/** In place of a cursor: the page ends with the last row. */
-const end = 'end';
+/** The largest offset that every list accepts. Larger offsets need an index (docs/errors.md). */
+const maxSafeOffset = 10_000;
+/** A value of `before` that is not a real cursor, and selects the last rows of the list. */
+const endOfList = 'end';
+/** A positive integer of at most seven digits, which keeps the offset within a GraphQL `Int`. */
+const pageNumberPattern = /^[1-9]\d{0,6}$/;
 
-export const sizeOf = ({ size }: Address): number =>
-  pageSizes.find((each) => each === Number(size)) ?? defaultSize;
+export const sizeOf = (address: Address): number =>
+  pageSizes.find((size) => size === Number(address.size)) ?? defaultSize;
 
-/** Seven digits keep the offset within an `Int`. */
-export const numberOf = ({ page }: Address): number => (/^[1-9]\d{0,6}$/.test(page) ? Number(page) : 1);
+/** Returns the page number, counted from 1. An invalid number means the first page. */
+export const numberOf = ({ page }: Address): number => (pageNumberPattern.test(page) ? Number(page) : 1);
 
 export const hasCursor = ({ after, before }: Address): boolean => after !== '' || before !== '';
 
-/** The arguments of a list that choose its page. A cursor takes precedence over the number. */
+const computeOffset = (address: Address): number => (numberOf(address) - 1) * sizeOf(address);
+
+/** Returns the arguments of a list query that select the page. A cursor takes precedence over the page number. */
 export function windowOf(address: Address) {
   const { after, before } = address;
   const size = sizeOf(address);
-  if (before !== '') return { last: size, ...(before !== end && { before }) };
+  if (before === endOfList) return { last: size };
+  if (before !== '') return { last: size, before };
   if (after !== '') return { first: size, after };
-  const offset = (numberOf(address) - 1) * size;
-  return { first: size, ...(offset > 0 && { offset }) };
+
+  const offset = computeOffset(address);
+  return offset > 0 ? { first: size, offset } : { first: size };
 }
 
-/** True if the address skips more rows than every list can. */
+/** True if the address needs an offset that the gateway may refuse. */
 export const isFar = (address: Address): boolean =>
-  !hasCursor(address) && (numberOf(address) - 1) * sizeOf(address) > maxSkippedRows;
+  !hasCursor(address) && computeOffset(address) > maxSafeOffset;
 
+/** The part of an address that selects a page: `page`, `after` and `before`. */
 export type Place = typeof firstPage;
 
-export const atNumber = (number: number): Place => ({ ...firstPage, page: String(number) });
+/** Returns the position that selects a page by its number, without a cursor. */
+export const atNumber = (pageNumber: number): Place => ({ ...firstPage, page: String(pageNumber) });
 
 export interface Pages {
-  /** Null for an address that has only a cursor. */
+  /** The number of the current page; null if the address has only a cursor. */
   readonly current: number | null;
-  /** Null if the list cannot be counted. */
+  /** The number of pages; null if the rows cannot be counted. */
   readonly count: number | null;
+  /** Null if there is no previous page. */
   readonly previous: Place | null;
+  /** Null if there is no next page. */
   readonly next: Place | null;
-  /** The first and the last page, and those near the current one. Ascending. */
-  readonly numbered: readonly (readonly [number, Place])[];
+  /** Links to the first page, the pages near the current page, and the last page, in ascending order. */
+  readonly numbered: readonly NumberedLink[];
 }
 
-/** Where a page leads. Neighbors are reached by cursor if an offset could be refused. */
-export function pagesOf(address: Address, { pageInfo, totalCount }: Page): Pages {
-  const [size, number] = [sizeOf(address), numberOf(address)];
-  const current = number === 1 && hasCursor(address) ? null : number;
-  const count = totalCount === undefined ? null : Math.max(1, Math.ceil(totalCount / size));
-  const canSkipTo = (page: number) => page === 1 || (count !== null && (page - 1) * size <= maxSkippedRows);
+type NumberedLink = readonly [pageNumber: number, position: Place];
 
-  function neighbor(page: number, key: 'after' | 'before', cursor: string | null): Place | null {
-    if (current !== null && canSkipTo(page)) return atNumber(page);
-    return cursor === null ? null : { ...atNumber(current === null ? 1 : page), [key]: cursor };
+/** Returns the links that the pager shows for the page that has been read. */
+export function pagesOf(address: Address, { pageInfo, totalCount }: Page): Pages {
+  const size = sizeOf(address);
+  const pageNumber = numberOf(address);
+  // The first page needs no cursor, so a cursor on page 1 means that the number is unknown.
+  const current = pageNumber === 1 && hasCursor(address) ? null : pageNumber;
+  const count = totalCount === undefined ? null : Math.max(1, Math.ceil(totalCount / size));
+
+  function locateNeighbor(page: number, cursorKey: 'after' | 'before', cursor: string | null): Place | null {
+    if (current !== null && isReachableByOffset(page, { size, count })) return atNumber(page);
+    if (cursor === null) return null;
+
+    const position = current === null ? firstPage : atNumber(page);
+    return { ...position, [cursorKey]: cursor };
   }
+
+  // From beyond the end of the list, the previous link leads to the last page.
+  const previousNumber = clamp(pageNumber - 1, 1, count ?? Infinity);
   const previous =
     pageInfo?.hasPreviousPage === true
-      ? neighbor(Math.max(1, Math.min(number - 1, count ?? Infinity)), 'before', pageInfo.startCursor)
+      ? locateNeighbor(previousNumber, 'before', pageInfo.startCursor)
       : null;
-  const next = pageInfo?.hasNextPage === true ? neighbor(number + 1, 'after', pageInfo.endCursor) : null;
+  const next =
+    pageInfo?.hasNextPage === true ? locateNeighbor(pageNumber + 1, 'after', pageInfo.endCursor) : null;
+  const pager = { current, count, previous, next };
 
-  function placeOf(page: number): Place | null {
-    if (page < 1 || page > (count ?? number + 1)) return null;
-    if (canSkipTo(page)) return atNumber(page);
-    if (page === current) return { page: address.page, after: address.after, before: address.before };
-    if (current !== null && Math.abs(page - current) === 1) return page < current ? previous : next;
-    return page === count ? { ...atNumber(page), before: end } : null;
+  const numbered: NumberedLink[] = [];
+  for (const page of choosePageNumbers(pageNumber, count)) {
+    const position = locatePage(page, address, pager);
+    if (position !== null) numbered.push([page, position]);
   }
-  const middle = Math.max(3, Math.min(number, (count ?? Infinity) - 2));
-  const near = [-2, -1, 0, 1, 2].map((step) => middle + step);
-  const numbered = [...new Set([1, ...near, count ?? 1])].flatMap((page) => {
-    const place = placeOf(page);
-    return place === null ? [] : [[page, place] as const];
-  });
-  return { current, count, previous, next, numbered };
+  return { ...pager, numbered };
 }
+
+/** True if the gateway is sure to accept the offset of a page. In a list that cannot be counted, only the first page is. */
+function isReachableByOffset(page: number, { size, count }: { size: number; count: number | null }): boolean {
+  if (page === 1) return true;
+  return count !== null && (page - 1) * size <= maxSafeOffset;
+}
+
+/** Returns the first page, a window of five pages around the current page, and the last page. Some of these pages may not exist. */
+function choosePageNumbers(pageNumber: number, count: number | null): ReadonlySet<number> {
+  // Near an end of the list, the window shifts inward to keep its size.
+  const radius = 2;
+  const center = clamp(pageNumber, 1 + radius, (count ?? Infinity) - radius);
+
+  const pages = new Set([1]);
+  for (let page = center - radius; page <= center + radius; page++) pages.add(page);
+  if (count !== null) pages.add(count);
+  return pages;
+}
+
+/** Returns the position of a page. Null if the page does not exist, or neither an offset nor a known cursor leads to it. */
+function locatePage(
+  page: number,
+  address: Address,
+  { current, count, previous, next }: Omit<Pages, 'numbered'>,
+): Place | null {
+  const lastKnownPage = count ?? numberOf(address) + 1;
+  if (page < 1 || page > lastKnownPage) return null;
+  if (isReachableByOffset(page, { size: sizeOf(address), count })) return atNumber(page);
+
+  if (current !== null) {
+    if (page === current) return { page: address.page, after: address.after, before: address.before };
+    if (page === current - 1) return previous;
+    if (page === current + 1) return next;
+  }
+  return page === count ? { ...atNumber(page), before: endOfList } : null;
+}
+
+/** Limits a value to a range. If the limits conflict, `min` wins. */
+const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(value, max));

@@ -1,126 +1,179 @@
+/*
+ * The state of the form that adds or edits a row of a space (a table), and its conversion to the input of a mutation. Updates use
+ * optimistic locking: their `expected` has the values that the user saw, and the gateway refuses the write if these have changed.
+ */
+
 import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, isInvalid, type Row, type Value } from '../graphql/records.js';
+import { fieldValueOf, hasInvalidStoredValue, type Row, type Value } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
 import type { Address } from './address.js';
 import { describeError, sentence } from './messages.js';
 import { inputText, parseValue, problemOf } from './values.js';
 
-/** A typed text, and the value that the user saw before. */
+/** The unsaved change of one field. */
 export interface Edit {
   readonly text: string;
+  /** The value that the user saw before typing. */
   readonly seen: Value;
-  /** Only of a cell: why its write has failed. */
+  /** Why the write has failed. Set only for edits in table cells. */
   readonly problem?: string;
-  /** True if another write would replace the change of another user. */
+  /** True if saving again would overwrite the change of another user. */
   readonly isConflict?: boolean;
 }
 
-/** By the names of the fields. */
+/** Edits by field name. */
 export type Edits = Readonly<Record<string, Edit>>;
 
-/** Error messages by field. The one with the empty name belongs to no field. */
+/** Error messages by field name. The message under the empty name is about the form as a whole. */
 export type FormProblems = Readonly<Record<string, string>>;
 
-/** The fields of a form: those that the user may set. Only that of a new row has the primary key and the sharding key. */
-export const inputsOf = ({ fields }: SpaceDescription, row: Row | null) =>
-  fields.filter((field) => (row === null ? field.can.add && !isSerialId(field) : field.can.update));
+/** Returns the fields that the user may set in a new row (`row` is null), or may change in an existing row. */
+export function inputsOf({ fields }: SpaceDescription, row: Row | null): FieldDescription[] {
+  if (row === null) return fields.filter((field) => field.can.add && !isSerialId(field));
+  return fields.filter((field) => field.can.update);
+}
 
-/** A row with the edits of the user. `row` is null for a new one. All functions of a form are pure. */
 export interface Form {
+  /** The stored row; null if the form adds a new row. */
   readonly row: Row | null;
   readonly edits: Edits;
-  /** The texts with which a new row begins, by the names of their fields. */
+  /** The initial texts of a new row, by field name. */
   readonly filled?: ReadonlyMap<string, string>;
 }
 
-export const textOf = ({ row, edits, filled }: Form, field: FieldDescription): string =>
-  edits[field.name]?.text ?? (row === null ? (filled?.get(field.name) ?? '') : inputText(row, field));
+/** Returns the text of an input before any edit. */
+function getInitialText(form: Form, field: FieldDescription): string {
+  if (form.row !== null) return inputText(form.row, field);
+  return form.filled?.get(field.name) ?? '';
+}
 
-/** What an empty input means; null if it needs a value. Only a new row gets the default. */
+/** Returns the text that the input of a field shows now. */
+export const textOf = (form: Form, field: FieldDescription): string =>
+  form.edits[field.name]?.text ?? getInitialText(form, field);
+
+const getStoredValue = ({ row }: Form, field: FieldDescription): Value =>
+  row === null ? null : fieldValueOf(row, field);
+
+/** Returns the placeholder that says what leaving an input empty means. Null if the input needs a value. */
 export function placeholderOf({ row }: Form, field: FieldDescription): string | null {
-  const { isReadable, isNullable, isRequired, default: value } = field;
-  if (row !== null) return !isReadable ? 'hidden – leave empty to keep' : isNullable ? 'optional' : null;
-  if (value === null || value === '') return isRequired ? null : 'optional';
-  return `default: ${value === true ? 'Yes' : value === false ? 'No' : value}`;
+  if (row !== null) {
+    if (!field.isReadable) return 'hidden – leave empty to keep';
+    return field.isNullable ? 'optional' : null;
+  }
+
+  // Defaults apply only to a new row.
+  const defaultValue = field.default;
+  if (defaultValue === null || defaultValue === '') return field.isRequired ? null : 'optional';
+  if (typeof defaultValue === 'boolean') return `default: ${defaultValue ? 'Yes' : 'No'}`;
+  return `default: ${defaultValue}`;
 }
 
-/** The values that all rows of the list have, so that a new row belongs to it. */
+/** Returns the initial texts of a new row: the values that the filter of the list requires, so that the row appears in that list. */
 export function filledBy({ filter, match }: Address): ReadonlyMap<string, string> {
-  const certain = match === 'any' && filter.length > 1 ? [] : filter;
-  return new Map(certain.filter(({ operator }) => operator === 'eq').map(({ path, text }) => [path, text]));
+  const isOrFilter = match === 'any' && filter.length > 1;
+  if (isOrFilter) return new Map();
+
+  const equalities = filter.filter(({ operator }) => operator === 'eq');
+  return new Map(equalities.map(({ path, text }) => [path, text]));
 }
 
-/** A field that has the text of the row again is not edited. */
+/** Returns the edits after the user has typed a text. A field that has its initial text again no longer counts as edited. */
 export function withText(form: Form, { field, text }: { field: FieldDescription; text: string }): Edits {
-  const { row, edits } = form;
-  const { [field.name]: before = { seen: row && fieldValueOf(row, field) }, ...others } = edits;
-  return text === textOf({ ...form, edits: {} }, field)
-    ? others
-    : { ...others, [field.name]: { text, seen: before.seen } };
+  const { [field.name]: previousEdit, ...otherEdits } = form.edits;
+  if (text === getInitialText(form, field)) return otherEdits;
+
+  const seen = previousEdit === undefined ? getStoredValue(form, field) : previousEdit.seen;
+  return { ...otherEdits, [field.name]: { text, seen } };
 }
 
-/** The same texts, after the user has seen a newer state of the row. */
-export const rebase = ({ fields }: SpaceDescription, { edits, row }: Form): Edits =>
-  Object.fromEntries(
-    fields.flatMap((field) => {
-      const edit = edits[field.name];
-      return edit === undefined ? [] : [[field.name, { ...edit, seen: row && fieldValueOf(row, field) }]];
-    }),
-  );
+/** Returns the edits with `seen` taken from `form.row`, for use after the user has seen a newer state of the row. */
+export function rebase({ fields }: SpaceDescription, form: Form): Edits {
+  const rebasedEdits: Record<string, Edit> = {};
+  for (const field of fields) {
+    const edit = form.edits[field.name];
+    if (edit !== undefined) rebasedEdits[field.name] = { ...edit, seen: getStoredValue(form, field) };
+  }
+  return rebasedEdits;
+}
 
+/** Converts a value for a GraphQL variable. The form holds JSON as a string, but the API takes it parsed. */
 const toVariable = (value: Value, { input }: FieldDescription): unknown =>
   input === 'json' ? JSON.parse(String(value)) : value;
 
-/** The input of the mutation, and the problems with its types. A change sends and compares only the edited fields. */
-export function parseForm(
-  space: SpaceDescription,
-  { row, edits, filled }: Form,
-): { readonly input: object; readonly problems: FormProblems } {
+interface ParsedForm {
+  /** The input of the mutation. */
+  readonly input: object;
+  /** A message for each text that is not a value of its field's type. */
+  readonly problems: FormProblems;
+}
+
+/** Converts a form to the input of its mutation. An update sends and locks only the edited fields. */
+export function parseForm(space: SpaceDescription, form: Form): ParsedForm {
+  const { row, edits } = form;
   const values: Record<string, unknown> = {};
   const expected: Record<string, unknown> = {};
   const problems: Record<string, string> = {};
+
   for (const field of inputsOf(space, row)) {
-    const { name, isNullable, isReadable, isRequired } = field;
+    const { name } = field;
     if (row !== null && !Object.hasOwn(edits, name)) continue;
-    const { text = (row === null && filled?.get(name)) || '', seen = null } = edits[name] ?? {};
+
+    const text = textOf(form, field);
     const isEmpty = text.trim() === '';
-    // A new row gets the default. A hidden value is kept.
-    if (isEmpty && (row === null ? !isRequired : !isReadable)) continue;
-    const isNull = isEmpty && isNullable;
-    values[name] = isNull ? null : toVariable(parseValue(text, field), field);
-    if (values[name] === null && !isNull)
-      problems[name] = isEmpty ? 'Must have a value.' : problemOf(field, text);
-    // Bytes that are no UTF-8 are read as U+FFFD: such a text never equals the stored one.
-    const isKnown = field.can.expect && !String(seen).includes('\ufffd') && !(row && isInvalid(row, field));
-    if (isKnown) expected[name] = toVariable(seen, field);
+    // By omitting a field, a new row gets the default, and an existing row keeps a value that is hidden from the user.
+    const isOmittedIfEmpty = row === null ? !field.isRequired : !field.isReadable;
+    if (isEmpty && isOmittedIfEmpty) continue;
+
+    if (isEmpty && field.isNullable) {
+      values[name] = null;
+    } else {
+      values[name] = toVariable(parseValue(text, field), field);
+      if (values[name] === null) problems[name] = isEmpty ? 'Must have a value.' : problemOf(field, text);
+    }
+
+    const seen = edits[name]?.seen ?? null;
+    if (row !== null && canExpect(seen, { row, field })) expected[name] = toVariable(seen, field);
   }
-  return { input: row === null ? values : { id: row.id, ...values, expected }, problems };
+
+  const input = row === null ? values : { id: row.id, ...values, expected };
+  return { input, problems };
+}
+
+/** True if a value may be sent in `expected`, and is an exact copy of what was stored. */
+function canExpect(seen: Value, { row, field }: { row: Row; field: FieldDescription }): boolean {
+  // Bytes that are not valid UTF-8 are read as U+FFFD, so such a string never equals the stored bytes.
+  const hasLostBytes = String(seen).includes('\ufffd');
+  return field.can.expect && !hasLostBytes && !hasInvalidStoredValue(row, field);
 }
 
 /**
- * The input of a form with problems, for the gateway to report those of the other fields. It cannot be applied: a list
- * stands for each text that is no value. Null if only JSON fields have problems, since these accept a list.
+ * Returns an input that the gateway is certain to refuse, because each field with a problem has an empty list as its value. Sending it
+ * reveals the problems of the other fields, without the risk of a write. Null if no field has a problem, or only JSON fields, which
+ * would accept a list.
  */
-export function invalidInputOf(
-  { fields }: SpaceDescription,
-  { input, problems }: ReturnType<typeof parseForm>,
-): object | null {
-  const invalid = fields.filter((field) => Object.hasOwn(problems, field.name) && field.input !== 'json');
-  return invalid.length === 0
-    ? null
-    : { ...input, ...Object.fromEntries(invalid.map(({ name }) => [name, []])) };
+export function invalidInputOf({ fields }: SpaceDescription, { input, problems }: ParsedForm): object | null {
+  const invalidFields = fields.filter(
+    (field) => Object.hasOwn(problems, field.name) && field.input !== 'json',
+  );
+  if (invalidFields.length === 0) return null;
+
+  const invalidInput: Record<string, unknown> = { ...input };
+  for (const { name } of invalidFields) invalidInput[name] = [];
+  return invalidInput;
 }
 
-/** Assigns the errors of the gateway to the first input that contains their place: `input.title` belongs to `title`. */
+/** Assigns each error of the gateway to the first input that contains its path: `input.title` belongs to `title`. */
 export function problemsOf(
   inputs: readonly Pick<FieldDescription, 'name'>[],
   { errors }: ApiError,
 ): FormProblems {
-  return Object.fromEntries(
-    errors.toReversed().map((error) => {
-      const input = inputs.find(({ name }) => `${error.field}.`.startsWith(`input.${name}.`));
-      if (input === undefined) return ['', describeError(error)];
-      return [input.name, error.reason === null ? describeError(error) : sentence(error.reason)];
-    }),
-  );
+  const problems: Record<string, string> = {};
+  // The order is reversed, so that the first error of an input overwrites its later errors.
+  for (const error of errors.toReversed()) {
+    // The trailing dots keep `title` from matching `input.titleColor`.
+    const input = inputs.find(({ name }) => `${error.field}.`.startsWith(`input.${name}.`));
+    if (input === undefined) problems[''] = describeError(error);
+    else problems[input.name] = error.reason === null ? describeError(error) : sentence(error.reason);
+  }
+  return problems;
 }

@@ -2,47 +2,67 @@ import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import { fieldValueOf, type Row } from '../graphql/records.js';
 import { formatValue, labelOf, nameOf, referenceText } from './values.js';
 
-/* What the text in the input of a reference stands for. All functions are pure. */
+/*
+ * Interprets the text in the input of a reference field (a foreign key), where a user types or picks a suggested row. `space` is always
+ * the table that the field refers to. The label of a row is the text that the console shows as its name.
+ */
+
+const maxDetailValues = 3;
 
 /** The rows that were found for a text. */
 export interface Found {
+  /** The row whose id is the text; undefined if there is no such row. */
   readonly withId: Row | undefined;
+  /** The rows that were found by their label or by a search. */
   readonly others: readonly Row[];
 }
 
-/** True for `12 · Research`, which a choice leaves in the input. Only generated ids have this form: others can contain it. */
-export const isChosen = ({ input }: FieldDescription, text: string): boolean =>
-  input === 'id' && /^\s*\d+ · /.test(text);
+/** True if the field refers to rows whose ids are generated integers. */
+const hasGeneratedIds = (field: FieldDescription): boolean => field.input === 'id';
 
-/** The text of the input after this row was chosen. */
-export const textOfChoice = ({ input }: FieldDescription, space: SpaceDescription, row: Row): string =>
-  input === 'id' ? referenceText(row.id, nameOf(space, row)) : row.id;
+/** True for a text such as `12 · Research`, as `formatChoiceText` writes it for a generated id. */
+export const isChosen = (field: FieldDescription, text: string): boolean =>
+  hasGeneratedIds(field) && /^\s*\d+ · /.test(text);
 
-/** The rows that have the text as their id, their whole label or a unique text. With several, the user must choose. */
+/** Returns the input text for a picked row. Only a generated id is followed by the name, because other ids could contain the separator. */
+export const textOfChoice = (field: FieldDescription, space: SpaceDescription, row: Row): string =>
+  hasGeneratedIds(field) ? referenceText(row.id, nameOf(space, row)) : row.id;
+
+/** Returns the candidates that have the text as their id, or, ignoring case, as their whole label or as the value of a unique field. */
 export function meantRows(
   { field, space, text }: { field: FieldDescription; space: SpaceDescription; text: string },
-  { withId, others }: Found,
+  candidates: Found,
 ): readonly Row[] {
-  // Such an id is what a choice leaves in the input, so no label can contest it.
-  if (withId !== undefined && field.input !== 'id') return [withId];
-  const unique = space.fields.filter(
-    ({ name, relation }) => relation === null && space.upsertKeys.some((key) => key.join() === name),
+  const rowWithId = candidates.withId;
+  // Without generated ids, picking a row leaves its bare id in the input. That id must win over an equal label of another row.
+  if (rowWithId !== undefined && !hasGeneratedIds(field)) return [rowWithId];
+
+  const uniqueFieldNames = space.upsertKeys.filter((fieldNames) => fieldNames.length === 1).flat();
+  const uniqueFields = space.fields.filter(
+    ({ name, relation }) => relation === null && uniqueFieldNames.includes(name),
   );
-  const isText = (value: unknown) =>
-    typeof value === 'string' && value.toLowerCase() === text.trim().toLowerCase();
-  const named = others.filter(
-    (row) => isText(labelOf(space, row)) || unique.some((each) => isText(fieldValueOf(row, each))),
-  );
-  return withId === undefined ? named : [withId, ...named];
+
+  const lowerCaseText = text.trim().toLowerCase();
+  const equalsText = (value: unknown) => typeof value === 'string' && value.toLowerCase() === lowerCaseText;
+  const matchingRows = candidates.others.filter((row) => {
+    if (equalsText(labelOf(space, row))) return true;
+    return uniqueFields.some((uniqueField) => equalsText(fieldValueOf(row, uniqueField)));
+  });
+  return rowWithId === undefined ? matchingRows : [rowWithId, ...matchingRows];
 }
 
-/** Values that tell rows with equal labels apart, and show why a row was found: those with a typed word come first. */
+/** Returns a few values that tell suggestions with equal labels apart. Values with a typed word come first, to show why the row was found. */
 export function detailsOf(space: SpaceDescription, row: Row, text: string): string {
-  const words = text.toLowerCase().match(/\S+/g) ?? [];
   const values = space.fields
     .filter(({ name }) => name !== 'id' && !space.labelFields.includes(name))
     .filter((field) => !['boolean', 'json'].includes(field.input) && fieldValueOf(row, field) !== null)
     .map((field) => formatValue(row, field));
-  const found = values.filter((value) => words.some((word) => value.toLowerCase().includes(word)));
-  return [...new Set([...found, ...values])].slice(0, 3).join(', ');
+
+  const typedWords = text.toLowerCase().match(/\S+/g) ?? [];
+  const matchingValues = values.filter((value) =>
+    typedWords.some((word) => value.toLowerCase().includes(word)),
+  );
+
+  const distinctValues = new Set([...matchingValues, ...values]);
+  return [...distinctValues].slice(0, maxDetailValues).join(', ');
 }

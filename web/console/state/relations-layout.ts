@@ -1,178 +1,248 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 
 /*
- * Places spaces in columns, each to the left of those that it refers to. An arrow gets a lane of its own in each column that it
- * passes, so that it crosses no box. All functions are pure.
+ * Lays out the diagram of relations: a box for each space (table), and an arrow for each reference field (foreign key). Boxes stand in
+ * columns, each to the left of the boxes that it refers to. An arrow reserves a lane in each column that it passes, so that it crosses no
+ * box. A space is identified by `many`, its plural name. Lengths are in pixels.
  */
 
 export const boxWidth = 168;
 export const titleHeight = 34;
 export const lineHeight = 20;
+const paddingBelowLines = 6;
 const columnGap = 64;
 const columnWidth = boxWidth + columnGap;
-const gap = 18;
-/** Enough for the order in the columns to settle. */
-const sweeps = 8;
+const verticalGap = 18;
+const minUnrelatedBoxesPerRow = 3;
+/** The number of passes over the columns, which is enough for the order of their items to settle. */
+const sweepCount = 8;
 
-/** A box, or the lane of an arrow. */
+/** Something that takes room in a column: a box, or the lane of an arrow. */
 interface Item {
   column: number;
   readonly height: number;
+  /** The top edge. */
   y: number;
 }
 
 export interface Box extends Item {
   readonly space: SpaceDescription;
-  /** One line each, below the title. */
+  /** The reference fields. Each has one line below the title. */
   readonly references: readonly FieldDescription[];
 }
 
-/** Where an arrow touches an item, from its top. */
+/** A point at which an arrow touches an item. */
 interface Port {
   readonly item: Item;
+  /** The distance from the top of the item. */
   readonly offset: number;
 }
 
+/** The arrow for a reference `field` of the space `from`, which refers to the space `to`. */
 export interface Arrow {
   readonly from: string;
   readonly field: string;
   readonly to: string;
-  /** For SVG. */
+  /** The `d` attribute of an SVG path. */
   readonly path: string;
+}
+
+/** An arrow that has no coordinates yet, with the ports that it passes from start to end. */
+interface Route extends Omit<Arrow, 'path'> {
+  readonly ports: readonly Port[];
 }
 
 export const leftOf = ({ column }: Item): number => column * columnWidth;
 
+/** Returns the positioned boxes and arrows, and the size of the diagram. */
 export function layOutRelations(spaces: readonly SpaceDescription[]) {
-  const columns = columnsOf(spaces);
-  const boxes = spaces.map((space): Box => {
-    const references = space.fields.filter(({ relation }) => columns.has(relation?.many ?? ''));
-    const height = titleHeight + references.length * lineHeight + (references.length > 0 ? 6 : 0);
-    return { space, references, column: columns.get(space.many) ?? 0, height, y: 0 };
-  });
-  const routes = boxes.flatMap((from) =>
-    from.references.flatMap(({ name, relation }, line) =>
-      boxes
-        .filter(({ space }) => space.many === relation?.many)
-        .map((to) => ({
-          from: from.space.many,
-          field: name,
-          to: to.space.many,
-          ports: route(from, line, to),
-        })),
-    ),
-  );
-  const placed = arrange(routes.map(({ ports }) => ports));
-  placeBelow(
-    placed,
-    boxes.filter((box) => !placed.includes(box)),
-  );
-  const all = [...placed, ...boxes];
+  const columns = assignColumns(spaces);
+  const boxes = spaces.map((space) => createBox(space, columns));
+  const routes = boxes.flatMap((box) => createRoutes(box, boxes));
+
+  const connectedItems = positionConnectedItems(routes);
+  const unrelatedBoxes = boxes.filter((box) => !connectedItems.includes(box));
+  positionUnrelatedBoxes(unrelatedBoxes, connectedItems);
+
+  const allItems = [...connectedItems, ...unrelatedBoxes];
   return {
     boxes: boxes.toSorted((a, b) => a.column - b.column || a.y - b.y),
-    arrows: routes.map(({ ports, ...names }): Arrow => ({ ...names, path: pathOf(ports) })),
-    width: Math.max(...all.map(leftOf)) + boxWidth + columnGap / 2,
-    height: Math.max(...all.map(({ y, height }) => y + height)),
+    arrows: routes.map(({ from, field, to, ports }): Arrow => ({
+      from,
+      field,
+      to,
+      path: buildSvgPath(ports),
+    })),
+    width: Math.max(...allItems.map(leftOf)) + boxWidth + columnGap / 2,
+    height: Math.max(...allItems.map(({ y, height }) => y + height)),
   };
 }
 
-const refers = (from: SpaceDescription, to: SpaceDescription): boolean =>
+/** True if one space has a reference to another space. References of a space to itself do not count. */
+const refersTo = (from: SpaceDescription, to: SpaceDescription): boolean =>
   from !== to && from.fields.some(({ relation }) => relation?.many === to.many);
 
-/** Two related spaces never share a column. In a cycle, one arrow points to the left. */
-function columnsOf(spaces: readonly SpaceDescription[]): ReadonlyMap<string, number> {
+/** Returns the column of each space by its name. Two related spaces never share a column. In a cycle, one arrow points to the left. */
+function assignColumns(spaces: readonly SpaceDescription[]): ReadonlyMap<string, number> {
   const columns = new Map<string, number>();
-  function columnOf(space: SpaceDescription): number {
-    if (!columns.has(space.many)) {
-      // A cycle ends here.
-      columns.set(space.many, -1);
-      const referrers = spaces.filter((other) => refers(other, space));
-      columns.set(space.many, Math.max(-1, ...referrers.map(columnOf)) + 1);
-    }
-    return columns.get(space.many) ?? 0;
+  const beforeFirstColumn = -1;
+
+  /** Returns the column of a space. The first call assigns the column to the right of all spaces that refer to it. */
+  function getOrAssignColumn(space: SpaceDescription): number {
+    const assignedColumn = columns.get(space.many);
+    if (assignedColumn !== undefined) return assignedColumn;
+
+    // The provisional value ends the recursion if a cycle leads back to this space.
+    columns.set(space.many, beforeFirstColumn);
+    const referrers = spaces.filter((other) => refersTo(other, space));
+    const column = Math.max(beforeFirstColumn, ...referrers.map(getOrAssignColumn)) + 1;
+    columns.set(space.many, column);
+    return column;
   }
-  for (const space of spaces) columnOf(space);
-  // A space with all its relations on the right moves next to them.
+
+  for (const space of spaces) getOrAssignColumn(space);
+
+  // To shorten arrows, a space whose related spaces are all on its right moves next to the nearest of them.
   for (const space of spaces) {
-    const related = spaces.filter((other) => refers(space, other) || refers(other, space));
-    const nearest = Math.min(...related.map(columnOf));
-    if (related.length > 0 && nearest > columnOf(space)) columns.set(space.many, nearest - 1);
+    const relatedSpaces = spaces.filter((other) => refersTo(space, other) || refersTo(other, space));
+    if (relatedSpaces.length === 0) continue;
+
+    const leftmostRelatedColumn = Math.min(...relatedSpaces.map(getOrAssignColumn));
+    if (leftmostRelatedColumn > getOrAssignColumn(space)) columns.set(space.many, leftmostRelatedColumn - 1);
   }
   return columns;
 }
 
-/** From the line of the reference to the title of its target. */
-function route(from: Box, line: number, to: Box): readonly Port[] {
-  const distance = to.column - from.column;
-  const lanes = Array.from({ length: Math.max(0, Math.abs(distance) - 1) }, (_, index) => ({
-    item: { column: from.column + (index + 1) * Math.sign(distance), height: 0, y: 0 },
-    offset: 0,
-  }));
-  const start = { item: from, offset: titleHeight + (line + 0.5) * lineHeight };
-  return [start, ...lanes, { item: to, offset: titleHeight / 2 }];
+/** Creates a box that lists the references to spaces in the diagram. Its `y` is set later. */
+function createBox(space: SpaceDescription, columns: ReadonlyMap<string, number>): Box {
+  const references = space.fields.filter(({ relation }) => relation !== null && columns.has(relation.many));
+  const padding = references.length > 0 ? paddingBelowLines : 0;
+  const height = titleHeight + references.length * lineHeight + padding;
+  return { space, references, column: columns.get(space.many) ?? 0, height, y: 0 };
 }
 
-const heightOf = ({ item, offset }: Port): number => item.y + offset;
-const mean = (values: readonly number[]): number =>
-  values.reduce((sum, value) => sum + value, 0) / (values.length || 1);
+/** Creates a route for each reference of a box, from the middle of the reference's line to the middle of the target's title. */
+function createRoutes(source: Box, boxes: readonly Box[]): readonly Route[] {
+  return source.references.flatMap(({ name, relation }, lineIndex) => {
+    const target = boxes.find(({ space }) => space.many === relation?.many);
+    if (target === undefined) return [];
 
-/** Moves each item towards the height at which its arrows would be level. Returns the items. */
-function arrange(routes: readonly (readonly Port[])[]): readonly Item[] {
-  const pulls = routes.flatMap((ports) =>
-    ports.flatMap((port, index) =>
-      [ports[index - 1], ports[index + 1]].flatMap((other) => (other === undefined ? [] : { port, other })),
-    ),
-  );
-  const items = [...new Set(pulls.map(({ port }) => port.item))];
-  const wantedBy = (item: Item) =>
-    mean(
-      pulls
-        .filter(({ port, other }) => port.item === item && other.item !== item)
-        .map(({ port, other }) => heightOf(other) - port.offset),
-    );
-  const columns = [...new Set(items.map(({ column }) => column))].toSorted((a, b) => a - b);
-  for (let sweep = 0; sweep < sweeps; sweep++) {
-    for (const column of sweep % 2 === 0 ? columns : columns.toReversed())
-      stack(items.filter((item) => item.column === column).map((item) => ({ item, wanted: wantedBy(item) })));
+    const start = { item: source, offset: titleHeight + (lineIndex + 0.5) * lineHeight };
+    const end = { item: target, offset: titleHeight / 2 };
+    const ports = [start, ...createLanes(source.column, target.column), end];
+    return [{ from: source.space.many, field: name, to: target.space.many, ports }];
+  });
+}
+
+/** Creates a lane in each column between two columns, and returns the ports of the lanes. */
+function createLanes(fromColumn: number, toColumn: number): readonly Port[] {
+  const step = Math.sign(toColumn - fromColumn);
+  const ports: Port[] = [];
+  for (let column = fromColumn + step; column !== toColumn; column += step) {
+    ports.push({ item: { column, height: 0, y: 0 }, offset: 0 });
   }
+  return ports;
+}
+
+const getPortY = ({ item, offset }: Port): number => item.y + offset;
+
+function computeMean(values: readonly number[]): number {
+  if (values.length === 0) return 0;
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+/** The part of an arrow between two consecutive ports. */
+interface Segment {
+  readonly from: Port;
+  readonly to: Port;
+}
+
+function listSegments(ports: readonly Port[]): readonly Segment[] {
+  return ports.flatMap((from, index) => {
+    const to = ports[index + 1];
+    return to === undefined ? [] : [{ from, to }];
+  });
+}
+
+/** Sets `y` of all items that arrows touch, so that the arrows are as horizontal as possible. Returns these items. */
+function positionConnectedItems(routes: readonly Route[]): readonly Item[] {
+  const segments = routes.flatMap(({ ports }) => listSegments(ports));
+  const allPorts = routes.flatMap(({ ports }) => ports);
+  const items = [...new Set(allPorts.map(({ item }) => item))];
+  const usedColumns = new Set(items.map(({ column }) => column));
+  const leftToRight = [...usedColumns].toSorted((a, b) => a - b);
+
+  // Each column adapts to its neighbors, in sweeps of alternating direction.
+  for (let sweep = 0; sweep < sweepCount; sweep++) {
+    const columns = sweep % 2 === 0 ? leftToRight : leftToRight.toReversed();
+    for (const column of columns) {
+      const columnItems = items.filter((item) => item.column === column);
+      positionColumn(columnItems, segments);
+    }
+  }
+
   const top = Math.min(...items.map(({ y }) => y));
   for (const item of items) item.y = Math.round(item.y - top);
   return items;
 }
 
-/** Keeps the items of a column apart. On average they are where they want to be. */
-function stack(column: readonly { readonly item: Item; readonly wanted: number }[]): void {
-  let free = -Infinity;
-  const middleOf = ({ item, wanted }: (typeof column)[number]) => wanted + item.height / 2;
-  for (const { item, wanted } of column.toSorted((a, b) => middleOf(a) - middleOf(b))) {
-    item.y = Math.max(free, wanted);
-    free = item.y + item.height + gap;
+/** Returns the mean of the `y` values at which each segment between this item and another item would be horizontal. */
+function computeIdealY(item: Item, segments: readonly Segment[]): number {
+  const candidates: number[] = [];
+  for (const { from, to } of segments) {
+    if (from.item === to.item) continue;
+    if (from.item === item) candidates.push(getPortY(to) - from.offset);
+    if (to.item === item) candidates.push(getPortY(from) - to.offset);
   }
-  const excess = mean(column.map(({ item, wanted }) => item.y - wanted));
-  for (const { item } of column) item.y -= excess;
+  return computeMean(candidates);
 }
 
-/** Spaces without relations fill rows below the others. */
-function placeBelow(placed: readonly Item[], unrelated: readonly Box[]): void {
-  const top = Math.max(0, ...placed.map(({ y, height }) => y + height + 2 * gap));
-  const perRow = Math.max(3, ...placed.map(({ column }) => column + 1));
-  for (const [index, box] of unrelated.entries()) {
-    box.column = index % perRow;
-    box.y = top + Math.floor(index / perRow) * (titleHeight + gap);
-  }
-}
-
-/** Curves between the columns, and level lines through them. A reference to the same space is a loop on its right. */
-function pathOf(ports: readonly Port[]): string {
-  const steps = ports.flatMap((from, index) => {
-    const to = ports[index + 1];
-    if (to === undefined) return [];
-    const direction = Math.sign(to.item.column - from.item.column);
-    const start = leftOf(from.item) + (direction < 0 ? 0 : boxWidth);
-    const end = leftOf(to.item) + (direction > 0 ? 0 : boxWidth);
-    const bend = direction === 0 ? start + columnGap / 2 : (start + end) / 2;
-    const [y1, y2] = [heightOf(from), heightOf(to)];
-    return `${start} ${y1} C${bend} ${y1} ${bend} ${y2} ${end} ${y2}`;
+/** Sets `y` of the items of one column, close to their ideal positions but without overlaps. */
+function positionColumn(items: readonly Item[], segments: readonly Segment[]): void {
+  const placements = items.map((item) => {
+    const idealY = computeIdealY(item, segments);
+    return { item, idealY, idealCenter: idealY + item.height / 2 };
   });
-  return `M${steps.join(' L')}`;
+
+  let nextFreeY = -Infinity;
+  for (const { item, idealY } of placements.toSorted((a, b) => a.idealCenter - b.idealCenter)) {
+    item.y = Math.max(nextFreeY, idealY);
+    nextFreeY = item.y + item.height + verticalGap;
+  }
+
+  // Stacking has only pushed items down, so the whole column moves back up by the mean displacement.
+  const displacement = computeMean(placements.map(({ item, idealY }) => item.y - idealY));
+  for (const item of items) item.y -= displacement;
+}
+
+/** Sets `column` and `y` of the boxes without arrows, which fill a grid below the connected items. */
+function positionUnrelatedBoxes(boxes: readonly Box[], connectedItems: readonly Item[]): void {
+  const top = Math.max(0, ...connectedItems.map(({ y, height }) => y + height + 2 * verticalGap));
+  const boxesPerRow = Math.max(minUnrelatedBoxesPerRow, ...connectedItems.map(({ column }) => column + 1));
+
+  for (const [index, box] of boxes.entries()) {
+    const row = Math.floor(index / boxesPerRow);
+    box.column = index % boxesPerRow;
+    box.y = top + row * (titleHeight + verticalGap);
+  }
+}
+
+/** Returns a path of curves between the columns, joined by horizontal lines through the lanes. */
+function buildSvgPath(ports: readonly Port[]): string {
+  const curves = listSegments(ports).map(buildCurve);
+  return `M${curves.join(' L')}`;
+}
+
+/** Returns the start point of a segment and its Bézier curve. A reference of a space to itself is a loop on the right of its box. */
+function buildCurve({ from, to }: Segment): string {
+  const pointsLeft = to.item.column < from.item.column;
+  const pointsRight = to.item.column > from.item.column;
+  const isLoop = !pointsLeft && !pointsRight;
+
+  const startX = leftOf(from.item) + (pointsLeft ? 0 : boxWidth);
+  const endX = leftOf(to.item) + (pointsRight ? 0 : boxWidth);
+  const controlX = isLoop ? startX + columnGap / 2 : (startX + endX) / 2;
+  const startY = getPortY(from);
+  const endY = getPortY(to);
+  return `${startX} ${startY} C${controlX} ${startY} ${controlX} ${endY} ${endX} ${endY}`;
 }

@@ -1,11 +1,15 @@
 import type { NodeState } from '../graphql/operations.js';
 
-type Fact = 'packageVersion' | 'declarationHash';
+/** The properties that should be equal on all nodes: the version of the software, and the hash of the declared schema. */
+type ReleaseProperty = 'packageVersion' | 'declarationHash';
 
-/** The names of the reachable nodes whose value is not the most common one. Pure. */
-export function deviatingNodes(nodes: readonly NodeState[], fact: Fact): readonly string[] {
-  const reachable = nodes.filter((node) => node.reachable);
-  const countOf = (one: NodeState) => reachable.filter((node) => node[fact] === one[fact]).length;
-  const [usual] = reachable.toSorted((a, b) => countOf(b) - countOf(a));
-  return reachable.filter((node) => node[fact] !== usual?.[fact]).map(({ name }) => name);
+/** Returns the names of the reachable nodes whose value of a property differs from the most common value. */
+export function deviatingNodes(nodes: readonly NodeState[], property: ReleaseProperty): readonly string[] {
+  const reachableNodes = nodes.filter((node) => node.reachable);
+  const values = reachableNodes.map((node) => node[property]);
+
+  const countOccurrences = (value: string | null) => values.filter((other) => other === value).length;
+  const [mostCommonValue] = values.toSorted((a, b) => countOccurrences(b) - countOccurrences(a));
+
+  return reachableNodes.filter((node) => node[property] !== mostCommonValue).map(({ name }) => name);
 }

@@ -2,87 +2,135 @@ import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { Search } from '../graphql/records.js';
 import type { Filter } from './conditions.js';
 
-/* What the search box of a list and the picker of a reference ask for. All functions are pure. */
+/*
+ * Converts the text of a search box to a GraphQL filter for a space (a table). `space.search` describes the filter key that searches
+ * for words, if the user may use one. A full-text index serves that key only if `space.search.isDeclared`.
+ */
 
-/** A filter has 100 parts at most, and each number needs one for each field. */
-const [maxFields, maxNumbers, maxNumberFields] = [30, 3, 15];
+// These limits keep a filter below the gateway's maximum of 100 parts. Each typed number needs one part for each number field.
+const maxTextFields = 30;
+const maxNumbers = 3;
+const maxNumberFields = 15;
+
+const maxGraphQLInt = 2 ** 31 - 1;
+/** The `example` that the gateway gives for an id that can be any string. */
+const stringIdExample = 'a';
+
+/** True if lists can be ordered by the field, which requires an index. */
+const isIndexed = (field: FieldDescription): boolean => field.order !== null;
 
 /**
- * The search for words and numbers, then a cheaper one. Beside an index of words, the first also compares the other texts that
- * have an index. Without one, the second looks for beginnings.
+ * Returns the most thorough way to search a space, followed by a cheaper fallback if there is one.
+ * - With a full-text index: words, plus exact matches in other indexed text fields. The fallback is words alone.
+ * - Without a full-text index: substrings of all text fields. The fallback is prefixes of the indexed text fields.
  */
 export function searchesOf({ fields, search }: SpaceDescription): readonly [Search, ...Search[]] {
-  const texts = fields.filter(({ operators }) => operators.includes('contains')).slice(0, maxFields);
-  const indexed = texts.filter(({ order }) => order !== null);
+  const textFields = fields.filter(({ operators }) => operators.includes('contains')).slice(0, maxTextFields);
+  const indexedFields = textFields.filter(isIndexed);
+
   if (search?.isDeclared === true) {
-    const words: Search = {
-      operator: 'words',
-      fields: fields.filter(({ name }) => search.fields.includes(name)),
-    };
-    const exact = indexed.filter((field) => !words.fields.includes(field) && !field.hasReadRule);
-    return exact.length === 0 ? [words] : [{ ...words, exact }, words];
+    const fullTextFields = fields.filter(({ name }) => search.fields.includes(name));
+    const wordSearch: Search = { operator: 'words', fields: fullTextFields };
+    const exactFields = indexedFields.filter(
+      (field) => !fullTextFields.includes(field) && !field.hasReadRule,
+    );
+    if (exactFields.length === 0) return [wordSearch];
+    return [{ ...wordSearch, exact: exactFields }, wordSearch];
   }
-  const inside: Search = { operator: 'contains', fields: texts };
-  return indexed.length === 0 ? [inside] : [inside, { operator: 'startsWith', fields: indexed }];
+
+  const substringSearch: Search = { operator: 'contains', fields: textFields };
+  if (indexedFields.length === 0) return [substringSearch];
+  return [substringSearch, { operator: 'startsWith', fields: indexedFields }];
 }
 
 const isUuid = (word: string): boolean => /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(word);
-/** Of 64 bits. */
+/** True for an unsigned integer of at most 18 digits, which always fits in 64 bits. */
 const isInteger = (word: string): boolean => /^(0|[1-9]\d{0,17})$/.test(word);
 
-/** The word as an operand for a field of integers or UUIDs. Null for any other, since the gateway would refuse the filter. */
-function operandOf(word: string, { input, example }: FieldDescription): string | number | null {
-  if (input === 'integer') return isInteger(word) && Number(word) < 2 ** 31 ? Number(word) : null;
-  // All ids have one type in GraphQL: only their example tells what they are.
-  if (input === 'bigInteger' || isInteger(example ?? '')) return isInteger(word) ? word : null;
-  return isUuid(example ?? '') && isUuid(word) ? word : null;
+/**
+ * Converts a word to an operand for a field of integers or UUIDs. Null if the field has another type, or the word does not fit: one
+ * invalid operand would make the gateway refuse the whole filter.
+ */
+function toOperand(word: string, field: FieldDescription): string | number | null {
+  if (field.input === 'integer')
+    return isInteger(word) && Number(word) <= maxGraphQLInt ? Number(word) : null;
+
+  // All ids have the GraphQL type ID, so only the example value of the field reveals what is stored.
+  const example = field.example ?? '';
+  if (field.input === 'bigInteger' || isInteger(example)) return isInteger(word) ? word : null;
+  return isUuid(example) && isUuid(word) ? word : null;
 }
 
-/** Matches the row that has this text as its id. Null if no id is such a text. */
-export function filterOfId({ fields }: SpaceDescription, text: string): Filter | null {
-  const [key, ...others] = fields.filter(({ isKey }) => isKey);
-  if (key === undefined || others.length > 0) return null;
-  const eq = key.input === 'text' || key.example === 'a' ? text : operandOf(text, key);
-  return eq === null ? null : { id: { eq: String(eq) } };
+/** Returns the filter for the row that has this text as its id. Null if the text cannot be an id, or the primary key has several fields. */
+export function buildRowIdFilter({ fields }: SpaceDescription, text: string): Filter | null {
+  const [keyField, ...otherKeyFields] = fields.filter(({ isKey }) => isKey);
+  if (keyField === undefined || otherKeyFields.length > 0) return null;
+
+  const acceptsAnyString = keyField.input === 'text' || keyField.example === stringIdExample;
+  const id = acceptsAnyString ? text : toOperand(text, keyField);
+  return id === null ? null : { id: { eq: String(id) } };
 }
 
-/** The tests for a word that is an id or a number. Beside an index of words, only those that an index serves too. */
-function testsOfNumber({ fields, search }: SpaceDescription, word: string): readonly Filter[] {
-  return fields
-    .filter(({ operators, relation, isKey }) => operators.includes('eq') && (relation === null || isKey))
-    .filter(({ order }) => order !== null || search?.isDeclared !== true)
-    .flatMap((field): readonly Filter[] => {
-      const eq = operandOf(word, field);
-      return eq === null ? [] : [{ [field.name]: { eq } }];
-    })
-    .slice(0, maxNumberFields);
+/** Returns an equality filter for each field in which the word can be a number or a UUID. Empty for an ordinary word. */
+function buildNumberFilters({ fields, search }: SpaceDescription, word: string): readonly Filter[] {
+  const filters: Filter[] = [];
+  for (const field of fields) {
+    const isPlainReference = field.relation !== null && !field.isKey;
+    if (isPlainReference || !field.operators.includes('eq')) continue;
+    // One field without an index would turn an indexed search into a scan.
+    if (search?.isDeclared === true && !isIndexed(field)) continue;
+
+    const operand = toOperand(word, field);
+    if (operand !== null) filters.push({ [field.name]: { eq: operand } });
+  }
+  return filters.slice(0, maxNumberFields);
 }
 
-const combine = (key: string, parts: readonly Filter[]): Filter =>
-  parts.length === 1 && parts[0] !== undefined ? parts[0] : { [key]: parts };
+/** Joins filters with the key for AND or OR. A single filter needs no wrapper. */
+const joinFilters = (logicalKey: string, filters: readonly Filter[]): Filter =>
+  filters.length === 1 && filters[0] !== undefined ? filters[0] : { [logicalKey]: filters };
 
-/** Matches rows that have each word in one of their texts, or as their id or one of their numbers. */
-export function filterOfText(
+/** Returns a filter for each field that the strategy compares with the text as a whole. */
+function buildWholeTextFilters({ operator, fields, exact = [] }: Search, text: string): readonly Filter[] {
+  if (operator === 'words') return exact.map(({ name }) => ({ [name]: { eq: text } }));
+  return fields.map(({ name }) => ({ [name]: { [operator]: text } }));
+}
+
+/** Returns the filter that requires all words. Each word that is among `numbers` can also match as the value of a number field. */
+function buildAllWordsFilter(
   space: SpaceDescription,
-  { operator, fields, exact = [] }: Search,
-  text: string,
+  { words, numbers }: { words: readonly string[]; numbers: readonly string[] },
 ): Filter {
-  const { and, or } = space.filterKeys;
-  const inFields =
-    operator === 'words'
-      ? exact.map(({ name }) => ({ [name]: { eq: text } }))
-      : fields.map(({ name }) => ({ [name]: { [operator]: text } }));
-  const asId = [filterOfId(space, text) ?? []].flat();
-  if (operator === 'startsWith') return combine(or, [...inFields, ...asId]);
+  const { and: andKey, or: orKey } = space.filterKeys;
+  // Without a key for word search the list is empty, and an empty OR matches no row.
+  const buildWordFilters = (text: string): readonly Filter[] =>
+    space.search ? [{ [space.search.key]: text }] : [];
 
-  const inTexts = (words: string): readonly Filter[] => (space.search ? [{ [space.search.key]: words }] : []);
+  const requiredFilters: Filter[] = [];
+  const ordinaryWords = words.filter((word) => !numbers.includes(word)).join(' ');
+  if (ordinaryWords !== '') requiredFilters.push(joinFilters(orKey, buildWordFilters(ordinaryWords)));
+
+  for (const number of numbers) {
+    const alternatives = [...buildWordFilters(number), ...buildNumberFilters(space, number)];
+    requiredFilters.push(joinFilters(orKey, alternatives));
+  }
+  return joinFilters(andKey, requiredFilters);
+}
+
+/** Returns the filter for a search text. A row matches if it has all the words, or if one field or its id matches the text as a whole. */
+export function filterOfText(space: SpaceDescription, strategy: Search, text: string): Filter {
+  const orKey = space.filterKeys.or;
+  // These filters find what a word search cannot: the middle of a word, and private fields.
+  const wholeTextFilters = buildWholeTextFilters(strategy, text);
+  const idFilter = buildRowIdFilter(space, text);
+  const idFilters = idFilter === null ? [] : [idFilter];
+  // The prefix search must stay cheap, so it omits the word search, which has no index here.
+  if (strategy.operator === 'startsWith') return joinFilters(orKey, [...wholeTextFilters, ...idFilters]);
+
   const words = text.split(/\s+/);
-  const numbers = words.filter((word) => testsOfNumber(space, word).length > 0).slice(0, maxNumbers);
-  const others = words.filter((word) => !numbers.includes(word)).join(' ');
-  const byWords = combine(and, [
-    ...(others === '' ? [] : [combine(or, inTexts(others))]),
-    ...numbers.map((word) => combine(or, [...inTexts(word), ...testsOfNumber(space, word)])),
-  ]);
-  // `inFields` find the middle of a word, and private texts, which a search for words omits.
-  return combine(or, [byWords, ...inFields, ...(numbers.length === 0 ? asId : [])]);
+  const numbers = words.filter((word) => buildNumberFilters(space, word).length > 0).slice(0, maxNumbers);
+  const alternatives = [buildAllWordsFilter(space, { words, numbers }), ...wholeTextFilters];
+  // The filters for numbers already compare a numeric id.
+  if (numbers.length === 0) alternatives.push(...idFilters);
+  return joinFilters(orKey, alternatives);
 }

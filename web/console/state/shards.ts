@@ -1,24 +1,30 @@
 import type { BucketsState, TopologyState } from '../graphql/operations.js';
 import { counted, formatCount } from './format.js';
 
-/** The texts and figures of the shards. All functions are pure. */
+/*
+ * Describes how the rows are spread over the shards. Rows belong to buckets, and rebalancing moves buckets until each shard has its
+ * `target` number. A bucket that has moved away is `garbage` on its old shard until its rows are deleted there.
+ */
 
+/** Returns a line about one shard, such as `120 buckets · target 100 · sending 1`. */
 export function describeBuckets({ active, target, sending, receiving, garbage }: BucketsState): string {
-  const others = Object.entries({ sending, receiving, 'cleaning up': garbage })
-    .filter(([, count]) => count > 0)
-    .map(([state, count]) => `${state} ${formatCount(count)}`);
-  const own = counted(active, 'bucket');
-  return [own, ...(active === target ? [] : [`target ${formatCount(target)}`]), ...others].join(' · ');
+  const phrases = [counted(active, 'bucket')];
+  if (active !== target) phrases.push(`target ${formatCount(target)}`);
+  if (sending > 0) phrases.push(`sending ${formatCount(sending)}`);
+  if (receiving > 0) phrases.push(`receiving ${formatCount(receiving)}`);
+  if (garbage > 0) phrases.push(`cleaning up ${formatCount(garbage)}`);
+  return phrases.join(' · ');
 }
 
-/** How many buckets are where the weights of the shards want them. Null unless every shard has reported. */
+/** Returns the progress of rebalancing: `placed` of `total` buckets need not move. Null unless every shard has reported its buckets. */
 export function progressOf(topologies: readonly TopologyState[]) {
-  const all = topologies.flatMap(({ buckets }) => buckets ?? []);
-  if (all[0] === undefined || all.length < topologies.length) return null;
+  const reports = topologies.flatMap(({ buckets }) => buckets ?? []);
+  if (reports[0] === undefined || reports.length < topologies.length) return null;
+
   return {
-    total: all[0].total,
-    placed: all.reduce((sum, { active, target }) => sum + Math.min(active, target), 0),
-    // Most polls fall between two buckets, and see only the garbage of the last one.
-    isMoving: all.some(({ sending, receiving, garbage }) => sending + receiving + garbage > 0),
+    total: reports[0].total,
+    placed: reports.reduce((sum, { active, target }) => sum + Math.min(active, target), 0),
+    // Garbage counts as movement, because most reports fall between two moves, and show only the garbage of the last move.
+    isMoving: reports.some(({ sending, receiving, garbage }) => sending + receiving + garbage > 0),
   };
 }

@@ -1,3 +1,5 @@
+/* Lays out the drawing of a replica set: a box for each node, and an arrow for each replication stream, labeled with its lag. */
+
 import type { NodeState, StreamState, TopologyState } from '../graphql/operations.js';
 
 /** Size of the drawing and of the nodes in it. */
@@ -6,7 +8,7 @@ export interface Canvas {
   readonly height: number;
   readonly nodeWidth: number;
   readonly nodeHeight: number;
-  /** Maximum characters of a node name. */
+  /** The maximum number of characters of a node name. */
   readonly nameLength: number;
   /** Possible label positions along an arrow, from 0 to 1, best first; empty if there is no room for labels. */
   readonly labelAt: readonly number[];
@@ -15,8 +17,15 @@ export interface Canvas {
 /** Up to this number of nodes, every stream has a label and no arrows cross. */
 const maxFewNodes = 3;
 
-export function canvasFor(count: number, screen: 'wide' | 'narrow'): Canvas {
-  const isFew = count <= maxFewNodes;
+/** The room between the outermost nodes and the edge of the canvas. */
+const canvasMargin = 2;
+/** The size of a label, which fits `123 ms`. */
+const labelSize = { width: 54, height: 16 };
+/** An arrow gets a label only if it is clearly longer than the label. */
+const minLabeledArrowLength = labelSize.width + 16;
+
+export function canvasFor(nodeCount: number, screen: 'wide' | 'narrow'): Canvas {
+  const isFew = nodeCount <= maxFewNodes;
   if (screen === 'wide') {
     return isFew
       ? { width: 720, height: 330, nodeWidth: 168, nodeHeight: 66, nameLength: 17, labelAt: [0.5] }
@@ -45,74 +54,107 @@ export interface Stream {
   readonly to: string;
   readonly start: Point;
   readonly end: Point;
-  /** Centre of the lag label; null if there is no room. */
+  /** The center of the lag label; null if the arrow has no label. */
   readonly label: Point | null;
   readonly state: 'follows' | 'broken' | 'other' | 'unknown';
   readonly isFromLeader: boolean;
-  /** Drawn faintly and without a label, to keep drawings of many nodes readable. */
+  /** True if the arrow is drawn faintly and without a label, to keep drawings of many nodes readable. */
   readonly isMinor: boolean;
+  /** The lag in seconds; null if it is unknown, or the stream is not replicating. */
   readonly lag: number | null;
 }
 
-/** Centres of the nodes on an ellipse, in configuration order, the first at the top. Pure. */
+/** Returns the centers of the nodes on an ellipse, clockwise from the top. */
 export function layOutNodes(count: number, canvas: Canvas): readonly Point[] {
-  const centre = { x: canvas.width / 2, y: canvas.height / 2 };
-  if (count === 1) return [centre];
-  const rx = (canvas.width - canvas.nodeWidth) / 2 - 2;
-  const ry = (canvas.height - canvas.nodeHeight) / 2 - 2;
-  const raw = Array.from({ length: count }, (_, index) => {
+  const center = { x: canvas.width / 2, y: canvas.height / 2 };
+  if (count === 1) return [center];
+
+  const pointsOnCircle = Array.from({ length: count }, (_, index) => {
     const angle = (index / count) * 2 * Math.PI - Math.PI / 2;
     return { x: Math.cos(angle), y: Math.sin(angle) };
   });
-  // The points of an odd number of nodes do not reach all edges: stretch them to fill the canvas.
-  const [left, right] = [Math.min(...raw.map(({ x }) => x)), Math.max(...raw.map(({ x }) => x))];
-  const [top, bottom] = [Math.min(...raw.map(({ y }) => y)), Math.max(...raw.map(({ y }) => y))];
-  return raw.map(({ x, y }) => ({
-    x: centre.x + rx * scale(x, left, right),
-    y: centre.y + ry * scale(y, top, bottom),
+
+  // The points of an odd number of nodes do not reach all edges, so they are stretched to fill the canvas.
+  const xValues = pointsOnCircle.map(({ x }) => x);
+  const yValues = pointsOnCircle.map(({ y }) => y);
+  const radiusX = (canvas.width - canvas.nodeWidth) / 2 - canvasMargin;
+  const radiusY = (canvas.height - canvas.nodeHeight) / 2 - canvasMargin;
+  return pointsOnCircle.map(({ x, y }) => ({
+    x: center.x + radiusX * stretchToUnitRange(x, xValues),
+    y: center.y + radiusY * stretchToUnitRange(y, yValues),
   }));
 }
 
-/** Both directions between each pair of nodes. Pure. */
-export function layOutStreams(topology: TopologyState, canvas: Canvas): readonly Stream[] {
-  const centres = layOutNodes(topology.nodes.length, canvas);
-  const labels: Point[] = [];
-  const isFree = (label: Point) =>
-    centres.every((centre) => areApart(centre, label, canvas)) &&
-    labels.every((other) => areApart(other, label, { nodeWidth: labelWidth, nodeHeight: labelHeight }));
-  return topology.nodes.flatMap((from, i) =>
-    topology.nodes.flatMap((to, j) => {
-      const [a, b] = [centres[i], centres[j]];
-      if (i === j || a === undefined || b === undefined) return [];
-      const { state, lag } = streamBetween(from, to);
-      const isFromLeader = topology.leader?.name === from.name;
-      const isMinor = topology.nodes.length > maxFewNodes && !isFromLeader;
-      const { start, end, at } = arrow(a, b, canvas);
-      const isLong = Math.hypot(end.x - start.x, end.y - start.y) > labelWidth + 16;
-      const label = isMinor || !isLong ? null : (canvas.labelAt.map(at).find(isFree) ?? null);
-      if (label !== null) labels.push(label);
-      return [{ from: from.name, to: to.name, start, end, label, state, lag, isFromLeader, isMinor }];
-    }),
-  );
+/** Returns an arrow in each direction between each pair of nodes. Labels overlap neither nodes nor each other. */
+export function layOutStreams({ nodes, leader }: TopologyState, canvas: Canvas): readonly Stream[] {
+  const centers = layOutNodes(nodes.length, canvas);
+  const nodeSize = { width: canvas.nodeWidth, height: canvas.nodeHeight };
+  const occupiedAreas: Rectangle[] = centers.map((center) => ({ center, ...nodeSize }));
+  const streams: Stream[] = [];
+
+  for (const [senderIndex, sender] of nodes.entries()) {
+    const isFromLeader = leader?.name === sender.name;
+    const isMinor = nodes.length > maxFewNodes && !isFromLeader;
+
+    for (const [receiverIndex, receiver] of nodes.entries()) {
+      if (senderIndex === receiverIndex) continue;
+      const senderCenter = centers[senderIndex];
+      const receiverCenter = centers[receiverIndex];
+      if (senderCenter === undefined || receiverCenter === undefined) continue;
+
+      const arrow = layOutArrow(senderCenter, receiverCenter, canvas);
+      const label = isMinor ? null : findLabelPosition(arrow, occupiedAreas);
+      if (label !== null) occupiedAreas.push({ center: label, ...labelSize });
+
+      const { start, end } = arrow;
+      const { state, lag } = readStreamStatus(sender, receiver);
+      streams.push({
+        from: sender.name,
+        to: receiver.name,
+        start,
+        end,
+        label,
+        state,
+        lag,
+        isFromLeader,
+        isMinor,
+      });
+    }
+  }
+  return streams;
 }
 
-/** Fits `123 ms`. */
-const labelWidth = 54;
-const labelHeight = 16;
-
-/** True if a label does not overlap a box of this size. Points are centres. */
-const areApart = (box: Point, label: Point, size: Pick<Canvas, 'nodeWidth' | 'nodeHeight'>): boolean =>
-  Math.abs(box.x - label.x) >= (size.nodeWidth + labelWidth) / 2 ||
-  Math.abs(box.y - label.y) >= (size.nodeHeight + labelHeight) / 2;
-
-/** Uses the status that the receiver reports, or the sender's if the receiver is unreachable. */
-function streamBetween(from: NodeState, to: NodeState): Pick<Stream, 'state' | 'lag'> {
-  const received = to.replication.find(({ peer }) => peer === from.name)?.upstream ?? null;
-  const sent = from.replication.find(({ peer }) => peer === to.name)?.downstream ?? null;
-  const status = received ?? sent;
-  return { state: stateOf(status), lag: status?.status === 'follow' ? (status.lagSeconds ?? null) : null };
+interface Rectangle {
+  readonly center: Point;
+  readonly width: number;
+  readonly height: number;
 }
 
+/** Returns the best free position for the label of an arrow. Null if the arrow is too short, or all positions are occupied. */
+function findLabelPosition(arrow: ArrowLayout, occupiedAreas: readonly Rectangle[]): Point | null {
+  if (measureDistance(arrow.start, arrow.end) <= minLabeledArrowLength) return null;
+
+  const isFree = (position: Point) => occupiedAreas.every((area) => isLabelOutside(position, area));
+  return arrow.labelPositions.find(isFree) ?? null;
+}
+
+const isLabelOutside = (labelCenter: Point, area: Rectangle): boolean =>
+  Math.abs(area.center.x - labelCenter.x) >= (area.width + labelSize.width) / 2 ||
+  Math.abs(area.center.y - labelCenter.y) >= (area.height + labelSize.height) / 2;
+
+const measureDistance = (from: Point, to: Point): number => Math.hypot(to.x - from.x, to.y - from.y);
+
+/** Returns the status of a stream as the receiver reports it, or as the sender does if the receiver is unreachable. */
+function readStreamStatus(sender: NodeState, receiver: NodeState): Pick<Stream, 'state' | 'lag'> {
+  const receiverReport = receiver.replication.find(({ peer }) => peer === sender.name)?.upstream;
+  const senderReport = sender.replication.find(({ peer }) => peer === receiver.name)?.downstream;
+  const report = receiverReport ?? senderReport ?? null;
+
+  const lag = report?.status === 'follow' ? (report.lagSeconds ?? null) : null;
+  return { state: stateOf(report), lag };
+}
+
+/** Maps a replication status of Tarantool, in which `follow` means healthy, to the state of an arrow. */
 export function stateOf(stream: StreamState | null): Stream['state'] {
   switch (stream?.status) {
     case undefined:
@@ -129,42 +171,49 @@ export function stateOf(stream: StreamState | null): Stream['state'] {
 
 /** Half the distance between the two arrows of a pair. */
 const arrowOffset = 6;
-/** Between an arrow and a node. */
-const gap = 7;
+/** The gap between an end of an arrow and its node. */
+const arrowGap = 7;
+/** The distance from a horizontal arrow to the center of its label. */
+const labelDistance = 9;
+/** The additional distance from a vertical arrow, because labels are wider than high. */
+const extraLabelDistance = 16;
 
 interface ArrowLayout extends Pick<Stream, 'start' | 'end'> {
-  /** Position of a label beside the arrow, at a fraction of its length. */
-  readonly at: (fraction: number) => Point;
+  /** The possible centers of a label beside the arrow, best first. */
+  readonly labelPositions: readonly Point[];
 }
 
-/** Connects the edges of two nodes, to the right of the line between their centres. */
-function arrow(a: Point, b: Point, canvas: Canvas): ArrowLayout {
-  const length = Math.hypot(b.x - a.x, b.y - a.y);
-  const along = { x: (b.x - a.x) / length, y: (b.y - a.y) / length };
-  const right = { x: -along.y, y: along.x };
-  const inset = toEdge(along, canvas);
-  const at = (distance: number, sideways: number): Point => ({
-    x: a.x + along.x * distance + right.x * sideways,
-    y: a.y + along.y * distance + right.y * sideways,
+/** Connects the edges of two nodes. The arrow runs to the right of the line between their centers, to leave room for the opposite arrow. */
+function layOutArrow(from: Point, to: Point, canvas: Canvas): ArrowLayout {
+  const length = measureDistance(from, to);
+  const forwardUnit = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
+  const rightUnit = { x: -forwardUnit.y, y: forwardUnit.x };
+  const toPoint = (forward: number, right: number): Point => ({
+    x: from.x + forwardUnit.x * forward + rightUnit.x * right,
+    y: from.y + forwardUnit.y * forward + rightUnit.y * right,
   });
-  // Labels are wider than high, so they need more distance from vertical arrows.
-  const labelOffset = arrowOffset + 9 + Math.abs(right.x) * 16;
+
+  const distanceToEdge = measureDistanceToEdge(forwardUnit, canvas);
+  const labelOffset = arrowOffset + labelDistance + Math.abs(rightUnit.x) * extraLabelDistance;
   return {
-    start: at(inset + gap, arrowOffset),
-    end: at(length - inset - gap, arrowOffset),
-    at: (fraction) => at(length * fraction, labelOffset),
+    start: toPoint(distanceToEdge + arrowGap, arrowOffset),
+    end: toPoint(length - distanceToEdge - arrowGap, arrowOffset),
+    labelPositions: canvas.labelAt.map((fraction) => toPoint(length * fraction, labelOffset)),
   };
 }
 
-/** Distance from the centre of a node to its edge in this direction. */
-function toEdge({ x, y }: Point, { nodeWidth, nodeHeight }: Canvas): number {
+/** Returns the distance from the center of a node to its edge, in the direction of a unit vector. */
+function measureDistanceToEdge({ x, y }: Point, { nodeWidth, nodeHeight }: Canvas): number {
   return Math.min(
     x === 0 ? Infinity : nodeWidth / 2 / Math.abs(x),
     y === 0 ? Infinity : nodeHeight / 2 / Math.abs(y),
   );
 }
 
-/** Maps `low` to -1 and `high` to 1; returns 0 if they are equal. */
-function scale(value: number, low: number, high: number): number {
-  return high - low < 1e-9 ? 0 : ((value - low) / (high - low)) * 2 - 1;
+/** Scales a value so that the lowest of `allValues` becomes -1 and the highest becomes 1. Returns 0 if all values are equal. */
+function stretchToUnitRange(value: number, allValues: readonly number[]): number {
+  const lowest = Math.min(...allValues);
+  const range = Math.max(...allValues) - lowest;
+  const roundingError = 1e-9;
+  return range < roundingError ? 0 : ((value - lowest) / range) * 2 - 1;
 }

@@ -1,85 +1,106 @@
 import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, isInvalid, type Row, type Value } from '../graphql/records.js';
+import { fieldValueOf, hasInvalidStoredValue, type Row, type Value } from '../graphql/records.js';
 import { inputOf } from './inputs.js';
 import { beginningOf } from './messages.js';
 
-/** Values of fields as text and back. All functions are pure. */
+/*
+ * Converts the values of fields to text and back. The label of a row is the text that names it, such as `John Doe`. An enum field has
+ * two parallel lists: `values` with the GraphQL names (`in_progress`), and `valueTexts` with the declared texts (`in-progress`).
+ */
 
-type Typed = Pick<FieldDescription, 'input'> & Partial<FieldDescription>;
+/** A field of which only the kind of input must be known. */
+type InputField = Pick<FieldDescription, 'input'> & Partial<FieldDescription>;
 
-/** Returns null if the text is no value of this type. An enum value can be its declared text. The gateway checks all other limits. */
-export function parseValue(text: string, field: Typed): Value {
-  const { values, valueTexts } = field;
-  if (!values) return inputOf(field).parse(text);
-  return (
-    values[valueTexts?.indexOf(text.trim()) ?? -1] ?? values.find((each) => each === text.trim()) ?? null
-  );
+/** Parses the text of an input. Null if the text is not a value of the field's type. Other limits are checked by the gateway. */
+export function parseValue(text: string, field: InputField): Value {
+  const { values: enumNames, valueTexts: enumTexts } = field;
+  if (!enumNames) return inputOf(field).parse(text);
+
+  // An enum value can be typed as its declared text, or as its GraphQL name.
+  const trimmedText = text.trim();
+  const nameForText = enumNames.find((_, index) => enumTexts?.[index] === trimmedText);
+  if (nameForText !== undefined) return nameForText;
+  return enumNames.includes(trimmedText) ? trimmedText : null;
 }
 
-/** The label of a column or input. */
-export const fieldTitle = ({ name, relation, input, type }: FieldDescription): string =>
-  `${titleOf(relation?.name ?? name.replace(/_$/, ''))}${input === 'time' ? ' (UTC)' : ''}${type === 'Base64' ? ' (Base64)' : ''}`;
+/** Returns the title of a column or input. A reference is named after its relation: `Department`, not `Department id`. */
+export function fieldTitle({ name, relation, input, type }: FieldDescription): string {
+  const nameWithoutTrailingUnderscore = name.replace(/_$/, '');
+  let title = titleOf(relation?.name ?? nameWithoutTrailingUnderscore);
+  if (input === 'time') title += ' (UTC)';
+  if (type === 'Base64') title += ' (Base64)';
+  return title;
+}
 
-/** Why `parseValue` returned null. */
-export const problemOf = (field: Typed, text: string): string =>
-  field.valueTexts
-    ? `Must be one of ${field.valueTexts.join(', ')}.`
-    : (inputOf(field).problem?.(text) ?? 'Must have a value.');
+/** Returns the message for a text that `parseInputText` has rejected. */
+export function problemOf(field: InputField, text: string): string {
+  if (field.valueTexts) return `Must be one of ${field.valueTexts.join(', ')}.`;
+  return inputOf(field).problem?.(text) ?? 'Must have a value.';
+}
 
-export const isNumber = (field: Typed): boolean => inputOf(field).control === 'number';
+export const isNumber = (field: InputField): boolean => inputOf(field).control === 'number';
 
-/** The text of an input, which `parseValue` reads. References to generated ids are `1 · Research`. */
+/** Formats a value for editing, as a text that `parseInputText` reads back. */
 export function inputText(row: Row, field: FieldDescription): string {
   const value = fieldValueOf(row, field);
   if (value === null) return '';
   if (field.input === 'json') return JSON.stringify(row[field.name], null, 2);
   if (field.input === 'id') return referenceText(String(value), relatedLabel(row, field));
-  return field.input === 'time' ? String(value).replace('Z', '') : String(value);
+  // A `datetime-local` input accepts no time zone.
+  if (field.input === 'time') return String(value).replace('Z', '');
+  return String(value);
 }
 
+/** Returns `1 · Research`, or only the id if the row has no label. */
 export const referenceText = (id: string, label: string | null): string =>
   label === null ? id : `${id} · ${beginningOf(label)}`;
 
-/** The texts of the label of a row, with spaces; null if it has none. */
-function joinLabel(texts: readonly Value[]): string | null {
-  return texts.filter((text) => text !== null && text !== '').join(' ') || null;
+/** Joins the parts of a label with spaces. Null if all parts are empty. */
+function joinLabel(parts: readonly Value[]): string | null {
+  const presentParts = parts.filter((part) => part !== null && part !== '');
+  return presentParts.length === 0 ? null : presentParts.join(' ');
 }
 
-/** The label of the row that a reference refers to; null if it has none. */
+/** Returns the label of the row that a field refers to. Null if the field refers to no row, or that row has no label. */
 export function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
-  const related = relation === null ? null : row[relation.name];
-  if (relation === null || typeof related !== 'object') return null;
-  return joinLabel(relation.labelFields.map((name) => related?.[name] ?? null));
+  if (relation === null) return null;
+  const relatedRow = row[relation.name];
+  if (typeof relatedRow !== 'object' || relatedRow === null) return null;
+  return joinLabel(relation.labelFields.map((name) => relatedRow[name] ?? null));
 }
 
-/** An enum value as it is declared: `in-progress` for `in_progress`. Any other value stays. */
-export const declaredText = (value: string, { values, valueTexts }: FieldDescription): string =>
-  valueTexts?.[values?.indexOf(value) ?? -1] ?? value;
+/** Converts the GraphQL name of an enum value to its declared text. Returns any other value unchanged. */
+export function declaredText(value: string, { values, valueTexts }: FieldDescription): string {
+  if (!values || !valueTexts) return value;
+  return valueTexts[values.indexOf(value)] ?? value;
+}
 
-/** The text for readers: of a long one, the beginning. */
+/** Formats a value for display. A reference shows the label of its row, and a long text is truncated. */
 export function formatValue(row: Row, field: FieldDescription): string {
-  const { input, isReadable } = field;
+  if (!field.isReadable) return 'hidden';
+
   const value = fieldValueOf(row, field);
-  if (!isReadable) return 'hidden';
-  if (value === null) return isInvalid(row, field) ? 'invalid value' : '–';
+  if (value === null) return hasInvalidStoredValue(row, field) ? 'invalid value' : '–';
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
-  return input === 'time'
-    ? String(value)
-        .replace('T', ' ')
-        .replace(/(\.0+)?Z$/, '')
-    : beginningOf(relatedLabel(row, field) ?? declaredText(String(value), field));
+  if (field.input === 'time') return formatTimestamp(String(value));
+
+  const text = relatedLabel(row, field) ?? declaredText(String(value), field);
+  return beginningOf(text);
 }
 
-/** `John Doe`; null if the row has no label. */
-export const labelOf = ({ fields, labelFields }: SpaceDescription, row: Row): string | null =>
-  joinLabel(
-    labelFields.flatMap((name) =>
-      fields
-        .filter((field) => field.name === name && fieldValueOf(row, field) !== null)
-        .map((field) => formatValue(row, field)),
-    ),
-  );
+/** Turns `2026-01-31T12:00:00.000Z` into `2026-01-31 12:00:00`. A fraction other than zero is kept. */
+const formatTimestamp = (isoTime: string): string => isoTime.replace('T', ' ').replace(/(\.0+)?Z$/, '');
 
-/** `John Doe`; `thing 5` without a label. */
+/** Returns the label of a row, or null if none of its label fields has a value. */
+export function labelOf({ fields, labelFields }: SpaceDescription, row: Row): string | null {
+  const parts = labelFields.map((labelField) => {
+    const field = fields.find(({ name }) => name === labelField);
+    if (field === undefined || fieldValueOf(row, field) === null) return null;
+    return formatValue(row, field);
+  });
+  return joinLabel(parts);
+}
+
+/** Returns the label of a row, or else its type and id, such as `employee 5`. */
 export const nameOf = (space: SpaceDescription, row: Row): string =>
   labelOf(space, row) ?? `${wordsOf(space.one)} ${row.id}`;
