@@ -1,28 +1,39 @@
-import { pageAccess } from './page-headers.js';
+import { loadPageAccess } from './page-headers.js';
 import type { SpaceDescription } from './spaces.js';
 import { tokenState } from './token-store.js';
 import { viewerOf } from './viewer.js';
 
 /**
- * GraphiQL and Playground keep their tabs and history in `localStorage`, which outlasts a user. Where users sign in,
- * they get the storage of the browser tab in its place: Playground has no option for it. All viewers of "View as" are one developer.
+ * The GraphiQL and Playground editors keep their tabs and history in `localStorage`, where the next user of the browser would see them.
+ * Unless the gateway has a single user, this function replaces `localStorage` with `sessionStorage`, which ends with the browser tab.
+ * The global is replaced because Playground has no option for its storage.
+ * @param spaces null if the gateway was unreachable or has rejected the token, in which case the user is unknown
  */
 export async function chooseEditorStorage(spaces: readonly SpaceDescription[] | null): Promise<void> {
   const { token } = tokenState();
-  const { withoutToken, hasViewAs } = await pageAccess();
-  const hasOneUser = token === null ? withoutToken === 'unrestricted' || hasViewAs : viewerOf(token) !== null;
-  if (spaces !== null && hasOneUser) return;
+  const { withoutToken, hasViewAs } = await loadPageAccess();
+
+  // "View as" lets a developer impersonate users on a local gateway. All these identities are the same person.
+  const isImpersonating = token !== null && viewerOf(token) !== null;
+  const needsNoSignIn = token === null && (withoutToken === 'unrestricted' || hasViewAs);
+  const hasSingleUser = isImpersonating || needsNoSignIn;
+  if (spaces !== null && hasSingleUser) return;
+
   Object.defineProperty(window, 'localStorage', { get: () => sessionStorage });
-  // Back can restore the page from memory after the user has changed.
-  addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
+  // The Back button can restore the page from memory, with the data of a previous user.
+  addEventListener('pageshow', ({ persisted }) => {
+    if (persisted) location.reload();
+  });
 }
 
 /** Removes what the editors have stored in this browser tab. */
 export function clearEditorStorage(): void {
   try {
-    for (const key of Object.keys(sessionStorage))
-      if (/^(graphiql:|graphql-playground$)/.test(key)) sessionStorage.removeItem(key);
+    for (const key of Object.keys(sessionStorage)) {
+      const isEditorKey = key.startsWith('graphiql:') || key === 'graphql-playground';
+      if (isEditorKey) sessionStorage.removeItem(key);
+    }
   } catch {
-    // Blocked storage is empty.
+    // The browser blocks the storage, so there is nothing to remove.
   }
 }

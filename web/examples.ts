@@ -1,3 +1,8 @@
+/*
+ * The example operations that the GraphQL editors open on a first visit. They are generated from the description of a space (a table),
+ * which supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
+ */
+
 import { isSerialId, wordsOf, type FieldDescription, type SpaceDescription } from './spaces.js';
 
 /** An operation that GraphiQL and Playground open in a tab. */
@@ -7,27 +12,27 @@ export interface Example {
   readonly variables?: string;
 }
 
-/** The operation of a link with `?query=...&variables=...`, if there is one. It is opened, never run. Pure. */
-export function linkedExamples(search: string): readonly Example[] {
+/** Returns the operation in a link with `?query=...&variables=...`, or an empty list. The editors open it, but never run it. */
+export function parseLinkedExamples(search: string): readonly Example[] {
   const { query = '', variables = '' } = Object.fromEntries(new URLSearchParams(search));
   return query === '' ? [] : [{ name: 'From the link', query, variables }];
 }
 
-/** Examples for one of the spaces, if there is any, and for the cluster. Pure. */
+/** Returns examples for one space, preferably a space with a relation, and an example for the cluster. */
 export function examplesFor(spaces: readonly SpaceDescription[]): readonly Example[] {
-  const space = spaces.find(({ fields }) => fields.some(({ relation }) => relation !== null)) ?? spaces[0];
-  return space === undefined
-    ? [watchLeader]
-    : [
-        listRows(space),
-        ...(space.can.add ? [addRow(space)] : []),
-        liveRows(space),
-        watchRows(space),
-        watchLeader,
-      ];
+  const space = spaces.find(hasRelation) ?? spaces[0];
+  if (space === undefined) return [watchLeaderExample];
+
+  const examples = [buildListExample(space)];
+  if (space.can.add) examples.push(buildAddExample(space));
+  examples.push(buildLiveExample(space), buildWatchExample(space), watchLeaderExample);
+  return examples;
 }
 
-function listRows(space: SpaceDescription): Example {
+const hasRelation = ({ fields }: SpaceDescription): boolean =>
+  fields.some(({ relation }) => relation !== null);
+
+function buildListExample(space: SpaceDescription): Example {
   const { many, types } = space;
   return {
     name: `List ${wordsOf(many)}`,
@@ -36,7 +41,7 @@ function listRows(space: SpaceDescription): Example {
 query List${types} {
   ${many}(first: 20) {
     nodes {
-${selectionOf(space)}
+${formatSelection(space)}
     }
     totalCount
   }
@@ -45,21 +50,23 @@ ${selectionOf(space)}
   };
 }
 
-function addRow(space: SpaceDescription): Example {
+function buildAddExample(space: SpaceDescription): Example {
   const { one, type, fields } = space;
-  const values = fields.flatMap((field) =>
-    field.isRequired ? `      ${field.name}: ${exampleValue(field)}` : [],
-  );
+  const requiredFields = fields.filter((field) => field.isRequired);
+  const inputLines = requiredFields.map((field) => `      ${field.name}: ${buildExampleLiteral(field)}`);
+  const article = /^[aeiou]/.test(one) ? 'an' : 'a';
+  const idComment = fields.some(isSerialId) ? '# The cluster generates the id.\n' : '';
+
   return {
-    name: `Add ${/^[aeiou]/.test(one) ? 'an' : 'a'} ${wordsOf(one)}`,
-    query: `${fields.some(isSerialId) ? '# The cluster generates the id.\n' : ''}mutation Add${type} {
+    name: `Add ${article} ${wordsOf(one)}`,
+    query: `${idComment}mutation Add${type} {
   add${type}(
     input: {
-${values.join('\n')}
+${inputLines.join('\n')}
     }
   ) {
     ${one} {
-${selectionOf(space)}
+${formatSelection(space)}
     }
     bookmark
   }
@@ -68,7 +75,7 @@ ${selectionOf(space)}
   };
 }
 
-function liveRows(space: SpaceDescription): Example {
+function buildLiveExample(space: SpaceDescription): Example {
   const { many, types } = space;
   return {
     name: `Live ${wordsOf(many)}`,
@@ -78,7 +85,7 @@ subscription Live${types} {
     ${many}(first: 20) {
       totalCount
       nodes {
-${selectionOf(space).replaceAll(/^/gm, '  ')}
+${formatSelection(space, { indent: 8 })}
       }
     }
   }
@@ -87,7 +94,7 @@ ${selectionOf(space).replaceAll(/^/gm, '  ')}
   };
 }
 
-function watchRows(space: SpaceDescription): Example {
+function buildWatchExample(space: SpaceDescription): Example {
   const { many, types, changed, changedRow } = space;
   return {
     name: `Watch ${wordsOf(many)}`,
@@ -99,7 +106,7 @@ subscription Watch${types} {
     kind
     id
     ${changedRow} {
-${selectionOf(space)}
+${formatSelection(space)}
     }
   }
 }
@@ -107,28 +114,38 @@ ${selectionOf(space)}
   };
 }
 
-const selectionOf = ({ fields }: SpaceDescription): string =>
-  [{ name: 'id', relation: null }, ...fields.filter(({ name, isReadable }) => isReadable && name !== 'id')]
-    .map(({ name, relation }) =>
-      relation === null
-        ? `      ${name}`
-        : `      ${relation.name} {\n        ${relation.label ?? 'id'}\n      }`,
-    )
-    .join('\n');
+/** Returns the indented lines that select `id` and all readable fields. A reference selects the label of the row that it refers to. */
+function formatSelection({ fields }: SpaceDescription, { indent = 6 } = {}): string {
+  const lines = ['id'];
+  for (const { name, isReadable, relation } of fields) {
+    if (!isReadable || name === 'id') continue;
+    if (relation === null) lines.push(name);
+    else lines.push(`${relation.name} {`, `  ${relation.label ?? 'id'}`, '}');
+  }
+  return lines.map((line) => ' '.repeat(indent) + line).join('\n');
+}
 
-/** A literal within the limits of the field. */
-function exampleValue({ name, input, example, values, min, max }: FieldDescription): string {
-  if (values?.[0] !== undefined) return values[0];
+const preferredExampleNumber = 1000;
+
+/** Returns a GraphQL literal that is valid for the field. `min` and `max` limit the length of a text, or the value of a number. */
+function buildExampleLiteral({ name, input, example, values, min, max }: FieldDescription): string {
+  const firstEnumValue = values?.[0];
+  if (firstEnumValue !== undefined) return firstEnumValue;
+
   if (input === 'text') {
-    return JSON.stringify(`New ${wordsOf(name)}`.slice(0, max ?? undefined).padEnd(min ?? 0, '.'));
+    const text = `New ${wordsOf(name)}`.slice(0, max ?? undefined);
+    return JSON.stringify(text.padEnd(min ?? 0, '.'));
   }
   if (input === 'json') return example ?? '{}';
   if (input === 'boolean') return 'true';
+  // The example of a decimal could be outside the limits of this field.
   if (example !== null && input !== 'decimal') return JSON.stringify(example);
-  return String(Math.min(Math.max(1000, min ?? 0), max ?? Infinity));
+
+  const atLeastMin = Math.max(preferredExampleNumber, min ?? 0);
+  return String(Math.min(atLeastMin, max ?? Infinity));
 }
 
-const watchLeader: Example = {
+const watchLeaderExample: Example = {
   name: 'Watch the leader',
   query: `# Kill the leader while this runs.
 subscription WatchLeader {

@@ -1,5 +1,5 @@
-import { gatewayUrl } from './gateway-url.js';
-import { authorizationHeader } from './socket-client.js';
+import { toGatewayUrl } from './gateway-url.js';
+import { buildAuthorizationHeader } from './socket-client.js';
 import type { SpaceDescription } from './spaces.js';
 import { tokenState } from './token-store.js';
 
@@ -7,31 +7,35 @@ const timeoutMs = 10_000;
 
 /** What the user may do. */
 export interface Abilities {
-  /** The declared spaces that the user may read. */
+  /** The spaces (tables) that the user may read. */
   readonly spaces: readonly SpaceDescription[];
   /** True if the user may transfer leadership, and stop local nodes. */
   readonly canManage: boolean;
+  /** True if the user may view the statistics of expensive operations. */
   readonly seesOperations: boolean;
 }
 
-/** Null if the gateway is unreachable or rejects the token. */
+/** Asks the gateway what the current user may do. Resolves to null if the gateway is unreachable or rejects the token. */
 export async function fetchAbilities(): Promise<Abilities | null> {
   try {
-    const response = await fetch(gatewayUrl('spaces.json'), {
-      headers: authorizationHeader(tokenState().token),
+    const response = await fetch(toGatewayUrl('spaces.json'), {
+      headers: buildAuthorizationHeader(tokenState().token),
       signal: AbortSignal.timeout(timeoutMs),
     });
-    return response.ok
-      ? {
-          spaces: await response.json(),
-          canManage: response.headers.has('x-can-manage'),
-          seesOperations: response.headers.has('x-sees-operations'),
-        }
-      : null;
+    if (!response.ok) return null;
+
+    return {
+      spaces: await response.json(),
+      canManage: response.headers.has('x-can-manage'),
+      seesOperations: response.headers.has('x-sees-operations'),
+    };
   } catch {
     return null;
   }
 }
 
-export const fetchSpaces = async (): Promise<Abilities['spaces'] | null> =>
-  (await fetchAbilities())?.spaces ?? null;
+/** Resolves to the spaces that the user may read, or to null if the request fails. */
+export async function fetchSpaces(): Promise<Abilities['spaces'] | null> {
+  const abilities = await fetchAbilities();
+  return abilities?.spaces ?? null;
+}

@@ -1,10 +1,12 @@
+/* The gateway describes its configuration in the response headers of each page. This module reads them with a HEAD request. */
+
 import type { WithoutToken } from '../src/auth/identity.js';
 
 const timeoutMs = 10_000;
-/** Less than it takes to go from an editor to the browser. */
+/** The interval of checks for a new schema. It is shorter than a developer needs to switch from a code editor to the browser. */
 const pollIntervalMs = 500;
 
-let headers: Promise<Headers | null> | null = null;
+let cachedHeaders: Promise<Headers | null> | null = null;
 
 const fetchHeaders = (): Promise<Headers | null> =>
   fetch(location.href, { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(timeoutMs) }).then(
@@ -12,51 +14,62 @@ const fetchHeaders = (): Promise<Headers | null> =>
     () => null,
   );
 
-/** The response headers of this page, requested once; null if the gateway is unreachable. */
+/** Resolves to the response headers of this page, which are requested only once. Null if the gateway was unreachable. */
 export function pageHeaders(): Promise<Headers | null> {
-  headers ??= fetchHeaders();
-  return headers;
+  cachedHeaders ??= fetchHeaders();
+  return cachedHeaders;
 }
 
-/** The paths of the pages that this gateway serves; null if unknown. */
+/** Resolves to the paths of the pages that this gateway serves, such as `/graphiql`. Null if unknown. */
 export async function servedPages(): Promise<ReadonlySet<string> | null> {
-  const paths = (await pageHeaders())?.get('x-pages');
+  const headers = await pageHeaders();
+  const paths = headers?.get('x-pages');
   return paths == null ? null : new Set(paths.split(' '));
 }
 
 export interface PageAccess {
+  /** How the gateway treats a request without a token: as unrestricted, as an anonymous visitor, or by refusing it. */
   readonly withoutToken: WithoutToken;
-  /** True under `start`, on its machine. */
+  /** True if the page may impersonate users ("View as"). Only the development command `start` allows that, and only on its own machine. */
   readonly hasViewAs: boolean;
 }
 
-/** How the gateway identifies this page. */
-export async function pageAccess(): Promise<PageAccess> {
-  const found = await pageHeaders();
-  const named = found?.get('x-without-token');
+/** Resolves to the ways in which this page can authenticate. */
+export async function loadPageAccess(): Promise<PageAccess> {
+  const headers = await pageHeaders();
+  const policy = headers?.get('x-without-token');
   return {
-    withoutToken: named === 'visitor' || named === 'refused' ? named : 'unrestricted',
-    hasViewAs: found?.has('x-view-as') === true,
+    withoutToken: policy === 'visitor' || policy === 'refused' ? policy : 'unrestricted',
+    hasViewAs: headers?.has('x-view-as') === true,
   };
 }
 
-/** The name of the project that the gateway serves. */
+/** Resolves to the name of the project that the gateway serves. */
 export async function projectName(): Promise<string> {
-  return decodeURIComponent((await pageHeaders())?.get('x-project') ?? 'Gateway');
+  const headers = await pageHeaders();
+  return decodeURIComponent(headers?.get('x-project') ?? 'Gateway');
 }
 
 /**
- * Calls back for each schema that is newer than `pageHeaders`, so load the first one after those. Only under `start` does a
- * schema change; elsewhere nothing is polled.
+ * Polls while the tab is visible, and calls `onChange` whenever the GraphQL schema has changed. The cached headers are the baseline, so
+ * load the first schema after `loadPageHeaders`, or a change could be missed.
  */
 export async function watchSchema(onChange: () => unknown, signal?: AbortSignal): Promise<void> {
-  let known = (await pageHeaders())?.get('x-schema-id');
-  while (known != null) {
+  const initialHeaders = await pageHeaders();
+  let knownSchemaId = initialHeaders?.get('x-schema-id');
+  // Only the development command `start` sends this header.
+  if (knownSchemaId == null) return;
+
+  for (;;) {
     await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
     if (signal?.aborted === true) return;
-    const current = document.hidden ? null : (await fetchHeaders())?.get('x-schema-id');
-    if (current == null || current === known) continue;
-    known = current;
+    if (document.hidden) continue;
+
+    const headers = await fetchHeaders();
+    const schemaId = headers?.get('x-schema-id');
+    if (schemaId == null || schemaId === knownSchemaId) continue;
+
+    knownSchemaId = schemaId;
     await onChange();
   }
 }

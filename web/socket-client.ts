@@ -1,12 +1,12 @@
 import { type Client, TerminatedCloseEvent, createClient } from 'graphql-ws';
 
-/** For HTTP requests and for `connection_init`. */
-export const authorizationHeader = (token: string | null): Record<string, string> =>
+/** Returns the header for HTTP requests and for the `connection_init` message of a WebSocket. Empty without a token. */
+export const buildAuthorizationHeader = (token: string | null): Record<string, string> =>
   token === null ? {} : { Authorization: `Bearer ${token}` };
 
 export type SocketState = 'connected' | 'disconnected';
 
-export interface SocketOptions {
+export interface ReconnectingClientOptions {
   /** HTTP URL of the GraphQL API. */
   readonly url: string;
   readonly token: string | null;
@@ -21,40 +21,52 @@ const pingIntervalMs = 5_000;
 /** Detects dead connections, such as after a change of networks. */
 const pongTimeoutMs = 2_000;
 
-/** Exponential backoff from 150 ms to 3 s with 25 % jitter. `random` is from 0 to 1. */
-export const backoffMs = (retries: number, random: number): number =>
-  Math.min(3_000, 150 * 2 ** retries) * (0.75 + random / 2);
+/** The WebSocket close code with which the gateway rejects a token. */
+const forbiddenCloseCode = 4403;
+const firstRetryDelayMs = 150;
+const maxRetryDelayMs = 3_000;
+
+/** Returns an exponential backoff with a jitter of ±25%. `random` is a number from 0 to 1. */
+export function backoffMs(retries: number, random: number): number {
+  const delayMs = Math.min(maxRetryDelayMs, firstRetryDelayMs * 2 ** retries);
+  const jitterFactor = 0.75 + random / 2;
+  return delayMs * jitterFactor;
+}
 
 export const backoff = (retries: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, backoffMs(retries, Math.random())));
 
 /**
- * A WebSocket client that always reconnects and then repeats its operations. Operations fail only with an error from the
+ * Creates a WebSocket client that always reconnects and then repeats its operations. Operations fail only with an error from the
  * gateway. After a rejected token the client stays closed: create another one for the next token.
  */
-export function createSocketClient(options: SocketOptions): Client {
+export function createSocketClient(options: ReconnectingClientOptions): Client {
   const { url, token, onStateChange, onTokenRejected } = options;
   let isTokenRejected = false;
+
   let state: SocketState | null = null;
   const setState = (next: SocketState) => {
     if (next === state) return;
     state = next;
     onStateChange(next);
   };
+
+  // One timer guards whichever reply is due: the acknowledgment of the connection, or a pong.
   let timeout: ReturnType<typeof setTimeout> | undefined;
   const terminateAfter = (ms: number) => {
     clearTimeout(timeout);
     timeout = setTimeout(() => client.terminate(), ms);
   };
+
   const client = createClient({
     url: url.replace(/^http/, 'ws'),
     lazy: false,
     keepAlive: pingIntervalMs,
     retryAttempts: Infinity,
     shouldRetry: () => !isTokenRejected,
-    connectionParams: authorizationHeader(token),
+    connectionParams: buildAuthorizationHeader(token),
     retryWait: backoff,
-    // `closed` handles it.
+    // The `closed` listener below handles connection errors.
     onNonLazyError: () => {},
     on: {
       connecting: () => terminateAfter(connectTimeoutMs),
@@ -63,6 +75,7 @@ export function createSocketClient(options: SocketOptions): Client {
         setState('connected');
       },
       ping: (received) => {
+        // A ping that was not received is one that this client has sent.
         if (!received) terminateAfter(pongTimeoutMs);
       },
       pong: (received) => {
@@ -84,10 +97,10 @@ export function createSocketClient(options: SocketOptions): Client {
 }
 
 /** True for the close event of a missing, invalid or expired token. */
-export const isTokenRejection = (event: unknown): event is { readonly reason: string } =>
-  typeof event === 'object' &&
-  event !== null &&
-  'code' in event &&
-  event.code === 4403 &&
-  'reason' in event &&
-  typeof event.reason === 'string';
+export function isTokenRejection(event: unknown): event is { readonly reason: string } {
+  if (typeof event !== 'object' || event === null) return false;
+
+  const isForbidden = 'code' in event && event.code === forbiddenCloseCode;
+  const hasReason = 'reason' in event && typeof event.reason === 'string';
+  return isForbidden && hasReason;
+}

@@ -1,4 +1,4 @@
-/* What `/spaces.json` describes, and how pages write its names. */
+/* The types with which `/spaces.json` describes the spaces (tables) of the gateway, and functions that format their names for display. */
 
 import type { FieldDescription } from '../src/records/api/description.js';
 
@@ -15,5 +15,5 @@ export const wordsOf = (name: string): string =>
 /** `officeRooms` becomes `Office rooms`. */
 export const titleOf = (name: string): string => `${name.charAt(0).toUpperCase()}${wordsOf(name.slice(1))}`;
 
-/** True for an id that the nodes generate, so that a form needs no input for it. */
+/** True for an id that the database generates, so that a form needs no input for it. */
 export const isSerialId = ({ name, input }: FieldDescription): boolean => name === 'id' && input === 'id';

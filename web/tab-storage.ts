@@ -2,6 +2,7 @@
 
 type Key = 'token' | 'unrestricted-token' | 'drafts';
 
+/** Returns null if nothing is stored under the key, or the storage is blocked. */
 export function readStorage(key: Key): string | null {
   try {
     return sessionStorage.getItem(`employee-gateway.${key}`);
@@ -10,11 +11,12 @@ export function readStorage(key: Key): string | null {
   }
 }
 
+/** Stores a value, or removes it if `value` is null. Never throws. */
 export function writeStorage(key: Key, value: string | null): void {
   try {
     if (value === null) sessionStorage.removeItem(`employee-gateway.${key}`);
     else sessionStorage.setItem(`employee-gateway.${key}`, value);
   } catch {
-    // The value lasts until the page is closed.
+    // The caller's copy in memory still lasts until the page is closed.
   }
 }

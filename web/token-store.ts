@@ -2,9 +2,9 @@ import { readStorage, writeStorage } from './tab-storage.js';
 
 /** The access token of all pages of this gateway, in this browser tab. */
 export interface TokenState {
-  /** Without `Bearer`. */
+  /** The token without the `Bearer` prefix; null if the user has not entered a token. */
   readonly token: string | null;
-  /** The reason why the gateway rejected the token, or requires one. */
+  /** The reason why the gateway has rejected the token, or requires a token. Null if no request has been rejected. */
   readonly rejection: string | null;
 }
 
@@ -13,7 +13,7 @@ const listeners = new Set<() => void>();
 
 export const tokenState = (): TokenState => state;
 
-/** Returns a function that removes the listener. */
+/** Calls the listener after each change of the state. Returns a function that removes the listener. */
 export function onTokenChange(listener: () => void): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
@@ -29,11 +29,11 @@ export function clearToken(): void {
   setState({ token: null, rejection: null });
 }
 
-/** Ignores late responses to requests with an earlier token. */
-export function rejectToken(sent: string | null, rejection: string): void {
-  if (sent !== state.token || state.rejection !== null) return;
+/** Records the first rejection of the current token, and removes the token from the storage. A late rejection of an earlier token is ignored. */
+export function rejectToken(sentToken: string | null, rejection: string): void {
+  if (sentToken !== state.token || state.rejection !== null) return;
   writeStorage('token', null);
-  setState({ token: sent, rejection });
+  setState({ token: sentToken, rejection });
 }
 
 function setState(next: TokenState): void {

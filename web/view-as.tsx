@@ -1,6 +1,6 @@
 /** @jsxImportSource preact */
 import { useEffect, useState } from 'preact/hooks';
-import { type PageAccess, pageAccess } from './page-headers.js';
+import { type PageAccess, loadPageAccess } from './page-headers.js';
 import { clearToken, saveToken, tokenState } from './token-store.js';
 import {
   fetchChoices,
@@ -13,29 +13,36 @@ import {
   viewerOf,
 } from './viewer.js';
 
-interface Props {
+/*
+ * "View as" lets a developer try a local gateway under another identity, called the viewer: a user with chosen roles and claims, an
+ * anonymous visitor, or unrestricted access. The gateway signs a token for the viewer, which this browser tab then uses.
+ */
+
+interface ViewAsProps {
   /** Called when the token of the new viewer is stored. */
   readonly onChange: () => void;
 }
 
-/** Null until the gateway has responded. */
+/** Returns how the gateway treats requests without a token, and whether it offers "View as". Null until the gateway has responded. */
 export function usePageAccess(): PageAccess | null {
   const [access, setAccess] = useState<PageAccess | null>(null);
-  useEffect(() => void pageAccess().then(setAccess), []);
+  useEffect(() => void loadPageAccess().then(setAccess), []);
   return access;
 }
 
-/** The button that chooses the identity of this browser tab, and its dialog. Only under `start`. */
-export function ViewAs({ onChange }: Props) {
+/** The button that chooses the viewer, and its dialog. Renders nothing unless the gateway offers "View as". */
+export function ViewAs({ onChange }: ViewAsProps) {
   const access = usePageAccess();
   const [isOpen, setIsOpen] = useState(false);
   if (access?.hasViewAs !== true) return null;
+
   const { withoutToken } = access;
   const { token } = tokenState();
-  const tokenless = withoutToken === 'refused' ? null : { kind: withoutToken };
-  const viewer = token === null ? tokenless : viewerOf(token);
+  const viewerWithoutToken = withoutToken === 'refused' ? null : { kind: withoutToken };
+  const viewer = token === null ? viewerWithoutToken : viewerOf(token);
 
-  async function choose(chosen: Viewer): Promise<void> {
+  async function switchViewer(chosen: Viewer): Promise<void> {
+    // No token is needed for the viewer that the gateway assumes by default.
     if (chosen.kind === withoutToken) clearToken();
     else saveToken(await fetchToken(chosen));
     setIsOpen(false);
@@ -45,46 +52,56 @@ export function ViewAs({ onChange }: Props) {
   return (
     <div class="view-as">
       <button type="button" class="small" onClick={() => setIsOpen(true)}>
-        View as{viewer === null ? '…' : `: ${viewer.kind === 'user' ? viewer.sub : viewer.kind}`}
+        {formatButtonLabel(viewer)}
       </button>
       {isOpen && (
         <dialog ref={showModal} aria-labelledby="view-as-title" onClose={() => setIsOpen(false)}>
           <h2 id="view-as-title">View as</h2>
-          <ViewerForm viewer={viewer} hasVisitors={withoutToken === 'visitor'} onChoose={choose} />
+          <ViewerForm viewer={viewer} hasVisitors={withoutToken === 'visitor'} onChoose={switchViewer} />
         </dialog>
       )}
     </div>
   );
 }
 
+function formatButtonLabel(viewer: Viewer | null): string {
+  if (viewer === null) return 'View as…';
+  const name = viewer.kind === 'user' ? viewer.sub : viewer.kind;
+  return `View as: ${name}`;
+}
+
 const showModal = (dialog: HTMLDialogElement | null): void => dialog?.showModal();
 
-interface FormProps {
+interface ViewerFormProps {
+  /** The current viewer; null if no viewer has been chosen. */
   readonly viewer: Viewer | null;
+  /** True if the gateway grants permissions to anonymous visitors. */
   readonly hasVisitors: boolean;
   readonly onChoose: (viewer: Viewer) => Promise<void>;
 }
 
-function ViewerForm({ viewer, hasVisitors, onChoose }: FormProps) {
+function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
   const user = viewer?.kind === 'user' ? viewer : null;
   const [choices, setChoices] = useState<ViewerChoices>({ roles: [], permissions: [] });
   const [problem, setProblem] = useState<Error | null>(null);
-  const load = () => void fetchChoices().then(setChoices, setProblem);
-  useEffect(load, []);
+
+  const loadChoices = () => void fetchChoices().then(setChoices, setProblem);
+  useEffect(loadChoices, []);
+
   const choose = (chosen: Viewer) => void onChoose(chosen).catch(setProblem);
 
-  function submitToken(token: string): void {
+  function unlock(token: string): void {
     setUnrestrictedToken(token.trim());
     setProblem(null);
-    load();
+    loadChoices();
   }
 
-  if (problem instanceof LockedError) return <UnlockForm problem={problem} onSubmit={submitToken} />;
+  if (problem instanceof LockedError) return <UnlockForm problem={problem} onSubmit={unlock} />;
   return (
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        choose(userIn(new FormData(event.currentTarget)));
+        choose(parseUser(new FormData(event.currentTarget)));
       }}
     >
       <label class="field">
@@ -106,9 +123,9 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: FormProps) {
         />
       </label>
       {!hasVisitors && <p class="hint">A visitor has no permission until ANONYMOUS_PERMISSIONS is set.</p>}
-      <Problem problem={problem} />
+      <ProblemAlert problem={problem} />
       <div class="buttons">
-        <Cancel />
+        <CancelButton />
         <button type="button" onClick={() => choose({ kind: 'unrestricted' })}>
           Unrestricted
         </button>
@@ -123,13 +140,16 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: FormProps) {
   );
 }
 
-function UnlockForm({
-  problem,
-  onSubmit,
-}: {
+interface UnlockFormProps {
   readonly problem: Error;
   readonly onSubmit: (token: string) => void;
-}) {
+}
+
+/** The characters of a JWT, with optional white space around them. */
+const tokenPattern = String.raw`\s*[\w.\-]+\s*`;
+
+/** Asks for an unrestricted token, which the gateway can demand before it signs tokens for other viewers. */
+function UnlockForm({ problem, onSubmit }: UnlockFormProps) {
   const [token, setToken] = useState('');
   return (
     <form
@@ -145,14 +165,14 @@ function UnlockForm({
         Its output
         <input
           onInput={({ currentTarget }) => setToken(currentTarget.value)}
-          pattern="\s*[\w.\-]+\s*"
+          pattern={tokenPattern}
           autocomplete="off"
           required
         />
       </label>
-      <Problem problem={problem} />
+      <ProblemAlert problem={problem} />
       <div class="buttons">
-        <Cancel />
+        <CancelButton />
         <button type="submit" class="primary">
           Continue
         </button>
@@ -161,14 +181,14 @@ function UnlockForm({
   );
 }
 
-const Problem = ({ problem }: { readonly problem: Error | null }) =>
+const ProblemAlert = ({ problem }: { readonly problem: Error | null }) =>
   problem?.message ? (
     <p class="problem" role="alert">
       {problem.message}.
     </p>
   ) : null;
 
-const Cancel = () => (
+const CancelButton = () => (
   <button type="button" onClick={({ currentTarget }) => currentTarget.closest('dialog')?.close()}>
     Cancel
   </button>
@@ -176,15 +196,18 @@ const Cancel = () => (
 
 const claimExamples = 'tenant=acme\nteams=[1, 2]';
 
-function userIn(form: FormData): User {
-  const all = (name: string) => form.getAll(name).filter((value) => typeof value === 'string');
-  const claims = all('claims').flatMap((text) => text.split(/\r?\n/).filter((line) => line.trim() !== ''));
+function parseUser(form: FormData): User {
+  const getStrings = (name: string) => form.getAll(name).filter((value) => typeof value === 'string');
+  const [subject = ''] = getStrings('sub');
+  const [claimsText = ''] = getStrings('claims');
+  const claimLines = claimsText.split(/\r?\n/);
+
   return {
     kind: 'user',
-    sub: all('sub').join().trim(),
-    roles: all('roles'),
-    permissions: all('permissions'),
-    claims,
+    sub: subject.trim(),
+    roles: getStrings('roles'),
+    permissions: getStrings('permissions'),
+    claims: claimLines.filter((line) => line.trim() !== ''),
   };
 }
 
@@ -192,6 +215,7 @@ interface CheckboxesProps {
   readonly name: 'roles' | 'permissions';
   readonly legend: string;
   readonly values: readonly string[];
+  /** The user whose values are checked at first; null to check nothing. */
   readonly user: User | null;
 }
 

@@ -1,54 +1,67 @@
+/*
+ * The API of "View as", with which a developer tries a local gateway under another identity: the viewer. The gateway signs a development
+ * token for the chosen viewer. It can first demand an unrestricted token, as proof that the developer has full access anyway.
+ */
+
 import type { Viewer, ViewerChoices } from '../src/auth/viewer.js';
-import { gatewayUrl } from './gateway-url.js';
+import { toGatewayUrl } from './gateway-url.js';
 import { readStorage, writeStorage } from './tab-storage.js';
 
 export type { User, Viewer, ViewerChoices } from '../src/auth/viewer.js';
 
 const timeoutMs = 10_000;
-let unrestricted = readStorage('unrestricted-token');
+let unrestrictedToken = readStorage('unrestricted-token');
 
-/** The gateway needs an unrestricted token before it signs others. */
+/** Thrown if the gateway demands an unrestricted token. The message is empty if no token has been entered yet. */
 export class LockedError extends Error {}
 
 export function setUnrestrictedToken(token: string | null): void {
-  unrestricted = token;
+  unrestrictedToken = token;
   writeStorage('unrestricted-token', token);
 }
 
-/** The viewer that a development token stands for; null for any other token. Pure. */
+/** Returns the viewer in the claims of a development token (a JWT), without verifying the signature. Null for any other token. */
 export function viewerOf(token: string): Viewer | null {
-  const [, claims = ''] = token.replaceAll('-', '+').replaceAll('_', '/').split('.');
+  const payload = token.split('.')[1] ?? '';
   try {
-    const bytes = Uint8Array.from(atob(claims), (character) => character.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes)).view_as ?? null;
+    const claims = JSON.parse(decodeBase64Url(payload));
+    return claims.view_as ?? null;
   } catch {
     return null;
   }
 }
 
-/** Rejects with an Error whose message is shown to the user. */
-async function request<Result>(init: RequestInit): Promise<Result> {
-  const token = unrestricted;
-  const response = await fetch(gatewayUrl('local/token'), {
-    ...init,
-    headers: {
-      'x-local-control': '1',
-      'content-type': 'application/json',
-      ...(token !== null && { authorization: `Bearer ${token}` }),
-    },
-    signal: AbortSignal.timeout(timeoutMs),
-  }).catch(() => null);
+function decodeBase64Url(encoded: string): string {
+  const base64 = encoded.replaceAll('-', '+').replaceAll('_', '/');
+  const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  return new TextDecoder().decode(bytes);
+}
+
+/** Resolves to the JSON body of the response. Rejects with an Error whose message is shown to the user. */
+async function callTokenEndpoint<Result>(init: RequestInit): Promise<Result> {
+  const token = unrestrictedToken;
+  const headers: Record<string, string> = { 'x-local-control': '1', 'content-type': 'application/json' };
+  if (token !== null) headers['authorization'] = `Bearer ${token}`;
+
+  const signal = AbortSignal.timeout(timeoutMs);
+  const response = await fetch(toGatewayUrl('local/token'), { ...init, headers, signal }).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');
   if (response.status === 401) {
     setUnrestrictedToken(null);
     throw new LockedError(token === null ? '' : 'This is no unrestricted token of this project');
   }
+
   const body = await response.json();
   if (!response.ok) throw new Error(body.errors?.[0]?.message ?? 'Request rejected');
   return body;
 }
 
-export const fetchChoices = (): Promise<ViewerChoices> => request({});
+/** Resolves to the roles and permissions that a viewer can have. */
+export const fetchChoices = (): Promise<ViewerChoices> => callTokenEndpoint({});
 
-export const fetchToken = async (viewer: Viewer): Promise<string> =>
-  (await request<{ token: string }>({ method: 'POST', body: JSON.stringify(viewer) })).token;
+/** Resolves to a development token for the viewer. */
+export async function fetchToken(viewer: Viewer): Promise<string> {
+  const body = JSON.stringify(viewer);
+  const { token } = await callTokenEndpoint<{ token: string }>({ method: 'POST', body });
+  return token;
+}

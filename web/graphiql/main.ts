@@ -1,3 +1,8 @@
+/*
+ * The entry point of the GraphiQL page. Queries and mutations use HTTP, and subscriptions use a WebSocket. Queries with `@live` use
+ * server-sent events, as do subscriptions if WebSockets are blocked.
+ */
+
 import 'graphiql/setup-workers/vite';
 import 'graphiql/style.css';
 import './page.css';
@@ -9,24 +14,28 @@ import { h, render } from 'preact';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { chooseEditorStorage } from '../editor-storage.js';
-import { examplesFor, linkedExamples } from '../examples.js';
+import { examplesFor, parseLinkedExamples } from '../examples.js';
 import { projectName, servedPages, watchSchema } from '../page-headers.js';
-import { authorizationHeader, backoff, createSocketClient } from '../socket-client.js';
+import { buildAuthorizationHeader, backoff, createSocketClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
-import { gatewayUrl } from '../gateway-url.js';
+import { toGatewayUrl } from '../gateway-url.js';
 import { writeStorage } from '../tab-storage.js';
 import { rejectToken, tokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
 
-const url = gatewayUrl('graphql').href;
-const link = document.querySelector('#link');
-const showStatus = (text: string) => {
-  if (link !== null) link.textContent = text;
-};
-/** Entered in the console, or chosen with "View as". */
+const url = toGatewayUrl('graphql').href;
+const statusLine = document.querySelector('#link');
+
+function showStatus(text: string): void {
+  if (statusLine !== null) statusLine.textContent = text;
+}
+
+/** The token that was entered on the console page, or chosen with "View as", which impersonates users in development. */
 const { token } = tokenState();
-/** `blocked`: the gateway has sent this page, but no WebSocket has reached it. */
-let socket: 'new' | 'blocked' | 'usable' = 'new';
+
+/** Whether WebSockets work. They are `usable` for good after one connection, and `blocked` while all attempts so far have failed. */
+let socketSupport: 'unknown' | 'blocked' | 'usable' = 'unknown';
+
 const wsClient = createSocketClient({
   url,
   token,
@@ -35,49 +44,60 @@ const wsClient = createSocketClient({
     showStatus(`${reason}. To use subscriptions, enter a token in the console in this browser tab.`);
   },
   onStateChange(state) {
-    if (socket !== 'usable') socket = state === 'connected' ? 'usable' : 'blocked';
-    if (socket === 'blocked')
-      return showStatus('WebSockets do not connect. Subscriptions use event streams.');
-    showStatus(state === 'connected' ? '' : 'Gateway unreachable. Reconnecting automatically.');
+    if (state === 'connected') {
+      socketSupport = 'usable';
+      showStatus('');
+    } else if (socketSupport === 'usable') {
+      showStatus('Gateway unreachable. Reconnecting automatically.');
+    } else {
+      socketSupport = 'blocked';
+      showStatus('WebSockets do not connect. Subscriptions use event streams.');
+    }
   },
 });
+
 const streamClient = createClient({
   url: `${url}/stream`,
-  headers: authorizationHeader(token),
+  headers: buildAuthorizationHeader(token),
   retry: backoff,
 });
-const send = createGraphiQLFetcher({
+
+const sendOverHttpOrSocket = createGraphiQLFetcher({
   url,
   wsClient,
   fetch(input: RequestInfo | URL, init?: RequestInit) {
     // Headers that the user enters override the stored token.
-    const headers = new Headers({ ...authorizationHeader(token) });
+    const headers = new Headers(buildAuthorizationHeader(token));
     for (const [name, value] of new Headers(init?.headers)) headers.set(name, value);
     return fetch(input, { ...init, headers });
   },
 });
 
 /**
- * Parses the operation again: GraphiQL debounces its own parser, so right after an edit it can use the previous operation
- * name, or send a subscription over HTTP.
+ * Sends an operation over the transport that suits it. The text is parsed here again, because GraphiQL debounces its own parser: right
+ * after an edit it could use the previous operation name, or send a subscription over HTTP.
  */
 const fetcher: Fetcher = (params, options) => {
   const document = parseOrNull(params.query);
-  if (document === null) return send(params, options);
-  const names = document.definitions.flatMap((each) =>
-    each.kind === Kind.OPERATION_DEFINITION ? [each.name?.value ?? null] : [],
+  if (document === null) return sendOverHttpOrSocket(params, options);
+
+  const operations = document.definitions.filter(
+    (definition) => definition.kind === Kind.OPERATION_DEFINITION,
   );
-  const operationName = (names.length === 1 ? names[0] : params.operationName) ?? null;
+  const chosenName = operations.length === 1 ? operations[0]?.name?.value : params.operationName;
+  const operationName = chosenName ?? null;
   const operation = getOperationAST(document, operationName);
+
   const isLive = operation?.directives?.some(({ name }) => name.value === 'live') === true;
-  if (isLive || (socket === 'blocked' && operation?.operation === OperationTypeNode.SUBSCRIPTION)) {
+  const isSubscription = operation?.operation === OperationTypeNode.SUBSCRIPTION;
+  if (isLive || (isSubscription && socketSupport === 'blocked')) {
     return streamClient.iterate({
       query: params.query,
       variables: params.variables,
       operationName: operationName ?? '',
     });
   }
-  return send({ ...params, operationName }, { ...options, documentAST: document });
+  return sendOverHttpOrSocket({ ...params, operationName }, { ...options, documentAST: document });
 };
 
 function parseOrNull(text: string): DocumentNode | null {
@@ -95,30 +115,34 @@ const otherPages = [
   { href: './schema.graphql', name: 'schema.graphql', download: 'schema.graphql' },
 ];
 
-/** The results and connections of the previous viewer end with the page, and its drafts in the console are dropped. */
+/** Discards what belongs to the previous identity: its unsaved drafts in the console, and, by reloading, its results and connections. */
 function onViewerChange(): void {
   writeStorage('drafts', null);
   location.reload();
 }
 
-/** The component is shared with the console, which has Preact. */
+/** Mounts the "View as" button inside this React page. The button is a Preact component, because it is shared with the console. */
 function renderViewAs(element: HTMLElement | null): void {
   if (element !== null) render(h(ViewAs, { onChange: onViewerChange }), element);
 }
 
-/** Links to the pages that the gateway serves; to all if unknown. */
+/** Resolves to the other pages that the gateway serves, or to all other pages if that is unknown. */
+async function loadPageLinks(): Promise<typeof otherPages> {
+  const servedPaths = await servedPages();
+  if (servedPaths === null) return otherPages;
+  return otherPages.filter(({ href }) => servedPaths.has(href.replace('./', '/')));
+}
+
 function PageLinks() {
   const [links, setLinks] = useState<typeof otherPages>([]);
   useEffect(() => {
-    void servedPages().then((served) =>
-      setLinks(otherPages.filter(({ href }) => served === null || served.has(href.slice(1)))),
-    );
+    void loadPageLinks().then(setLinks);
   }, []);
   return createElement(
     'nav',
     { className: 'page-links', 'aria-label': 'Other pages' },
     createElement('div', { ref: renderViewAs }),
-    links.map(({ name, ...rest }) => createElement('a', { key: name, ...rest }, name)),
+    links.map(({ name, ...attributes }) => createElement('a', { key: name, ...attributes }, name)),
   );
 }
 
@@ -127,26 +151,22 @@ if (root !== null) {
   document.title = `GraphiQL · ${await projectName()}`;
   const spaces = await fetchSpaces();
   await chooseEditorStorage(spaces);
+
   const storage = new StorageAPI();
-  const linked = linkedExamples(location.search);
-  const examples = [...linked, ...examplesFor(spaces ?? [])];
-  // GraphiQL opens the stored query. It would store `initialQuery` only later, so an early reload would lose it.
-  for (const { query, variables } of linked) {
+  const examplesFromLink = parseLinkedExamples(location.search);
+  const examples = [...examplesFromLink, ...examplesFor(spaces ?? [])];
+  // The query of a link is passed through the storage. GraphiQL would store an `initialQuery` only later, so an early reload would lose it.
+  for (const { query, variables } of examplesFromLink) {
     storage.set('query', query);
     storage.set('variables', variables ?? '');
   }
-  // GraphiQL stores its tabs: a reload must show the edited query, not that of the link again.
+  // Removes the query from the URL, so that a reload shows the edited query instead of the linked query.
   history.replaceState(null, '', location.pathname);
-  createRoot(root).render(
-    createElement(
-      GraphiQL,
-      {
-        fetcher,
-        defaultTabs: examples.map(({ query, variables = null }) => ({ query, variables })),
-      },
-      createElement(GraphiQL.Logo, null, createElement(PageLinks)),
-    ),
-  );
-  // GraphiQL's shortcut to load the schema again. A new `fetcher` would close the open page of its documentation.
+
+  const defaultTabs = examples.map(({ query, variables = null }) => ({ query, variables }));
+  const logo = createElement(GraphiQL.Logo, null, createElement(PageLinks));
+  createRoot(root).render(createElement(GraphiQL, { fetcher, defaultTabs }, logo));
+
+  // Reloads the schema by simulating GraphiQL's keyboard shortcut. Passing a new `fetcher` would close the open page of the documentation.
   void watchSchema(() => dispatchEvent(new KeyboardEvent('keydown', { ctrlKey: true, key: 'R' })));
 }

@@ -1,43 +1,46 @@
+/* The entry point of the GraphQL Playground page. It loads the prebuilt script of that editor, and configures it for the gateway. */
+
 import { chooseEditorStorage } from '../editor-storage.js';
-import { examplesFor, linkedExamples } from '../examples.js';
+import { examplesFor, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
-import { gatewayUrl } from '../gateway-url.js';
+import { toGatewayUrl } from '../gateway-url.js';
 import { projectName, servedPages, watchSchema } from '../page-headers.js';
 import { connectTimeoutMs } from '../socket-client.js';
 
-/** Defined by middleware.js. */
+/** The globals that Playground's script, middleware.js, defines. */
 declare global {
   interface Window {
     GraphQLPlayground: { init(root: Element | null, options: object): void };
-    /** Its Redux store. */
+    /** Playground's Redux store. */
     s: { dispatch(action: { type: string; payload: object }): void };
-    /** Its editor, with the element that has the results. */
+    /** Playground's editor, with the element that shows the results. */
     g?: { readonly resultComponent: Element | null };
   }
 }
 
-const endpoint = gatewayUrl('graphql').href;
+const endpoint = toGatewayUrl('graphql').href;
 const subscriptionEndpoint = endpoint.replace(/^http/, 'ws');
 document.title = `GraphQL Playground · ${await projectName()}`;
 const spaces = await fetchSpaces();
 await chooseEditorStorage(spaces);
 
-// Only now: the script reads the storage as soon as it runs.
+// The script is loaded after the storage has been chosen, because it reads the storage as soon as it runs.
 const library = document.createElement('script');
 library.src = document.querySelector('#library')?.getAttribute('href') ?? '';
 library.addEventListener('load', openEditor);
 document.head.append(library);
 
-// Playground itself would blame the URL of the endpoint.
+// Tests whether WebSockets connect. If they are blocked, Playground's own message would blame the URL of the endpoint.
 const probe = new WebSocket(subscriptionEndpoint, 'graphql-ws');
 probe.addEventListener('open', () => probe.close());
 probe.addEventListener('error', () => void reportBlockedSockets());
 setTimeout(() => probe.close(), connectTimeoutMs);
 
 function openEditor(): void {
-  const linked = linkedExamples(location.search);
+  const examplesFromLink = parseLinkedExamples(location.search);
   // Playground reads endpoints from the page URL: a crafted link could send the queries of a user to another site.
   history.replaceState(null, '', location.pathname);
+
   const hasStoredTabs = localStorage.getItem('graphql-playground')?.includes(`"${endpoint}"`) === true;
   window.GraphQLPlayground.init(document.querySelector('#root'), {
     endpoint,
@@ -48,28 +51,37 @@ function openEditor(): void {
     // This option replaces the stored tabs and history.
     tabs: hasStoredTabs ? undefined : examplesFor(spaces ?? []).map((example) => ({ ...example, endpoint })),
   });
-  for (const { name, query, variables } of linked) {
+
+  for (const { name, query, variables } of examplesFromLink) {
     window.s.dispatch({ type: 'NEW_SESSION', payload: { endpoint } });
     window.s.dispatch({ type: 'EDIT_NAME', payload: { name } });
     window.s.dispatch({ type: 'EDIT_QUERY', payload: { query } });
     window.s.dispatch({ type: 'EDIT_VARIABLES', payload: { variables } });
   }
+
   void watchSchema(() => window.s.dispatch({ type: 'REFETCH_SCHEMA', payload: {} }));
-  followResults();
+  scrollToNewResults();
 }
 
-/** Playground scrolls to the end of the results only when its editor changes, which a new event does not do. */
-function followResults(): void {
-  new MutationObserver((changes) => {
+/** Keeps the latest event of a subscription in view. Playground itself scrolls only when its editor changes. */
+function scrollToNewResults(): void {
+  const observer = new MutationObserver((changes) => {
     const results = window.g?.resultComponent;
-    if (changes.some(({ target }) => target === results)) results?.scrollTo({ top: results.scrollHeight });
-  }).observe(document.body, { childList: true, subtree: true });
+    const hasNewResult = changes.some(({ target }) => target === results);
+    if (hasNewResult) results?.scrollTo({ top: results.scrollHeight });
+  });
+  observer.observe(document.body, { childList: true, subtree: true });
 }
 
 async function reportBlockedSockets(): Promise<void> {
   const status = document.querySelector('#link');
   status?.append('WebSockets do not connect, and Playground needs them for subscriptions.');
-  if ((await servedPages())?.has('/graphiql') === false) return;
-  const link = Object.assign(document.createElement('a'), { href: './graphiql', textContent: 'GraphiQL' });
+
+  const servedPaths = await servedPages();
+  if (servedPaths !== null && !servedPaths.has('/graphiql')) return;
+
+  const link = document.createElement('a');
+  link.href = './graphiql';
+  link.textContent = 'GraphiQL';
   status?.append(' ', link, ' can use event streams instead.');
 }
