@@ -1,106 +1,145 @@
-/* What `import … from 'employee-gateway'` gives: docs/own-operations.md. It imports nothing, so its types need no other package. */
+/*
+ * The public module `employee-gateway`, with which a project declares custom queries, mutations and computed fields
+ * (docs/own-operations.md). A space is a table that config.yaml declares. The functions here only build descriptions, which
+ * the gateway checks when it loads the project. This file imports nothing, so that its types need no other package.
+ */
 
 /** The declared spaces by name. The generated file operations/spaces.d.ts adds them. */
 export interface Spaces {}
 
 type SpaceName = keyof Spaces;
-type Part<Name extends SpaceName, Key extends string> = Spaces[Name] extends Record<Key, infer T> ? T : never;
+
+/** Looks up one of the types that spaces.d.ts has for a space, such as its `row`, `newRow` or `filter`. */
+type SpaceType<Name extends SpaceName, Key extends string> =
+  Spaces[Name] extends Record<Key, infer T> ? T : never;
 
 /** A row of a declared space, such as `Row<'employees'>`. */
-export type Row<Name extends SpaceName> = Part<Name, 'row'>;
+export type Row<Name extends SpaceName> = SpaceType<Name, 'row'>;
 
-/** A number if the nodes generate the ids of the space, otherwise the text that GraphQL has. */
+/** The id of a row: a number if the database generates the ids of the space, otherwise the same string as in GraphQL. */
 type Id<Name extends SpaceName> = Row<Name> extends { readonly id: infer T } ? T : never;
 
 /** The GraphQL type of an argument or a result whose values are `T`. */
 export interface Type<T> {
   readonly kind: string;
-  /** Never set: it carries `T` for the compiler. */
+  /** Never set at run time. This property only lets the compiler infer `T`. */
   readonly values?: readonly T[];
 }
 
 type Types = Readonly<Record<string, Type<unknown>>>;
-type Values<Of extends Types> = { readonly [Key in keyof Of]: Of[Key] extends Type<infer T> ? T : never };
 
-const type = <T>(kind: string, parts: object): Type<T> => ({ kind, ...parts });
+/** Maps GraphQL types to their values: `{ age: Type<number> }` becomes `{ age: number }`. */
+type Values<Fields extends Types> = {
+  readonly [Key in keyof Fields]: Fields[Key] extends Type<infer T> ? T : never;
+};
+
+const createType = <T>(kind: string, properties: object): Type<T> => ({ kind, ...properties });
 
 /** The types of arguments and results. Only `t.nullable` and `t.optional` allow null. */
 export const t = {
-  /** An id that the nodes generate. Use `t.string` for others. */
-  id: type<number>('scalar', { name: 'ID' }),
-  string: type<string>('scalar', { name: 'String' }),
-  int: type<number>('scalar', { name: 'Int' }),
-  float: type<number>('scalar', { name: 'Float' }),
-  boolean: type<boolean>('scalar', { name: 'Boolean' }),
-  bigInt: type<string>('scalar', { name: 'BigInt' }),
-  decimal: type<string>('scalar', { name: 'Decimal' }),
-  uuid: type<string>('scalar', { name: 'UUID' }),
-  dateTime: type<string>('scalar', { name: 'DateTime' }),
-  date: type<string>('scalar', { name: 'Date' }),
-  json: type<unknown>('scalar', { name: 'JSON' }),
-  base64: type<string>('scalar', { name: 'Base64' }),
-  /** An argument that the client omits is null. */
-  nullable: <T>(of: Type<T>): Type<T | null> => type('nullable', { of }),
+  /** An id that the database generates. Use `t.string` for other ids. */
+  id: createType<number>('scalar', { name: 'ID' }),
+  string: createType<string>('scalar', { name: 'String' }),
+  int: createType<number>('scalar', { name: 'Int' }),
+  float: createType<number>('scalar', { name: 'Float' }),
+  boolean: createType<boolean>('scalar', { name: 'Boolean' }),
+  bigInt: createType<string>('scalar', { name: 'BigInt' }),
+  decimal: createType<string>('scalar', { name: 'Decimal' }),
+  uuid: createType<string>('scalar', { name: 'UUID' }),
+  dateTime: createType<string>('scalar', { name: 'DateTime' }),
+  date: createType<string>('scalar', { name: 'Date' }),
+  json: createType<unknown>('scalar', { name: 'JSON' }),
+  base64: createType<string>('scalar', { name: 'Base64' }),
+  /** Allows null. An argument that the client omits is null. */
+  nullable: <T>(of: Type<T>): Type<T | null> => createType('nullable', { of }),
   /** Like `t.nullable`, but an argument that the client omits is undefined, which an update leaves unchanged. */
-  optional: <T>(of: Type<T>): Type<T | null | undefined> => type('nullable', { of, isOptional: true }),
-  /** Up to `max` items; the default is 200. The cost of a result counts that many. */
+  optional: <T>(of: Type<T>): Type<T | null | undefined> => createType('nullable', { of, isOptional: true }),
+  /** A list of up to `max` items, 200 by default. The cost of a query assumes that a result has `max` items. */
   list: <T>(of: Type<T>, options?: { readonly max: number }): Type<readonly T[]> =>
-    type('list', { of, ...options }),
+    createType('list', { of, ...options }),
+  /** A GraphQL enum, whose values are `names`. */
   enum: <const Name extends string>(name: string, names: readonly Name[]): Type<Name> =>
-    type('enum', { name, names }),
-  /** For results: a row, with its relations and the permissions of its fields. */
-  row: <Name extends SpaceName>(space: Name): Type<Row<Name>> => type('row', { space }),
-  /** For results. */
-  object: <Of extends Types>(name: string, fields: Of): Type<Values<Of>> => type('object', { name, fields }),
-  /** For arguments. */
-  input: <Of extends Types>(name: string, fields: Of): Type<Values<Of>> => type('input', { name, fields }),
+    createType('enum', { name, names }),
+  /** A row, with its relations and the permissions of its fields. Only for results. */
+  row: <Name extends SpaceName>(space: Name): Type<Row<Name>> => createType('row', { space }),
+  /** A GraphQL object type. Only for results. */
+  object: <Fields extends Types>(name: string, fields: Fields): Type<Values<Fields>> =>
+    createType('object', { name, fields }),
+  /** A GraphQL input type. Only for arguments. */
+  input: <Fields extends Types>(name: string, fields: Fields): Type<Values<Fields>> =>
+    createType('input', { name, fields }),
 } as const;
 
-/** Each key can be omitted, or undefined. */
+/** Like `Partial`, but each property can also be set to undefined. */
 type Optional<T> = { readonly [Key in keyof T]?: T[Key] | undefined };
 
+/** The methods of `db` that read one space. */
 interface Reads<Name extends SpaceName> {
-  /** Null if no row has this id. */
+  /** Resolves to the row with this id, or to null if no such row exists. */
   get(id: Id<Name>): Promise<Row<Name> | null>;
-  /** The matching rows. Without `first`, rejects if more than 200 match. `after` is the last row of the previous page. */
+  /** Resolves to the matching rows. Without `first`, rejects if more than 200 rows match. */
   find(
     options?: Optional<{
-      /** Null or undefined in it throws. Leave out an optional condition: `{ ...(name !== null && { name: { eq: name } }) }`. */
-      filter: Part<Name, 'filter'>;
-      orderBy: Part<Name, 'order'>;
+      /**
+       * The conditions that rows must match. Null or undefined in a condition throws, so leave out an optional
+       * condition: `{ ...(name !== null && { name: { eq: name } }) }`.
+       */
+      filter: SpaceType<Name, 'filter'>;
+      orderBy: SpaceType<Name, 'order'>;
       descending: boolean;
       /** Orders the rows that have equal values, by up to three more fields. */
-      thenBy: readonly { readonly field: Part<Name, 'order'>; readonly descending?: boolean | undefined }[];
+      thenBy: readonly {
+        readonly field: SpaceType<Name, 'order'>;
+        readonly descending?: boolean | undefined;
+      }[];
+      /** The maximum number of rows. */
       first: number;
+      /** The last row of the previous page. */
       after: Row<Name>;
       /** The number of rows to skip, instead of `after`. */
       offset: number;
     }>,
   ): Promise<Row<Name>[]>;
-  /** The filter is that of `find`. */
-  count(filter?: Part<Name, 'filter'>): Promise<number>;
-  /** The matching rows in groups, ordered by `by`; without it, in one. Sums are exact texts, or numbers for a `Float`. */
+  /** Resolves to the number of matching rows. The filter works as in `find`. */
+  count(filter?: SpaceType<Name, 'filter'>): Promise<number>;
+  /**
+   * Groups the matching rows by the fields in `by`, and sorts the groups by these fields. Without `by`, all rows form one
+   * group. Sums are exact strings, or numbers for a `Float`.
+   */
   groups<By extends keyof Row<Name> = never, Sum extends keyof Row<Name> = never>(
-    options?: Optional<{ filter: Part<Name, 'filter'>; by: readonly By[]; sum: readonly Sum[] }>,
+    options?: Optional<{ filter: SpaceType<Name, 'filter'>; by: readonly By[]; sum: readonly Sum[] }>,
   ): Promise<{ by: Pick<Row<Name>, By>; count: number; sum: Record<Sum, string | number | null> }[]>;
 }
 
-/** Null for a field that is not nullable is an error of the client, so `t.optional` can be passed on. */
+/**
+ * Values for the fields of a row, except for its primary key. Every field accepts null here, so that a `t.optional`
+ * argument can be passed on. If the field is not nullable, the client then gets an input error.
+ */
 type Changes<Name extends SpaceName> = {
-  readonly [Key in Exclude<keyof Row<Name>, 'id' | Part<Name, 'key'>>]?: Row<Name>[Key] | null | undefined;
+  readonly [Key in Exclude<keyof Row<Name>, 'id' | SpaceType<Name, 'key'>>]?:
+    Row<Name>[Key] | null | undefined;
 };
 
-/** By the names of their lists: the rows that refer to a row. Their spaces must be in `writes` too. */
+/**
+ * The children of a row are the rows that refer to it. This type maps the name of each list of children to
+ * `[child space, foreign key]`. To write children, a mutation must have their space in `writes` too.
+ */
 type Children<Name extends SpaceName> = Spaces[Name] extends Record<'children', infer T> ? T : {};
 
-type NewChild<Of> = Of extends readonly [infer Name extends SpaceName, infer Reference extends string]
-  ? Omit<Part<Name, 'newRow'>, Reference> & NewChildren<Name>
+/** A new child row. It has no foreign key, because the gateway fills in the id of the parent. */
+type NewChild<Relation> = Relation extends readonly [
+  infer Name extends SpaceName,
+  infer ForeignKey extends string,
+]
+  ? Omit<SpaceType<Name, 'newRow'>, ForeignKey> & NewChildren<Name>
   : never;
 
+/** The lists of children to add together with a new row. */
 type NewChildren<Name extends SpaceName> = {
   readonly [List in keyof Children<Name>]?: readonly NewChild<Children<Name>[List]>[] | undefined;
 };
 
+/** For each list of children: the rows to add, update and remove together with an update of their parent. */
 type ChildChanges<Name extends SpaceName> = {
   readonly [List in keyof Children<Name>]?: Children<Name>[List] extends readonly [
     infer Child extends SpaceName,
@@ -114,12 +153,15 @@ type ChildChanges<Name extends SpaceName> = {
     : never;
 };
 
-/** Writes are applied in their order, in one transaction, after the function has returned. Its reads do not see them. */
+/**
+ * The methods of `db` that write one space. Writes are applied in their order, in one transaction, after the mutation's
+ * `run` has returned. Reads in `run` therefore do not see them.
+ */
 interface Writes<Name extends SpaceName> {
-  add(row: Part<Name, 'newRow'> & NewChildren<Name>): void;
+  add(row: SpaceType<Name, 'newRow'> & NewChildren<Name>): void;
   /** Adds the row, or updates the one with the same values in the unique key `by`: one field, or several. The default is the id. */
   upsert(
-    row: Part<Name, 'newRow'>,
+    row: SpaceType<Name, 'newRow'>,
     options?: { readonly by: keyof Row<Name> | readonly (keyof Row<Name>)[] },
   ): void;
   /** The mutation changes nothing unless the row still has the `expected` values. `increment` adds to stored numbers. */
@@ -129,19 +171,19 @@ interface Writes<Name extends SpaceName> {
     options?: { readonly expected?: Changes<Name>; readonly increment?: Changes<Name> },
   ): void;
   remove(id: Id<Name>): void;
-  /** `expected` is compared as in `update`. */
+  /** The mutation changes nothing unless the row still has the `expected` values. */
   remove(id: Id<Name>, options?: { readonly expected: Changes<Name> }): void;
-  /** A random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */
+  /** Returns a random id, for a new row that other rows of the same transaction refer to. Only for generated ids and UUIDs. */
   newId(): Id<Name>;
 }
 
-/** All spaces, on the leader, as the caller's rules by row show them. Those in `Written` can be changed. */
+/** Reads all spaces from the leader, under the caller's row-level rules. The spaces in `Written` can also be changed. */
 export type Database<Written extends SpaceName = never> = { readonly [Name in SpaceName]: Reads<Name> } & {
   readonly [Name in Written]: Writes<Name>;
 };
 
 type Permission =
-  | Extract<Part<SpaceName, 'permission'>, string>
+  | Extract<SpaceType<SpaceName, 'permission'>, string>
   | 'cluster:read'
   | 'cluster:manage'
   | 'subgraph:compose'
@@ -149,9 +191,9 @@ type Permission =
 
 /** The client of an operation. */
 export interface Caller {
-  /** The subject of the token; without one, it is made of the network of the client. */
+  /** The subject of the token. For a client without a token, the subject is derived from its network address. */
   readonly subject: string;
-  /** Those of the token; none without one. */
+  /** The claims of the token. Empty for a client without a token. */
   readonly claims: Readonly<Record<string, unknown>>;
   has(permission: Permission): boolean;
 }
@@ -159,7 +201,7 @@ export interface Caller {
 /** The `contextValue` of a plugin of Apollo Server: docs/apollo.md. */
 export interface PluginContext {
   readonly caller: Caller;
-  /** Equal only for callers that get the same responses. A response cache must have it in its keys. */
+  /** A string that callers share only if they get the same responses. A response cache must include it in its keys. */
   readonly cacheKey: string;
 }
 
@@ -167,30 +209,30 @@ interface Declaration<Args extends Types, Result> {
   readonly description?: string;
   readonly args?: Args;
   readonly returns: Type<Result>;
-  /** All are required. The default is to read every space and field, and to write the spaces in `writes`. */
+  /** The client needs all of these permissions. Default: to read every space and field, and to write the spaces in `writes`. */
   readonly permission?: Permission | readonly Permission[];
-  /** With `all`, the function reads and writes without the caller's rules by row. Then `permission` is required. Default: `visible`. */
+  /** With `all`, the function bypasses the caller's row-level rules, and `permission` is required. Default: `visible`. */
   readonly rows?: 'all' | 'visible';
   /** The limit for the reads of one call: `get` costs 1, `find` 10, `count` and `groups` 100; nested filters add to it. The default is 200. */
   readonly cost?: number;
 }
 
-/** Export it from a file in operations/: the name of the export is its name in GraphQL. */
+/** A query, mutation or computed field. Export it from a file in operations/, under the name that it has in GraphQL. */
 export interface Operation {
   readonly root: 'Query' | 'Mutation' | 'Field';
 }
 
-function operation(root: Operation['root'], parts: object): Operation {
-  // The stack has the line of the declaration, for messages.
-  return Object.assign({ root }, parts, { origin: new Error() });
+function createOperation(root: Operation['root'], properties: object): Operation {
+  // This error is never thrown. Its stack records the file and line of the declaration, for messages.
+  return Object.assign({ root }, properties, { origin: new Error() });
 }
 
-/** `run` reads, and returns the result. `Returned` keeps the value of an enum from widening to `string`. */
+/** Declares a query, whose result `run` returns. `Returned` keeps the value of an enum from widening to `string`. */
 export function query<Result, const Returned extends Result, Args extends Types = {}>(
   declaration: Declaration<Args, Result>,
   run: (args: Values<Args>, db: Database, caller: Caller) => Returned | Promise<Returned>,
 ): Operation {
-  return operation('Query', { declaration, run });
+  return createOperation('Query', { declaration, run });
 }
 
 /** Adds a field to the type of a space. `run` gets up to 200 rows at once, and returns a value for each, in their order. */
@@ -204,12 +246,15 @@ export function field<Name extends SpaceName, Result, const Returned extends Res
     caller: Caller,
   ) => readonly Returned[] | Promise<readonly Returned[]>,
 ): Operation {
-  return operation('Field', { space, declaration, run });
+  return createOperation('Field', { space, declaration, run });
 }
 
 /**
- * `run` reads and writes. `result` gets the written rows of each space, as the leader has stored them. A retry with the same
- * idempotency key changes nothing, whatever `run` does then, and `result` gets the rows of the first attempt.
+ * Declares a mutation. `run` reads and writes. After the commit, `result` builds the result from the written rows of each
+ * space, as the leader has stored them.
+ *
+ * A retry with the same idempotency key changes nothing, whatever `run` does then, and `result` gets the rows of the
+ * first attempt.
  */
 export function mutation<
   Result,
@@ -218,6 +263,7 @@ export function mutation<
   Args extends Types = {},
 >(
   declaration: Declaration<Args, Result> & {
+    /** The spaces that the mutation can change. */
     readonly writes: readonly Written[];
     /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
     readonly isolation?: 'serializable' | 'none';
@@ -227,13 +273,14 @@ export function mutation<
     written: { readonly [Name in Written]: Row<Name>[] },
     call: {
       readonly args: Values<Args>;
+      /** A token by which a later read can demand to include this write. */
       readonly bookmark: string;
       readonly db: Database;
       readonly caller: Caller;
     },
   ) => Returned | Promise<Returned> | undefined,
 ): Operation {
-  return operation('Mutation', { declaration, run, result });
+  return createOperation('Mutation', { declaration, run, result });
 }
 
 /** An error for the client, with `code` and `details` in its `extensions`. Other errors of a function are logged and masked. */

@@ -7,57 +7,69 @@ import type { OwnOperation } from './declaration.js';
 import { PlainRows } from './database/plain-rows.js';
 import { copyAsJson } from './values.js';
 
-/* Calls the functions of a project. */
+/* Prepares the context for a function that a project has written (a custom operation), and calls it with a deadline. */
 
+/** The part of the GraphQL context that custom operations need. */
 export interface OwnOperationContext extends RecordContext {
   readonly identity: Identity;
   readonly clock: Clock;
+  /** Counts, for a metric, how often a serializable mutation must run again. */
   readonly tracker: { reportRepetition(name: string): void };
 }
 
-/** A function has not returned before the deadline. Its writes are dropped. */
-export class UnfinishedError extends GraphQLError {
+/** The context of one call of a custom operation. */
+export interface CustomCallContext extends OwnOperationContext {
+  /** Converts rows to and from the plain objects that the project's code works with. */
+  readonly plainRows: PlainRows;
+}
+
+/** A function of the project has not returned before the deadline. Its writes are dropped. */
+export class OperationDeadlineError extends GraphQLError {
   constructor(name: string) {
     super(`${name} did not finish before the deadline`, { extensions: { code: 'DEADLINE_EXCEEDED' } });
   }
 }
 
-// A read that waits for a leader fails at the deadline, and its error tells the client more.
+/** Extra time after the deadline, so that a read that waits for a leader fails first, with its more specific error. */
 const graceMs = 100;
 
+/** Creates the `caller` object that the project's code gets for an authenticated user. */
 export const callerOf = ({ subject, claims, permissions }: Identity): Caller => ({
   subject,
-  // A copy: the requests of a token share its claims.
+  // All requests with one token share its claims, so the project's code must not be able to change them.
   claims: structuredClone(claims ?? {}),
   has: (permission) => permissions.has(permission),
 });
 
-export interface CallContext extends OwnOperationContext {
-  readonly plainRows: PlainRows;
-}
-
-/** The context of one call, with the rows that its operation declares. */
-export const contextFor = ({ rows }: OwnOperation, context: OwnOperationContext): CallContext => ({
+/** Creates the context of one call. If the operation declares `rows: 'all'`, its store bypasses row-level rules. */
+export const createCallContext = (
+  { rows }: OwnOperation,
+  context: OwnOperationContext,
+): CustomCallContext => ({
   ...context,
   store: rows === 'all' ? context.store.withAllRows() : context.store,
   plainRows: new PlainRows(context.store),
 });
 
-/** Rejects with the error of `call`, or with UnfinishedError. */
-export async function beforeDeadline(
+/** Resolves to the result of `call`. Rejects with the error of `call`, or with OperationDeadlineError. */
+export async function callWithDeadline(
   call: () => unknown,
   { name, place }: OwnOperation,
   { deadlineAt, clock }: OwnOperationContext,
 ): Promise<unknown> {
+  const timeLeftMs = Math.max(0, deadlineAt - clock.now());
   try {
-    return await within(
-      call,
-      Math.max(0, deadlineAt - clock.now()) + graceMs,
-      () => new UnfinishedError(name),
-    );
+    return await within(call, timeLeftMs + graceMs, () => new OperationDeadlineError(name));
   } catch (error) {
+    // The details of an OperationError go to the client. The copy is only a check: it throws if they are not JSON.
     if (error instanceof OperationError) copyAsJson(error, `${place}: the error of ${name}`);
-    // Only an Error has a stack with the file and the line.
-    throw error instanceof Error ? error : new Error(`${place}: ${name} threw ${String(error)}`);
+    if (error instanceof Error) throw error;
+    throw createThrownValueError(error, { name, place });
   }
 }
+
+/** Wraps a thrown value that is no Error. Such a value has no stack, so the message names the operation's file and line. */
+const createThrownValueError = (
+  value: unknown,
+  { name, place }: Pick<OwnOperation, 'name' | 'place'>,
+): Error => new Error(`${place}: ${name} threw ${String(value)}`);

@@ -2,77 +2,100 @@ import type { GraphQLFieldResolver } from 'graphql';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
-import { beforeDeadline, callerOf, contextFor, type OwnOperationContext } from './call.js';
+import { callerOf, callWithDeadline, createCallContext, type OwnOperationContext } from './call.js';
 import { UnitOfWork } from './database/database.js';
-import { maxRows, type OwnOperation } from './declaration.js';
 import type { PlainRows } from './database/plain-rows.js';
-import { parseArguments, parseResult } from './values.js';
+import { maxRowsPerCall, type OwnOperation } from './declaration.js';
+import { parseOperationArguments, parseOperationResult } from './values.js';
+
+/*
+ * A computed field is a GraphQL field that a project adds to the rows of a space (table). GraphQL resolves it row by row.
+ * Like DataLoader, this module collects these rows in batches, and calls the project's function once for each batch.
+ */
 
 interface Batch {
-  /** The place of each row. */
-  readonly rows: Map<MaskedRow, number>;
-  readonly result: Promise<Computed>;
+  /** The rows of the batch, each with the index of its value in the result. */
+  readonly indexByRow: Map<MaskedRow, number>;
+  readonly result: Promise<BatchResult>;
 }
 
-interface Computed {
-  /** One for each row. */
+interface BatchResult {
+  /** One value for each row of the batch. */
   readonly values: readonly unknown[];
+  /** Converts plain objects in `values` back to rows. */
   readonly plainRows: PlainRows;
 }
 
-/** Resolves after the promise callbacks that are due, in which the other rows of a page ask for their fields. */
-const afterOtherRows = (): Promise<void> =>
-  new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));
+interface FieldCall {
+  readonly operation: OwnOperation;
+  readonly space: Space;
+  readonly args: Input;
+  readonly requestContext: OwnOperationContext;
+}
 
-/** Calls the function of a field once for up to a page of rows. */
-export function fieldResolverOf(
+/** Creates the GraphQL resolver of a computed field. */
+export function createComputedFieldResolver(
   operation: OwnOperation,
   space: Space,
 ): GraphQLFieldResolver<MaskedRow, OwnOperationContext, Input> {
-  const { name, place, returns } = operation;
-  const path = `${place}: the result of ${name}`;
-  /** By store, which each operation and each event has of its own; then by arguments. */
-  const open = new WeakMap<object, Map<string, Batch>>();
+  const path = describeResult(operation);
+  // The batches that have not started, by store and then by their arguments as JSON. Each request and each subscription
+  // event has its own store, so they never share a batch.
+  const openBatches = new WeakMap<object, Map<string, Batch>>();
 
-  async function compute(
-    rows: readonly MaskedRow[],
-    args: Input,
-    given: OwnOperationContext,
-  ): Promise<Computed> {
-    const context = contextFor(operation, given);
-    const { db } = new UnitOfWork(operation, args, context);
-    const plain = await context.plainRows.toPlain(space, rows, context.store);
-    const values = await beforeDeadline(
-      async () => {
-        const result = await operation.run(plain, structuredClone(args), db, callerOf(context.identity));
-        return Array.isArray(result) ? Promise.all(result) : result;
-      },
-      operation,
-      context,
-    );
-    if (Array.isArray(values) && values.length === rows.length)
-      return { values, plainRows: context.plainRows };
-    throw new TypeError(`${path} must be a list with one value for each row`);
-  }
+  function findOrOpenBatch(args: Input, requestContext: OwnOperationContext): Batch {
+    const argsKey = JSON.stringify(args);
+    const batches = openBatches.get(requestContext.store) ?? new Map<string, Batch>();
+    const openBatch = batches.get(argsKey);
+    if (openBatch !== undefined && openBatch.indexByRow.size < maxRowsPerCall) return openBatch;
 
-  function batchFor(args: Input, context: OwnOperationContext): Batch {
-    const [key, batches] = [JSON.stringify(args), open.get(context.store) ?? new Map<string, Batch>()];
-    const known = batches.get(key);
-    if (known !== undefined && known.rows.size < maxRows) return known;
-    const rows = new Map<MaskedRow, number>();
-    const result = afterOtherRows().then(() => {
-      if (batches.get(key)?.rows === rows) batches.delete(key);
-      return compute([...rows.keys()], args, context);
+    const indexByRow = new Map<MaskedRow, number>();
+    const result = waitForOtherRows().then(() => {
+      // If this batch became full, a newer batch has replaced it, and must stay open.
+      if (batches.get(argsKey) === batch) batches.delete(argsKey);
+      return computeValues([...indexByRow.keys()], { operation, space, args, requestContext });
     });
-    open.set(context.store, batches.set(key, { rows, result }));
-    return { rows, result };
+    const batch: Batch = { indexByRow, result };
+    batches.set(argsKey, batch);
+    openBatches.set(requestContext.store, batches);
+    return batch;
   }
 
-  return async (row, given, context) => {
-    const { rows, result } = batchFor(parseArguments(operation.args, given), context);
-    const at = rows.get(row) ?? rows.size;
-    rows.set(row, at);
+  return async (row, givenArgs, requestContext) => {
+    const args = parseOperationArguments(operation.args, givenArgs);
+    const { indexByRow, result } = findOrOpenBatch(args, requestContext);
+    const index = indexByRow.get(row) ?? indexByRow.size;
+    indexByRow.set(row, index);
+
     const { values, plainRows } = await result;
-    return parseResult(returns, values[at], { path, rows: plainRows });
+    return parseOperationResult(operation.returns, values[index], { path, plainRows });
   };
 }
+
+/** Resolves after all pending promise callbacks, in which GraphQL calls the resolver for the other rows of a page. */
+const waitForOtherRows = (): Promise<void> =>
+  new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));
+
+/** Calls the project's function for a batch of rows. */
+async function computeValues(
+  rows: readonly MaskedRow[],
+  { operation, space, args, requestContext }: FieldCall,
+): Promise<BatchResult> {
+  const context = createCallContext(operation, requestContext);
+  const { plainRows, store, identity } = context;
+  const { db } = new UnitOfWork(operation, args, context);
+  const rowObjects = await plainRows.toPlain(space, rows, store);
+
+  const run = async () => {
+    const result = await operation.run(rowObjects, structuredClone(args), db, callerOf(identity));
+    // The function can return a promise for each row.
+    return Array.isArray(result) ? Promise.all(result) : result;
+  };
+  const values = await callWithDeadline(run, operation, context);
+
+  if (Array.isArray(values) && values.length === rows.length) return { values, plainRows };
+  throw new TypeError(`${describeResult(operation)} must be a list with one value for each row`);
+}
+
+/** Returns how error messages name the result of an operation. */
+const describeResult = ({ place, name }: OwnOperation): string => `${place}: the result of ${name}`;

@@ -4,165 +4,216 @@ import { isNameOfSpace, listSpaceNames } from '../records/model/former-names.js'
 import { fieldPermissionsOf } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
 
-/** A checked `Type` of api.ts. */
-export type Shape =
+/*
+ * Validates the custom operations that a project declares with `query`, `mutation` and `field` of api.ts. The project's code
+ * is loaded without a type check, so any value can be wrong. A space is a table that config.yaml declares.
+ */
+
+/** The validated type of an argument or a result, which a project writes as `t.string` or `t.list(t.int)`. */
+export type TypeShape =
   | { readonly kind: 'scalar'; readonly name: string }
   | { readonly kind: 'enum'; readonly name: string; readonly names: readonly string[] }
-  | { readonly kind: 'nullable'; readonly of: Shape; readonly isOptional?: boolean | undefined }
-  | { readonly kind: 'list'; readonly of: Shape; readonly max: number }
+  | { readonly kind: 'nullable'; readonly of: TypeShape; readonly isOptional?: boolean | undefined }
+  | { readonly kind: 'list'; readonly of: TypeShape; readonly max: number }
   | { readonly kind: 'row'; readonly space: Space }
-  | { readonly kind: 'object' | 'input'; readonly name: string; readonly fields: Shapes };
+  | { readonly kind: 'object' | 'input'; readonly name: string; readonly fields: ShapesByName };
 
-export type Shapes = Readonly<Record<string, Shape>>;
+export type ShapesByName = Readonly<Record<string, TypeShape>>;
 
 type ProjectFunction = (...args: unknown[]) => unknown;
 
 export const isolations = ['serializable', 'none'] as const;
 export type Isolation = (typeof isolations)[number];
 
-/** A checked query, mutation or computed field of the project. */
+/** A validated query, mutation or computed field of the project. */
 export interface OwnOperation {
   readonly root: 'Query' | 'Mutation' | 'Field';
-  /** The space whose type has a field. */
+  /** The space whose GraphQL type has this computed field. Undefined for a query or a mutation. */
   readonly space?: Space | undefined;
   readonly name: string;
-  /** Created by the call that declares it, which it identifies. */
+  /** An error that the declaring call has created for its stack. It also identifies an operation that is exported twice. */
   readonly origin: Error;
-  /** Such as `operations/salaries.ts:3`. */
+  /** The file and line of the declaration, such as `operations/salaries.ts:3`. */
   readonly place: string;
   readonly description?: string | undefined;
-  readonly args: Shapes;
-  readonly returns: Shape;
+  readonly args: ShapesByName;
+  readonly returns: TypeShape;
   readonly permissions: readonly string[];
+  /** With `all`, the operation bypasses the caller's row-level rules. Undefined acts like `visible`. */
   readonly rows?: 'all' | 'visible' | undefined;
+  /** The limit for the total cost of the reads in one call. */
   readonly cost: number;
-  /** Of a mutation: its own, or that of the project. Absent if neither is declared. */
+  /** The isolation that a mutation declares, or else the project's default. Undefined if neither is declared. */
   readonly isolation?: Isolation | undefined;
+  /** The spaces that a mutation can change. Empty for other operations. */
   readonly writes: readonly Space[];
   readonly run: ProjectFunction;
+  /** Builds the result of a mutation after the commit. Undefined for other operations. */
   readonly result?: ProjectFunction | undefined;
 }
 
-/** Such as `Mutation.pay` or `Article.isLiked`. */
-export const coordinateOf = ({ root, space, name }: OwnOperation): string =>
+/** Returns the GraphQL schema coordinate of an operation, such as `Mutation.pay` or `Article.isLiked`. */
+export const getOperationCoordinate = ({ root, space, name }: OwnOperation): string =>
   `${space?.names.type ?? root}.${name}`;
 
-/** Adds for each computed field of a renamed space the same field of its other type. */
-export function withFieldsOfOtherTypes(
+/**
+ * A renamed space has two GraphQL types, for its former and its present name. Returns the operations, plus a copy of each
+ * computed field for the type that lacks this field.
+ */
+export function copyFieldsToRenamedTypes(
   operations: readonly OwnOperation[],
   spaces: readonly Space[],
 ): readonly OwnOperation[] {
-  const coordinates = new Set(operations.map(coordinateOf));
+  const declaredCoordinates = new Set(operations.map(getOperationCoordinate));
   const copies = operations.flatMap((operation) => {
-    const others = spaces.filter((other) => operation.space && isNameOfSpace(other.name, operation.space));
-    return others.map((space) => Object.assign({}, operation, { space }));
+    const declaredSpace = operation.space;
+    if (declaredSpace === undefined) return [];
+    const aliases = spaces.filter(({ name }) => isNameOfSpace(name, declaredSpace));
+    return aliases.map((space) => ({ ...operation, space }));
   });
-  return [...operations, ...copies.filter((copy) => !coordinates.has(coordinateOf(copy)))];
+  const missingCopies = copies.filter((copy) => !declaredCoordinates.has(getOperationCoordinate(copy)));
+  return [...operations, ...missingCopies];
 }
 
-/** The size of the largest page. */
-export const maxRows = 200;
-// Twenty pages, or a count and ten pages.
+/** The most rows that `db.find` returns and that a computed field gets at once. Equals the size of the largest page. */
+export const maxRowsPerCall = 200;
+/** The default limit for the reads of one call: enough for twenty pages, or a count and ten pages. */
 const defaultCost = 200;
 
-const nameRule = 'must be a GraphQL name: letters, digits and _';
-const graphqlName = z.string(nameRule).regex(/^(?!__|(true|false|null)$)[A-Za-z_]\w*$/, nameRule);
-const aFunction = (rule: string) => z.custom<ProjectFunction>((value) => typeof value === 'function', rule);
-const oneOf = <const Name extends string>(names: readonly Name[]) =>
-  z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
-const spaceIn = (spaces: readonly Space[]) =>
-  oneOf([...new Set(spaces.flatMap(listSpaceNames))]).transform((name) => findSpace(name, spaces));
+/** Matches an identifier that GraphQL does not reserve: no leading `__`, and not `true`, `false` or `null`. */
+const graphqlNamePattern = /^(?!__|(true|false|null)$)[A-Za-z_]\w*$/;
+const invalidNameMessage = 'must be a GraphQL name: letters, digits and _';
+const nameSchema = z.string(invalidNameMessage).regex(graphqlNamePattern, invalidNameMessage);
 
-/** The types of results (`object`) or of arguments (`input`). */
-function shapeOf(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<Shape> {
-  const of = z.lazy(() => shape);
-  const fields = z.record(graphqlName, of).refine((all) => Object.keys(all).length > 0, 'must not be empty');
-  const names = z
-    .array(graphqlName)
+const buildFunctionSchema = (message: string) =>
+  z.custom<ProjectFunction>((value) => typeof value === 'function', message);
+
+const buildChoiceSchema = <const Name extends string>(names: readonly Name[]) =>
+  z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
+
+/** Builds a schema that accepts the present or former name of a space, and outputs the space. */
+function buildSpaceSchema(spaces: readonly Space[]) {
+  const names = new Set(spaces.flatMap(listSpaceNames));
+  return buildChoiceSchema([...names]).transform((name) => findSpace(name, spaces));
+}
+
+/** Builds the recursive schema for the types of results (`object`) or of arguments (`input`). */
+function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<TypeShape> {
+  const isResult = kind === 'object';
+  const innerShape = z.lazy(() => shape);
+  const fields = z
+    .record(nameSchema, innerShape)
+    .refine((shapes) => Object.keys(shapes).length > 0, 'must not be empty');
+  const enumValues = z
+    .array(nameSchema)
     .min(1)
-    .transform((all) => [...new Set(all)]);
-  const shape: z.ZodType<Shape> = z.discriminatedUnion(
+    .transform((names) => [...new Set(names)]);
+  const resultOnlyShapes = isResult
+    ? [z.object({ kind: z.literal('row'), space: buildSpaceSchema(spaces) })]
+    : [];
+
+  const shape: z.ZodType<TypeShape> = z.discriminatedUnion(
     'kind',
     [
-      z.object({ kind: z.literal('scalar'), name: graphqlName }),
-      z.object({ kind: z.literal('enum'), name: graphqlName, names }),
-      z.object({ kind: z.literal('nullable'), of, isOptional: z.boolean().optional() }),
-      z.object({ kind: z.literal('list'), of, max: z.int().positive().default(maxRows) }),
-      z.object({ kind: z.literal(kind), name: graphqlName, fields }),
-      ...(kind === 'object' ? [z.object({ kind: z.literal('row'), space: spaceIn(spaces) })] : []),
+      z.object({ kind: z.literal('scalar'), name: nameSchema }),
+      z.object({ kind: z.literal('enum'), name: nameSchema, names: enumValues }),
+      z.object({ kind: z.literal('nullable'), of: innerShape, isOptional: z.boolean().optional() }),
+      z.object({ kind: z.literal('list'), of: innerShape, max: z.int().positive().default(maxRowsPerCall) }),
+      z.object({ kind: z.literal(kind), name: nameSchema, fields }),
+      ...resultOnlyShapes,
     ],
-    `must be a type for ${kind === 'object' ? 'results' : 'arguments'}, such as t.string or t.${kind}(…)`,
+    `must be a type for ${isResult ? 'results' : 'arguments'}, such as t.string or t.${kind}(…)`,
   );
   return shape;
 }
 
-function schemaOf(root: OwnOperation['root'], spaces: readonly Space[]) {
+/** Builds the schema for the `declaration` argument of `query`, `mutation` or `field`. */
+function buildDeclarationSchema(root: OwnOperation['root'], spaces: readonly Space[]) {
   const isMutation = root === 'Mutation';
-  const permissions = z.array(oneOf(permissionsWith(spaces)));
+  const args = z
+    .record(nameSchema, buildShapeSchema('input', spaces))
+    .refine(
+      (shapes) => !(isMutation && 'idempotencyKey' in shapes),
+      'every mutation has idempotencyKey already',
+    );
+  const permissionList = z.array(buildChoiceSchema(permissionsWith(spaces)));
+  const permissionOrList = z.preprocess((given) => [given].flat(), permissionList);
+  const isolation = isMutation ? buildChoiceSchema(isolations) : z.never('is for mutations only');
+  const writableSpace = buildSpaceSchema(spaces).refine(
+    ({ isReadOnly }) => !isReadOnly,
+    'must not be a space with read_only: true',
+  );
+
   const declaration = z.strictObject({
     description: z.string().optional(),
-    args: z
-      .record(graphqlName, shapeOf('input', spaces))
-      .refine(
-        (args) => !(isMutation && 'idempotencyKey' in args),
-        'every mutation has idempotencyKey already',
-      )
-      .default({}),
-    returns: shapeOf('object', spaces),
-    permission: z.preprocess((given) => [given].flat(), permissions).optional(),
-    rows: oneOf(['all', 'visible']).optional(),
+    args: args.default({}),
+    returns: buildShapeSchema('object', spaces),
+    permission: permissionOrList.optional(),
+    rows: buildChoiceSchema(['all', 'visible']).optional(),
     cost: z.int().nonnegative().default(defaultCost),
-    isolation: (isMutation ? oneOf(isolations) : z.never('is for mutations only')).optional(),
+    isolation: isolation.optional(),
     writes: isMutation
-      ? z.array(
-          spaceIn(spaces).refine(({ isReadOnly }) => !isReadOnly, 'must not be a space with read_only: true'),
-          'must list the spaces that the mutation changes',
-        )
+      ? z.array(writableSpace, 'must list the spaces that the mutation changes')
       : z.never('only a mutation can write').optional(),
   });
-  const result = aFunction('must be a function, after the one that writes: (written) => result');
-  return z.object({
-    name: graphqlName,
-    space: root === 'Field' ? spaceIn(spaces) : z.undefined().optional(),
-    declaration: declaration.refine(({ rows, permission }) => rows !== 'all' || permission !== undefined, {
-      path: ['permission'],
-      error: "is required with rows: 'all'; [] allows every client",
-    }),
-    run: aFunction('must be a function'),
-    result: isMutation ? result : result.optional(),
+  return declaration.refine(({ rows, permission }) => rows !== 'all' || permission !== undefined, {
+    path: ['permission'],
+    error: "is required with rows: 'all'; [] allows every client",
   });
 }
 
-/** Checks what `query`, `mutation` or `field` has returned: no compiler has checked its types. Returns the problems if there are any. */
-export function parseOperation(
+function buildOperationSchema(root: OwnOperation['root'], spaces: readonly Space[]) {
+  const result = buildFunctionSchema('must be a function, after the one that writes: (written) => result');
+  return z.object({
+    name: nameSchema,
+    space: root === 'Field' ? buildSpaceSchema(spaces) : z.undefined().optional(),
+    declaration: buildDeclarationSchema(root, spaces),
+    run: buildFunctionSchema('must be a function'),
+    result: root === 'Mutation' ? result : result.optional(),
+  });
+}
+
+/** Keys that api.ts adds. Messages omit them from paths, because they do not appear in the project's code. */
+const internalKeys = ['declaration', 'of', 'kind'];
+
+/** Validates what `query`, `mutation` or `field` has returned. Returns the operation, or a message for each problem. */
+export function parseCustomOperation(
   given: Pick<OwnOperation, 'root' | 'name' | 'origin' | 'place'>,
-  { spaces, isolation }: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
+  project: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
 ): OwnOperation | string[] {
   const { root, name, origin, place } = given;
-  const { data, error } = schemaOf(root, spaces).safeParse(given);
+  const { data, error } = buildOperationSchema(root, project.spaces).safeParse(given);
   if (error !== undefined) {
     return error.issues.map(({ path, message }) => {
-      const written = path.filter((key) => !['declaration', 'of', 'kind'].includes(String(key)));
-      return `${place}: ${[name, ...written].join('.')}: ${message}`;
+      const visiblePath = path.filter((key) => !internalKeys.includes(String(key)));
+      return `${place}: ${[name, ...visiblePath].join('.')}: ${message}`;
     });
   }
-  const { declaration, ...functions } = data;
-  const { permission, writes = [], ...others } = declaration;
+
+  const { declaration, ...operation } = data;
+  const { permission, writes = [], ...options } = declaration;
   return {
-    ...functions,
-    ...others,
-    isolation: others.isolation ?? isolation,
+    ...operation,
+    ...options,
+    isolation: options.isolation ?? project.isolation,
     root,
     origin,
     place,
-    // A step is sent once for each entry of its space.
+    // If a space were listed twice, each of its writes would be sent twice.
     writes: [...new Set(writes)],
-    permissions: permission ?? reachOf(writes, spaces),
+    permissions: permission ?? listDefaultPermissions(writes, project.spaces),
   };
 }
 
-/** The permissions for everything that a function can do. A client that has them gains nothing through it. */
-const reachOf = (writes: readonly Space[], spaces: readonly Space[]): readonly string[] => [
-  ...writes.map(({ name }) => `${name}:write`),
-  ...spaces.flatMap(({ name, fields }) => [`${name}:read`, ...fieldPermissionsOf(fields)]),
-];
+/** Returns the permissions for everything that an operation could do, so that a client gains no access by calling it. */
+function listDefaultPermissions(
+  writtenSpaces: readonly Space[],
+  allSpaces: readonly Space[],
+): readonly string[] {
+  const writePermissions = writtenSpaces.map(({ name }) => `${name}:write`);
+  const readPermissions = allSpaces.flatMap(({ name, fields }) => [
+    `${name}:read`,
+    ...fieldPermissionsOf(fields),
+  ]);
+  return [...writePermissions, ...readPermissions];
+}

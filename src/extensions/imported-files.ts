@@ -1,21 +1,27 @@
 import { statSync } from 'node:fs';
 
-/** The paths at which the code of a project has looked for a file, found or not, so that `start` can watch them. */
+/**
+ * Records each path at which the code of a project has looked for a file, whether the file exists or not. The development
+ * server polls these paths, and reloads the project when a file changes.
+ */
 export class ImportedFiles {
-  readonly #firstChangedAt = new Map<string, number | undefined>();
+  /** The change time that each file had at its first import. Undefined for a file that was missing. */
+  readonly #initialChangeTimes = new Map<string, number | undefined>();
 
-  /** Call this before reading the file. */
+  /** Records a path. Call this before reading the file, so that a change during the read is noticed. */
   add(path: string): void {
-    if (!this.#firstChangedAt.has(path)) this.#firstChangedAt.set(path, changedAt(path));
+    if (!this.#initialChangeTimes.has(path)) this.#initialChangeTimes.set(path, readChangeTime(path));
   }
 
-  /** Those that were written, created or removed since their first import. A new import alone is no change. */
+  /** Returns the paths of the files that were written, created or removed since their first import. */
   findChanged(): readonly string[] {
-    return [...this.#firstChangedAt].flatMap(([path, first]) => (changedAt(path) === first ? [] : [path]));
+    const paths = [...this.#initialChangeTimes.keys()];
+    return paths.filter((path) => readChangeTime(path) !== this.#initialChangeTimes.get(path));
   }
 }
 
-function changedAt(path: string): number | undefined {
+/** Returns the ctime of a file in milliseconds. Undefined if the path is missing, inaccessible, or no regular file. */
+function readChangeTime(path: string): number | undefined {
   try {
     const file = statSync(path, { throwIfNoEntry: false });
     return file?.isFile() ? file.ctimeMs : undefined;

@@ -4,154 +4,195 @@ import { dirname, join, relative, resolve, sep } from 'node:path';
 import type { Jiti, JitiOptions, TransformOptions } from 'jiti';
 import { decodeText } from '../base/text-file.js';
 import * as api from './api.js';
-import { compile, CompileError } from './compile.js';
+import { CompileError, compileModule } from './compile.js';
 import type { ImportedFiles } from './imported-files.js';
-import type { Sources } from './sources.js';
+import type { SourcePaths } from './sources.js';
 
-type Modules = Record<string, { readonly exports: unknown; readonly loaded: boolean }>;
+/*
+ * Imports the code of a user's project so that it can be reloaded. Node never forgets a module, so Node loads only the
+ * installed packages. The library jiti compiles and runs the "project files": all files outside node_modules, including
+ * those of linked packages.
+ */
 
-/** What jiti takes from Node. Its entry points set these hooks, and do not document them: the version is pinned. */
-interface Hooks {
-  readonly parentCache: Modules;
+interface CachedModule {
+  readonly exports: unknown;
+  /** False while the module runs, and after it has failed. */
+  readonly loaded: boolean;
+}
+
+/** The hooks through which jiti uses Node's module system. They are undocumented, so the version of jiti is pinned. */
+interface JitiHooks {
+  readonly parentCache: Record<string, CachedModule>;
   readonly createRequire: (file: string) => (path: string) => unknown;
   readonly nativeImport: (path: string) => Promise<unknown>;
   readonly onError: (error: unknown) => never;
 }
 
-const ownRequire = createRequire(import.meta.url);
-const fileOfJiti = (name: string): string => join(ownRequire.resolve('jiti'), '../../dist', name);
+const nodeRequire = createRequire(import.meta.url);
+const resolveJitiFile = (name: string): string => join(nodeRequire.resolve('jiti'), '../../dist', name);
 
-/** A new copy: jiti remembers each package.json, also one that is missing until its package is installed. */
-function loadJiti(): (id: string, options: JitiOptions, hooks: Hooks) => Jiti {
-  const path = fileOfJiti('jiti.cjs');
-  delete ownRequire.cache[path];
-  return createRequire(path)(path);
+/** Loads a new copy of jiti. A used copy remembers each missing package.json, and would not find a newly installed package. */
+function loadFreshJiti(): (id: string, options: JitiOptions, hooks: JitiHooks) => Jiti {
+  const path = resolveJitiFile('jiti.cjs');
+  delete nodeRequire.cache[path];
+  const requireFromJiti = createRequire(path);
+  return requireFromJiti(path);
 }
 
+/** True for the extensions .js, .cjs and .mjs. */
 const isJavaScript = (path: string): boolean => /\.[cm]?js$/.test(path);
 
-/** Each is given, because variables such as JITI_FS_CACHE would set it otherwise. */
-const options: JitiOptions = {
-  // Both are in the temporary folder by default, where other users could replace the code.
+/** Even default values are explicit here, because environment variables such as JITI_FS_CACHE would otherwise apply. */
+const jitiOptions: JitiOptions = {
+  // These two options would write code to the temporary folder, where other users could replace it.
   fsCache: false,
   esmEvalTempFile: false,
   moduleCache: false,
   tryNative: false,
-  // Its proxy keeps the first value of each export. Babel's interop does not.
+  // jiti's interop keeps the first value of each export, and misses later assignments. Babel's interop is used instead.
   interopDefault: false,
   extensions: ['.ts', '.js', '.tsx', '.jsx', '.mts', '.mjs', '.cts', '.cjs'],
   virtualModules: { 'employee-gateway': api },
 };
 
-/**
- * Imports one version of a project with jiti. Node never forgets a module, so it gets only the installed packages; jiti compiles
- * all other files in memory, also those of linked packages.
- */
+/** Imports one version of a project. To reload the project, create a new importer. */
 export class ProjectImporter {
-  readonly #project: string;
-  readonly #sources: Sources;
-  readonly #imported: ImportedFiles | undefined;
-  readonly #modules: Modules = {};
-  readonly #compiled = new Set<string>();
+  readonly #projectFolder: string;
+  /** Maps the real path of a file in operations/ to the path, possibly a symbolic link, at which it was found. */
+  readonly #sourcePaths: SourcePaths;
+  /** Collects the paths whose change should cause a reload. Undefined if the project is not watched. */
+  readonly #watchedFiles: ImportedFiles | undefined;
+  /** The module cache by path, which jiti fills. */
+  readonly #modules: Record<string, CachedModule> = {};
+  readonly #compiledProjectFiles = new Set<string>();
   readonly #jiti: Jiti;
 
-  /** `project` is the real path of its folder. */
-  constructor(project: string, sources: Sources, imported?: ImportedFiles) {
-    this.#sources = sources;
-    this.#project = project;
-    this.#imported = imported;
-    const createJiti = loadJiti();
-    this.#jiti = createJiti(
-      project,
-      { ...options, transform: (file) => this.#compile(file) },
-      {
-        parentCache: new Proxy(this.#modules, { get: (_, path: string) => this.#findModule(path) }),
-        createRequire: (file) => this.#requireFor(file),
-        nativeImport: (path) => this.#importNatively(path),
-        onError: (error) => {
-          throw error;
-        },
+  /** `projectFolder` must be a real path, without symbolic links. */
+  constructor(projectFolder: string, sourcePaths: SourcePaths, watchedFiles?: ImportedFiles) {
+    this.#projectFolder = projectFolder;
+    this.#sourcePaths = sourcePaths;
+    this.#watchedFiles = watchedFiles;
+
+    const options: JitiOptions = { ...jitiOptions, transform: (file) => this.#compile(file) };
+    const hooks: JitiHooks = {
+      parentCache: new Proxy(this.#modules, { get: (_, path: string) => this.#handleCacheLookup(path) }),
+      createRequire: (file) => this.#createRequire(file),
+      nativeImport: (path) => this.#importNatively(path),
+      onError: (error) => {
+        throw error;
       },
-    );
+    };
+    const createJiti = loadFreshJiti();
+    this.#jiti = createJiti(projectFolder, options, hooks);
   }
 
-  /** Resolves to the exports of a file, which runs once. */
+  /** Resolves to the exports of a file. Each file runs only once, unless it fails. */
   async import(path: string): Promise<unknown> {
     try {
       return await this.#jiti.import(path);
     } finally {
-      // The next file that imports a failed one gets its error, not a part of its exports.
-      for (const [file, { loaded }] of Object.entries(this.#modules)) if (!loaded) delete this.#modules[file];
+      // Failed modules leave the cache, so that their next import gets the error again, and not partial exports.
+      for (const [file, { loaded }] of Object.entries(this.#modules)) {
+        if (!loaded) delete this.#modules[file];
+      }
     }
   }
 
-  /** The innermost file and line of the project in an error that `path` has caused. */
-  placeOf(error: Error, path: string): string {
-    const nameOf = (file: string, line?: number) => relative(this.#project, file) + (line ? `:${line}` : '');
-    if (error instanceof CompileError) return nameOf(error.file, error.line);
-    for (const frame of error.stack?.split('\n') ?? []) {
-      const file = [...this.#compiled].find((each) => frame.includes(`${each}:`));
-      if (file !== undefined) return nameOf(file, Number.parseInt(frame.split(`${file}:`)[1] ?? '', 10));
+  /** Returns `file:line` for the innermost project file in the stack of an error. Without such a file, names `fallbackFile`. */
+  locateError(error: Error, fallbackFile: string): string {
+    if (error instanceof CompileError) return this.#formatLocation(error.file, error.line);
+
+    const frames = error.stack?.split('\n') ?? [];
+    for (const frame of frames) {
+      const file = [...this.#compiledProjectFiles].find((path) => frame.includes(`${path}:`));
+      if (file === undefined) continue;
+      const lineAndColumn = frame.split(`${file}:`)[1] ?? '';
+      return this.#formatLocation(file, Number.parseInt(lineAndColumn, 10));
     }
-    return nameOf(path);
+    return this.#formatLocation(fallbackFile);
   }
 
-  #isOwn(path: string): boolean {
-    return path.startsWith(sep) && !relative(this.#project, path).split(sep).includes('node_modules');
+  #formatLocation(file: string, line?: number): string {
+    const relativePath = relative(this.#projectFolder, file);
+    return line ? `${relativePath}:${line}` : relativePath;
+  }
+
+  #isProjectFile(path: string): boolean {
+    // Built-in modules such as `node:fs` have no absolute path.
+    if (!path.startsWith(sep)) return false;
+    const segments = relative(this.#projectFolder, path).split(sep);
+    return !segments.includes('node_modules');
   }
 
   #compile(file: TransformOptions) {
     const { filename = '' } = file;
-    if (this.#isOwn(filename)) this.#compiled.add(filename);
-    return compile(ownRequire(fileOfJiti('babel.cjs')), {
-      ...file,
-      source: decodeText(readFileSync(filename)),
-    });
+    if (this.#isProjectFile(filename)) this.#compiledProjectFiles.add(filename);
+    const babel = nodeRequire(resolveJitiFile('babel.cjs'));
+    const source = decodeText(readFileSync(filename));
+    return compileModule(babel, { ...file, source });
   }
 
-  /** jiti asks for each resolved import. It would compile a package whose text, or a comment in it, looks like an ES module. */
-  #findModule(path: string): Modules[string] | undefined {
-    if (this.#isOwn(path)) this.#imported?.add(path);
-    else if (!(path in this.#modules) && isJavaScript(path)) {
+  /**
+   * Called when jiti looks up a resolved import in its cache. Watches a project file. Loads an installed package with Node,
+   * because jiti would compile any package whose text, or a comment in it, looks like an ES module.
+   */
+  #handleCacheLookup(path: string): CachedModule | undefined {
+    if (this.#isProjectFile(path)) {
+      this.#watchedFiles?.add(path);
+    } else if (!(path in this.#modules) && isJavaScript(path)) {
       try {
-        return { exports: ownRequire(path), loaded: true };
+        return { exports: nodeRequire(path), loaded: true };
       } catch {
-        // Such as a package with top-level await: jiti tries `import()` next.
+        // `require` fails for a package with top-level await, for example. After a cache miss, jiti tries `import()`.
       }
     }
     return this.#modules[path];
   }
 
-  /** jiti offers JavaScript to Node first, and compiles it if that fails. */
-  #refuseOwn(path: string): void {
-    if (this.#isOwn(path) && isJavaScript(path)) throw new Error(`Node could not reload ${path}`);
+  /** jiti offers each JavaScript file to Node first. Throwing for a project file makes jiti compile that file itself. */
+  #refuseProjectJavaScript(path: string): void {
+    if (this.#isProjectFile(path) && isJavaScript(path)) throw new Error(`Node could not reload ${path}`);
   }
 
+  /** Imports a module with Node, and adds the `__esModule` flag by which compiled code recognizes an ES module. */
   async #importNatively(path: string): Promise<unknown> {
-    this.#refuseOwn(path);
+    this.#refuseProjectJavaScript(path);
     const namespace: object = await import(path);
-    return new Proxy(namespace, { get: (_, key) => key === '__esModule' || Reflect.get(namespace, key) });
+    return new Proxy(namespace, {
+      get: (_, key) => (key === '__esModule' ? true : Reflect.get(namespace, key)),
+    });
   }
 
-  #requireFor(file: string): (path: string) => unknown {
-    const native = createRequire(file);
+  /** Creates the `require`, with its `resolve`, that jiti uses for the imports of a file that it leaves to Node. */
+  #createRequire(file: string): (path: string) => unknown {
+    const nativeRequire = createRequire(file);
     const load = (path: string): unknown => {
-      this.#refuseOwn(path);
-      if (!this.#isOwn(path) || !path.endsWith('.json')) return native(path);
-      this.#imported?.add(path);
-      const value: unknown = JSON.parse(decodeText(readFileSync(path)));
-      // jiti fails on a number or a text, unless it is boxed.
-      return !value || typeof value === 'object'
-        ? value
-        : Object.assign(value, { __esModule: true, default: value });
+      this.#refuseProjectJavaScript(path);
+      const isProjectJson = this.#isProjectFile(path) && path.endsWith('.json');
+      return isProjectJson ? this.#loadJson(path) : nativeRequire(path);
     };
-    const folders = [file, this.#sources.get(file) ?? file].map(dirname);
-    // Called when jiti has not found a file. It can be beside the link to the importing one, or be created later.
-    const resolveMissing = (id: string): string => {
-      if (id.startsWith('.'))
-        for (const end of ['', '.js', '/index.js']) this.#imported?.add(resolve(dirname(file), id + end));
-      return native.resolve(id, { paths: folders });
+
+    // jiti calls `resolve` for an import that it has not found.
+    const resolveMissing = (specifier: string): string => {
+      if (specifier.startsWith('.')) {
+        // The missing file can be created later.
+        for (const suffix of ['', '.js', '/index.js']) {
+          this.#watchedFiles?.add(resolve(dirname(file), specifier + suffix));
+        }
+      }
+      // If a symbolic link leads to the importing file, the imported file can be beside that link.
+      const linkPath = this.#sourcePaths.get(file) ?? file;
+      return nativeRequire.resolve(specifier, { paths: [dirname(file), dirname(linkPath)] });
     };
     return Object.assign(load, { resolve: resolveMissing });
+  }
+
+  /** Reads and watches a JSON file, without Node's cache. */
+  #loadJson(path: string): unknown {
+    this.#watchedFiles?.add(path);
+    const value: unknown = JSON.parse(decodeText(readFileSync(path)));
+    if (!value || typeof value === 'object') return value;
+    // jiti fails on a truthy primitive, such as a number or a string. `Object.assign` boxes the value into an object.
+    return Object.assign(value, { __esModule: true, default: value });
   }
 }

@@ -4,41 +4,60 @@ import { within } from '../base/clock.js';
 import { asError, OperatorError } from '../base/errors.js';
 import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
-import { parseOperation, withFieldsOfOtherTypes, type Isolation, type OwnOperation } from './declaration.js';
+import {
+  copyFieldsToRenamedTypes,
+  parseCustomOperation,
+  type Isolation,
+  type OwnOperation,
+} from './declaration.js';
+import { findExportedOperations } from './exported-operations.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
-import { findPluginFiles, parsePlugins, problemWithPlugin } from './plugins.js';
+import { findPluginFiles, findPluginProblem, parsePlugins } from './plugins.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
 import { findNameConflicts } from './type-defs.js';
 
-/** The absolute path of a config.yaml, and its spaces. */
-export interface Project {
+/*
+ * Loads the code with which a project extends the gateway. That code is beside the project's config.yaml: custom GraphQL
+ * operations in the folder operations/, and Apollo Server plugins in plugins.ts.
+ */
+
+export interface ProjectConfig {
+  /** The absolute path of config.yaml. */
   readonly path: string;
+  /** The spaces (tables) that config.yaml declares. */
   readonly spaces: readonly Space[];
-  /** Of the mutations that declare none. */
+  /** The default for mutations that declare no isolation. */
   readonly isolation?: Isolation | undefined;
 }
 
-export const operationsFolderOf = ({ path }: Pick<Project, 'path'>): string =>
+export const operationsFolderOf = ({ path }: Pick<ProjectConfig, 'path'>): string =>
   join(dirname(path), 'operations');
 
+type Warn = (warning: string) => void;
+
 interface LoadOptions {
+  /** Collects the paths that the project imports, so that they can be watched. */
   readonly imported?: ImportedFiles;
-  /** Called for each thing that is not served, and does not prevent the others. */
-  readonly warn?: (warning: string) => void;
+  /** Called for each file, operation or plugin that has no effect, but does not fail the load. */
+  readonly warn?: Warn;
 }
 
-type Declared = Operation & { readonly origin: Error };
+interface LoadContext {
+  readonly importer: ProjectImporter;
+  readonly warn: Warn;
+}
 
-/** An operation in the exports of a file. `name` has dots if it is inside of an exported object. */
-type Found = Declared & { readonly name: string; readonly place: string };
-
-const maxMessageLength = 4_000;
-
-/** For top-level `await`: enough to connect to another service. */
-const loadTimeoutMs = 30_000;
-const timeout = () => new Error(`an await has not ended within ${loadTimeoutMs / 1000} s`);
+/** An operation in the exports of a file, before its validation. */
+interface ExportedOperation extends Operation {
+  /** The name of the export. For an operation inside an exported object, this is a path with dots. */
+  readonly name: string;
+  /** An object that is unique to the declaration. All exports of one operation have the same origin. */
+  readonly origin: Error;
+  /** The file and line of the declaration. */
+  readonly place: string;
+}
 
 /** What the code of a project declares. */
 interface ProjectCode {
@@ -46,131 +65,144 @@ interface ProjectCode {
   readonly plugins: readonly object[];
 }
 
+const maxMessageLength = 4_000;
+
+/** The time limit for the top-level `await`s of a file: enough to connect to another service. */
+const loadTimeoutMs = 30_000;
+const createLoadTimeoutError = () => new Error(`an await has not ended within ${loadTimeoutMs / 1000} s`);
+
 /**
- * Runs plugins.ts and the files in operations/ beside config.yaml, again with each call, and resolves to what they export. Writes
- * nothing. Rejects with OperatorError, which has every mistake with its file and line.
+ * Runs the project's files, again with each call, and resolves to what they export. Writes nothing to disk. Rejects with
+ * OperatorError, which lists every mistake with its file and line.
  */
 export async function loadProject(
-  project: Project,
+  project: ProjectConfig,
   { imported, warn = () => {} }: LoadOptions = {},
 ): Promise<ProjectCode> {
   const sources = await findSources(operationsFolderOf(project));
   const folder = await realpath(dirname(project.path));
-  const pluginFiles = findPluginFiles(folder, imported);
-  if (sources.size === 0 && pluginFiles.length === 0) return { operations: [], plugins: [] };
-  if (pluginFiles.length > 0) shareGraphQL();
-  const loading = { importer: new ProjectImporter(folder, sources, imported), warn };
-  return {
-    operations: await loadOperations([...sources.keys()], project, loading),
-    plugins: await loadPlugins(pluginFiles, loading),
-  };
+  // Only the first plugin file counts: a plugins.js can be the compiled form of plugins.ts.
+  const [pluginFile] = findPluginFiles(folder, imported);
+  const hasPlugins = pluginFile !== undefined;
+  if (sources.size === 0 && !hasPlugins) return { operations: [], plugins: [] };
+
+  // Plugins can import their own copy of graphql, which must recognize the gateway's schema.
+  if (hasPlugins) shareGraphQL();
+  const context = { importer: new ProjectImporter(folder, sources, imported), warn };
+  const operations = await loadOperations([...sources.keys()], project, context);
+  const plugins = hasPlugins ? await loadPlugins(pluginFile, context) : [];
+  return { operations, plugins };
 }
 
-interface Loading {
-  readonly importer: ProjectImporter;
-  readonly warn: (warning: string) => void;
-}
-
-/** Only the first file counts: the others can be compiled from it. */
-async function loadPlugins(
-  [file]: readonly string[],
-  { importer, warn }: Loading,
-): Promise<readonly object[]> {
-  if (file === undefined) return [];
+async function loadPlugins(file: string, { importer, warn }: LoadContext): Promise<readonly object[]> {
   const result = await loadFile(file, importer, parsePlugins);
-  if (typeof result === 'string') throw new OperatorError('Invalid plugins', [result]);
-  if (result === null) warn(`${basename(file)} is not used: for Apollo Server, export default [plugin]`);
-  for (const [at, problem] of (result ?? []).map(problemWithPlugin).entries())
-    if (problem !== null) warn(`${basename(file)}: plugin ${at + 1} ${problem}`);
-  return result ?? [];
+  if ('problem' in result) throw new OperatorError('Invalid plugins', [result.problem]);
+
+  const plugins = result.parsed;
+  if (plugins === null) {
+    warn(`${basename(file)} is not used: for Apollo Server, export default [plugin]`);
+    return [];
+  }
+
+  for (const [index, plugin] of plugins.entries()) {
+    const problem = findPluginProblem(plugin);
+    if (problem !== null) warn(`${basename(file)}: plugin ${index + 1} ${problem}`);
+  }
+  return plugins;
 }
 
 async function loadOperations(
   files: readonly string[],
-  project: Project,
-  { importer, warn }: Loading,
+  project: ProjectConfig,
+  context: LoadContext,
 ): Promise<readonly OwnOperation[]> {
-  const found: Found[] = [];
-  const problems: string[] = [];
-  for (const file of files) {
-    // Other exports are left to the files that import them.
-    const result = await loadFile(file, importer, (exported) =>
-      [...operationsIn(exported)].map(([path, operation]) => ({
-        ...operation,
-        name: path.join('.') || 'default',
-        place: importer.placeOf(operation.origin, file),
-      })),
-    );
-    if (typeof result !== 'string') found.push(...result);
-    // It can be a component for a browser, which only a bundler can load.
-    else if (file.endsWith('x')) warn(`${result}; the file is skipped`);
-    else problems.push(result);
-  }
-  const served = found.filter(({ name }) => !name.includes('.'));
-  for (const { name, place, origin } of distinct(found))
-    if (!served.some((each) => each.origin === origin))
-      warn(`${place}: ${name} is not served: export the operation itself, not an object that has it`);
+  const { exported, problems } = await importOperations(files, context);
+  warnOfNestedOperations(exported, context.warn);
 
-  const results = distinct(served).flatMap<OwnOperation | string>((each) =>
-    each.name === 'default'
-      ? `${each.place}: an operation needs a name: export const name = …`
-      : parseOperation(each, project),
-  );
-  const declared = results.filter((each) => typeof each !== 'string');
-  const operations = withFieldsOfOtherTypes(declared, project.spaces);
-  problems.push(
-    ...results.filter((each) => typeof each === 'string'),
-    ...findNameConflicts(operations, project.spaces),
-  );
+  const validOperations: OwnOperation[] = [];
+  for (const candidate of exported.filter(isDirectExport)) {
+    if (candidate.name === 'default') {
+      problems.push(`${candidate.place}: an operation needs a name: export const name = …`);
+      continue;
+    }
+    const operationOrProblems = parseCustomOperation(candidate, project);
+    if (Array.isArray(operationOrProblems)) problems.push(...operationOrProblems);
+    else validOperations.push(operationOrProblems);
+  }
+
+  const operations = copyFieldsToRenamedTypes(validOperations, project.spaces);
+  problems.push(...findNameConflicts(operations, project.spaces));
   if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
   return operations;
 }
 
-/** A file can export an operation of another file again. */
-const distinct = (all: readonly Found[]): Found[] =>
-  all.filter((one) => one === all.find(({ name, origin }) => name === one.name && origin === one.origin));
+/** Runs the files. Resolves to the operations that they export, and to a problem for each file that fails. */
+async function importOperations(
+  files: readonly string[],
+  { importer, warn }: LoadContext,
+): Promise<{ exported: ExportedOperation[]; problems: string[] }> {
+  const exported: ExportedOperation[] = [];
+  const problems: string[] = [];
+  for (const file of files) {
+    const listOperations = (moduleExports: unknown): ExportedOperation[] =>
+      [...findExportedOperations(moduleExports)].map(({ path, operation }) => ({
+        ...operation,
+        name: path.join('.') || 'default',
+        place: importer.locateError(operation.origin, file),
+      }));
 
-/** Resolves to the parsed exports of a file, or to its mistake. */
-async function loadFile<T>(
-  file: string,
-  importer: ProjectImporter,
-  parse: (exported: unknown) => T,
-): Promise<T | string> {
-  try {
-    return parse(await within(() => importer.import(file), loadTimeoutMs, timeout));
-  } catch (thrown) {
-    const error = asError(thrown);
-    return `${importer.placeOf(error, file)}: ${describe(error)}`;
+    const result = await loadFile(file, importer, listOperations);
+    if ('parsed' in result) {
+      exported.push(...result.parsed);
+    } else if (file.endsWith('x')) {
+      // A .jsx or .tsx file can be a component for a browser, which only a bundler can load.
+      warn(`${result.problem}; the file is skipped`);
+    } else {
+      problems.push(result.problem);
+    }
+  }
+  return { exported: dropDuplicateExports(exported), problems };
+}
+
+/** Keeps only the first export of an operation that other files re-export under the same name. */
+function dropDuplicateExports(exported: readonly ExportedOperation[]): ExportedOperation[] {
+  return exported.filter((operation) => {
+    const firstExport = exported.find(
+      ({ name, origin }) => name === operation.name && origin === operation.origin,
+    );
+    return operation === firstExport;
+  });
+}
+
+const isDirectExport = ({ name }: ExportedOperation): boolean => !name.includes('.');
+
+/** Warns about each operation that is only inside an exported object. The gateway serves only direct exports. */
+function warnOfNestedOperations(exported: readonly ExportedOperation[], warn: Warn): void {
+  const servedOrigins = new Set(exported.filter(isDirectExport).map(({ origin }) => origin));
+  for (const { name, place, origin } of exported) {
+    if (servedOrigins.has(origin)) continue;
+    warn(`${place}: ${name} is not served: export the operation itself, not an object that has it`);
   }
 }
 
-/** A message can list what is missing on its later lines. Node's own add the files that have imported this one. */
-const describe = ({ message }: Error): string =>
-  message
-    .replace(/\nRequire stack:.*/s, '')
-    .slice(0, maxMessageLength)
-    .trim()
-    .replaceAll('\n', '\n    ');
-
-const isOperation = (value: object): value is Declared =>
-  Object.getOwnPropertyDescriptor(value, 'origin')?.value instanceof Error;
-
-/** An export can be a client of another service, with a large graph of objects behind it. */
-const maxDepth = 4;
-
-function* operationsIn(
-  value: unknown,
-  path: readonly string[] = [],
-): Iterable<[readonly string[], Declared]> {
-  if (typeof value !== 'function' && (typeof value !== 'object' || value === null)) return;
-  if (isOperation(value)) yield [path, value];
-  else if (path.length < maxDepth && !ArrayBuffer.isView(value))
-    for (const [key, inner] of entriesOf(value, path)) yield* operationsIn(inner, [...path, String(key)]);
+/** Runs a file, and parses its exports. If either step fails, resolves to a problem with the file and line. */
+async function loadFile<T>(
+  file: string,
+  importer: ProjectImporter,
+  parse: (moduleExports: unknown) => T,
+): Promise<{ readonly parsed: T } | { readonly problem: string }> {
+  try {
+    const moduleExports = await within(() => importer.import(file), loadTimeoutMs, createLoadTimeoutError);
+    return { parsed: parse(moduleExports) };
+  } catch (thrown) {
+    const error = asError(thrown);
+    return { problem: `${importer.locateError(error, file)}: ${formatLoadError(error)}` };
+  }
 }
 
-/** Calls only the getters of modules: those of other objects can throw, or have effects. */
-function entriesOf(value: object, path: readonly string[]): Iterable<readonly [unknown, unknown]> {
-  if (value instanceof Map || value instanceof Set) return [...value.values()].entries();
-  if (path.length === 0 || '__esModule' in value) return Object.entries(value);
-  return Object.keys(value).map((key) => [key, Object.getOwnPropertyDescriptor(value, key)?.value]);
+/** Returns a message without Node's list of importing files. Other lines can have details, so they are kept and indented. */
+function formatLoadError({ message }: Error): string {
+  const withoutRequireStack = message.replace(/\nRequire stack:.*/s, '');
+  const shortMessage = withoutRequireStack.slice(0, maxMessageLength).trim();
+  return shortMessage.replaceAll('\n', '\n    ');
 }

@@ -3,36 +3,56 @@ import { join } from 'node:path';
 import { isObject } from '../base/json.js';
 import type { ImportedFiles } from './imported-files.js';
 
-const names = ['plugins.ts', 'plugins.mts', 'plugins.js', 'plugins.mjs'];
+/* Finds and validates the Apollo Server plugins that a project exports from its file plugins.ts. */
 
-/** The files with plugins of Apollo Server in the folder of a project. */
+const fileNames = ['plugins.ts', 'plugins.mts', 'plugins.js', 'plugins.mjs'];
+
+/** Returns the plugin files in a folder. Records every possible path in `imported`, so that a new file causes a reload. */
 export function findPluginFiles(folder: string, imported: ImportedFiles | undefined): readonly string[] {
-  const paths = names.map((name) => join(folder, name));
+  const paths = fileNames.map((name) => join(folder, name));
   for (const path of paths) imported?.add(path);
   return paths.filter((path) => existsSync(path));
 }
 
-/** The plugins in the exports of such a file. Null without any list, because a project can have the file for another tool. @throws Error */
-export function parsePlugins(exported: unknown): readonly object[] | null {
-  const { default: byDefault, plugins = byDefault } = isObject(exported)
-    ? exported
-    : { default: Array.isArray(exported) ? exported : undefined };
+/**
+ * Returns the plugins in the exports of a plugin file. Returns null if the file has neither a `plugins` nor a default
+ * export, because a project can have the file for another tool.
+ * @throws Error if the export is not a list of plugins
+ */
+export function parsePlugins(moduleExports: unknown): readonly object[] | null {
+  const plugins = findPluginExport(moduleExports);
   if (plugins === undefined) return null;
   if (!Array.isArray(plugins)) throw new Error('export a list: export default [plugin]');
-  // `isProduction && plugin`
-  return plugins.flatMap((plugin: unknown, at) => {
-    if (plugin == null || plugin === false) return [];
-    if (isObject(plugin) && !(plugin instanceof Promise)) return [plugin];
-    const advice =
-      typeof plugin === 'function' ? 'call it' : plugin instanceof Promise ? 'await it' : 'remove it';
-    throw new Error(`item ${at + 1} of the list is no plugin: ${advice}`);
+
+  return plugins.flatMap((item: unknown, index) => {
+    // A conditional item such as `isProduction && plugin` is skipped when its condition is false.
+    if (item == null || item === false) return [];
+    if (isObject(item) && !(item instanceof Promise)) return [item];
+    throw new Error(`item ${index + 1} of the list is no plugin: ${suggestFix(item)}`);
   });
+}
+
+/** Returns the export that should be the list of plugins, or undefined if there is no such export. */
+function findPluginExport(moduleExports: unknown): unknown {
+  // CommonJS allows `module.exports = [plugin]`.
+  if (Array.isArray(moduleExports)) return moduleExports;
+  if (!isObject(moduleExports)) return undefined;
+  const { default: defaultExport, plugins } = moduleExports;
+  return plugins === undefined ? defaultExport : plugins;
+}
+
+function suggestFix(invalidItem: unknown): string {
+  if (typeof invalidItem === 'function') return 'call it';
+  if (invalidItem instanceof Promise) return 'await it';
+  return 'remove it';
 }
 
 const hooks = ['serverWillStart', 'requestDidStart', 'unexpectedErrorProcessingRequest', 'startupDidFail'];
 
-/** Why a plugin does nothing, such as one for another server; null if it has a hook, or is one of Apollo's own. */
-export const problemWithPlugin = (plugin: object): string | null =>
-  [...hooks, '__internal_plugin_id__'].some((hook) => hook in plugin)
-    ? null
-    : `does nothing: it needs one of the hooks ${hooks.join(', ')}`;
+/** Returns a warning if a plugin has no effect, for example because it was written for another server. Otherwise null. */
+export function findPluginProblem(plugin: object): string | null {
+  const hasHook = hooks.some((hook) => hook in plugin);
+  const isBuiltIntoApollo = '__internal_plugin_id__' in plugin;
+  if (hasHook || isBuiltIntoApollo) return null;
+  return `does nothing: it needs one of the hooks ${hooks.join(', ')}`;
+}

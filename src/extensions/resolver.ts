@@ -9,7 +9,6 @@ import {
 } from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
 import { rowClassOf } from '../records/model/row.js';
-import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
 import type { Step } from '../records/query/write.js';
@@ -23,21 +22,27 @@ import {
 } from '../replicaset/errors.js';
 import type { Caller } from './api.js';
 import {
-  beforeDeadline,
   callerOf,
-  contextFor,
-  UnfinishedError,
-  type CallContext,
+  callWithDeadline,
+  createCallContext,
+  OperationDeadlineError,
+  type CustomCallContext,
   type OwnOperationContext,
 } from './call.js';
 import { UnitOfWork } from './database/database.js';
 import type { OwnOperation } from './declaration.js';
 import { runSerializable } from './serializable.js';
-import type { Turns } from './turns.js';
-import { parseArguments, parseResult } from './values.js';
+import type { TurnQueue } from './turns.js';
+import { parseOperationArguments, parseOperationResult } from './values.js';
 
-/** Failures that say nothing about the data. They leave the key unused, so that a retry can succeed. */
-const interruptions = [
+/*
+ * Resolves the custom queries and mutations of a project. A query is one function, `run`. For a mutation, `run` queues
+ * writes, the leader (the writable database node) applies them in one transaction, and a second function, `result`, builds
+ * the response. The leader stores the outcome under an idempotency key, and returns that outcome for a retry.
+ */
+
+/** Failures that say nothing about the data. They are not stored under the idempotency key, so that a retry can succeed. */
+const transientErrors = [
   CancelledError,
   ClusterUnavailableError,
   ConflictError,
@@ -46,86 +51,140 @@ const interruptions = [
   ScanUnfinishedError,
   StoppingError,
   UnconfirmedWriteError,
-  UnfinishedError,
+  OperationDeadlineError,
 ];
 
-interface Call {
+interface OperationCall {
   readonly operation: OwnOperation;
   readonly args: Input;
-  readonly context: CallContext;
+  readonly context: CustomCallContext;
 }
 
-/** The resolver of a query or a mutation. All mutations share `turns`. */
-export function resolverOf(
+interface Commit {
+  readonly rows: readonly MaskedRow[];
+  /** A token by which a later read can demand to include this commit. */
+  readonly bookmark: string;
+}
+
+/** Creates the resolver of a query or a mutation. All mutations share `turns`, the queue for calls that conflict. */
+export function createOperationResolver(
   operation: OwnOperation,
-  turns: Turns,
+  turns: TurnQueue,
 ): GraphQLFieldResolver<unknown, OwnOperationContext, Input> {
   const { root, name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
-  return async (_source, given, ofCaller, info) => {
-    const context = contextFor(operation, ofCaller);
+
+  return async (_source, givenArgs, requestContext, info) => {
+    const context = createCallContext(operation, requestContext);
+    // `parseBoth` reports an invalid idempotency key and invalid arguments in one error.
     const [mutation, args] = parseBoth(
-      () => (root === 'Mutation' ? beginMutation(given, context, info) : null),
-      () => parseArguments(operation.args, given),
+      () => (root === 'Mutation' ? beginMutation(givenArgs, context, info) : null),
+      () => parseOperationArguments(operation.args, givenArgs),
     );
     const call = { operation, args, context };
-    const result = { path, rows: context.plainRows };
-    if (mutation === null)
-      return parseResult(returns, (await run(call, new UnitOfWork(operation, args, context))).value, result);
-    return parseResult({ kind: 'nullable', of: returns }, await mutate(call, mutation, turns), result);
+    const resultOptions = { path, plainRows: context.plainRows };
+
+    if (mutation === null) {
+      const { value } = await callRunFunction(call, new UnitOfWork(operation, args, context));
+      return parseOperationResult(returns, value, resultOptions);
+    }
+
+    const value = await executeMutation(call, mutation, turns);
+    // In the schema, the result of every mutation is nullable.
+    return parseOperationResult({ kind: 'nullable', of: returns }, value, resultOptions);
   };
 }
 
-async function run(
-  { operation, args, context }: Call,
+/** Calls the operation's `run`. Resolves to its return value, and to the writes that it has queued. */
+async function callRunFunction(
+  { operation, args, context }: OperationCall,
   work: UnitOfWork,
 ): Promise<{ value: unknown; writes: readonly Step[] }> {
   const caller = callerOf(context.identity);
-  // A copy, because the arguments identify a retry.
-  const value = await beforeDeadline(
-    () => operation.run(structuredClone(args), work.db, caller),
-    operation,
-    context,
-  );
+  // The arguments identify a retry, so `run` gets a copy that it can safely change.
+  const run = () => operation.run(structuredClone(args), work.db, caller);
+  const value = await callWithDeadline(run, operation, context);
   return { value, writes: work.finish() };
 }
 
-/**
- * A retry reads what the first attempt has written, so its function can write other rows, none, or throw. Only the leader
- * knows whether a call is a retry: it is asked in all these cases, and the result is made from its reply alone.
- */
-async function attempt(
-  call: Call,
-  { idempotencyKey, apply }: MutationCall,
-  log?: ReadLog,
-): Promise<{ readonly rows: readonly MaskedRow[]; readonly bookmark: string }> {
-  const { operation, args, context } = call;
-  const store = log ? context.store.withLog(log) : context.store;
-  const work = new UnitOfWork(operation, args, { ...context, store });
-  const outcome = await run(call, work).catch((error: unknown) => {
-    if (interruptions.some((kind) => error instanceof kind)) throw error;
-    return { writes: null, error };
-  });
-  const { rows, bookmark } = await apply({
-    origin: { kind: 'operation', name: operation.name, args, hasFailed: outcome.writes === null },
-    spaces: operation.writes,
-    steps: outcome.writes ?? [],
-    // A copy: a function that has failed can still be reading.
-    reads: log?.reads.slice(),
-    inputAt: work.inputAt,
-  });
-  if (rows !== null) return { rows, bookmark };
-  throw outcome.writes === null ? outcome.error : new IdempotencyKeyReusedError(idempotencyKey);
+/** Commits a mutation, and resolves to what its `result` function returns. */
+async function executeMutation(
+  call: OperationCall,
+  mutation: MutationCall,
+  turns: TurnQueue,
+): Promise<unknown> {
+  const { operation, context } = call;
+  const { rows, bookmark } = await commitWithIsolation(call, mutation, turns);
+
+  const rowsBySpace: Record<string, readonly Input[]> = {};
+  for (const space of operation.writes) {
+    const spaceRows = rows.filter((row) => row instanceof rowClassOf(space));
+    const plainRows = await context.plainRows.toPlain(space, spaceRows, context.store);
+    // A renamed space has two names, and `writes` can list both.
+    for (const spaceName of listSpaceNames(space)) {
+      const earlierRows = rowsBySpace[spaceName] ?? [];
+      rowsBySpace[spaceName] = [...earlierRows, ...plainRows];
+    }
+  }
+
+  const committedCall = new CommittedCall(call, bookmark);
+  return callWithDeadline(() => operation.result?.(rowsBySpace, committedCall), operation, context);
 }
 
-/** For the second function of a mutation. Its `db` and `caller` are made on demand: most functions need neither. */
-class Committed {
+/** Makes one attempt to commit. A serializable mutation makes further attempts if the rows that it has read have changed. */
+function commitWithIsolation(call: OperationCall, mutation: MutationCall, turns: TurnQueue): Promise<Commit> {
+  const { name, isolation } = call.operation;
+  if (isolation !== 'serializable') return attemptCommit(call, mutation);
+
+  const { clock, deadlineAt, tracker } = call.context;
+  const attempt = (readLog: ReadLog) => attemptCommit(call, mutation, readLog);
+  const onRepetition = () => tracker.reportRepetition(name);
+  return runSerializable(attempt, { name, turns, clock, deadlineAt, onRepetition });
+}
+
+/**
+ * Calls `run`, and sends its writes to the leader. With a `readLog`, the leader also checks that the reads are unchanged.
+ *
+ * A client's retry reads what its first request has written, so `run` can then write other rows, write nothing, or throw.
+ * Only the leader knows whether a call is a retry. The leader is therefore asked in all these cases, and its reply decides.
+ */
+async function attemptCommit(
+  call: OperationCall,
+  { idempotencyKey, apply }: MutationCall,
+  readLog?: ReadLog,
+): Promise<Commit> {
+  const { operation, args, context } = call;
+  const store = readLog ? context.store.withLog(readLog) : context.store;
+  const work = new UnitOfWork(operation, args, { ...context, store });
+  const outcome = await callRunFunction(call, work).catch((error: unknown) => {
+    if (transientErrors.some((errorClass) => error instanceof errorClass)) throw error;
+    return { error };
+  });
+  const hasFailed = 'error' in outcome;
+
+  const { rows, bookmark } = await apply({
+    origin: { kind: 'operation', name: operation.name, args, hasFailed },
+    spaces: operation.writes,
+    steps: hasFailed ? [] : outcome.writes,
+    // The list is copied, because a failed `run` can still have reads in flight, which would append to it.
+    reads: readLog?.reads.slice(),
+    inputAt: work.findInputPath,
+  });
+  if (rows !== null) return { rows, bookmark };
+
+  // Null rows mean that the stored outcome is a failure, of this call or of an earlier call with the same key.
+  if (hasFailed) throw outcome.error;
+  throw new IdempotencyKeyReusedError(idempotencyKey);
+}
+
+/** The second argument of a mutation's `result`. `db` and `caller` are created on demand: most functions need neither. */
+class CommittedCall {
   readonly args: Input;
   readonly bookmark: string;
-  readonly #call: Call;
-  #work: UnitOfWork | undefined;
+  readonly #call: OperationCall;
+  #readOnlyWork: UnitOfWork | undefined;
 
-  constructor(call: Call, bookmark: string) {
+  constructor(call: OperationCall, bookmark: string) {
     this.args = call.args;
     this.bookmark = bookmark;
     this.#call = call;
@@ -133,28 +192,11 @@ class Committed {
 
   get db(): object {
     const { operation, args, context } = this.#call;
-    return (this.#work ??= new UnitOfWork({ ...operation, writes: [] }, args, context)).db;
+    this.#readOnlyWork ??= new UnitOfWork({ ...operation, writes: [] }, args, context);
+    return this.#readOnlyWork.db;
   }
 
   get caller(): Caller {
     return callerOf(this.#call.context.identity);
   }
-}
-
-async function mutate(call: Call, mutation: MutationCall, turns: Turns): Promise<unknown> {
-  const { operation, context } = call;
-  const [{ name, writes: spaces }, { clock, deadlineAt, tracker }] = [operation, context];
-  const onRepetition = () => tracker.reportRepetition(name);
-  const { rows, bookmark } = await (operation.isolation === 'serializable'
-    ? runSerializable((log) => attempt(call, mutation, log), { name, turns, clock, deadlineAt, onRepetition })
-    : attempt(call, mutation));
-  const rowsOf = (space: Space) => rows.filter((row) => row instanceof rowClassOf(space));
-  const written: Record<string, readonly Input[]> = {};
-  for (const space of spaces) {
-    const plain = await context.plainRows.toPlain(space, rowsOf(space), context.store);
-    for (const spaceName of listSpaceNames(space))
-      written[spaceName] = [...(written[spaceName] ?? []), ...plain];
-  }
-  const committed = new Committed(call, bookmark);
-  return beforeDeadline(() => operation.result?.(written, committed), operation, context);
 }

@@ -1,53 +1,97 @@
 import type { GraphQLSchema } from 'graphql';
-import { callCost, extend, fixed, membersOf, type FieldCost, type Member } from '../records/api/feature.js';
+import { callCost, extend, fixed, type FieldCost, type Member } from '../records/api/feature.js';
 import { semanticNonNull } from '../records/api/rows.js';
 import { fieldScalars } from '../records/values/field-types.js';
-import { fieldResolverOf } from './computed-fields.js';
-import { coordinateOf, maxRows, type OwnOperation, type Shape } from './declaration.js';
-import { resolverOf } from './resolver.js';
-import { Turns } from './turns.js';
-import { shapesOf, typeDefsOf } from './type-defs.js';
-import { parseArguments } from './values.js';
+import { createComputedFieldResolver } from './computed-fields.js';
+import { getOperationCoordinate, maxRowsPerCall, type OwnOperation, type TypeShape } from './declaration.js';
+import { createOperationResolver } from './resolver.js';
+import { TurnQueue } from './turns.js';
+import { printOperationTypeDefs, shapesOf } from './type-defs.js';
+import { parseOperationArguments } from './values.js';
 
-/** Adds operations to a schema that has the declared spaces. */
+/*
+ * Adds the custom queries, mutations and computed fields of a project to the GraphQL schema. A shape is the declared type
+ * of an argument or a result. A member has what the schema language cannot say about a field: its resolver, its
+ * permissions, and its cost, by which the gateway refuses expensive queries before it executes them.
+ */
+
+/** Returns the schema, extended with the operations. The schema must already have the types of the rows. */
 export function addOperations(schema: GraphQLSchema, operations: readonly OwnOperation[]): GraphQLSchema {
   if (operations.length === 0) return schema;
+
   const shapes = operations.flatMap(shapesOf);
-  const exists = (type: string): boolean => schema.getType(type) !== undefined;
-  const types = [...fieldScalars].filter(
-    ({ name }) => !exists(name) && shapes.some((shape) => shape.kind === 'scalar' && shape.name === name),
-  );
-  const fields = shapes.flatMap((shape) =>
-    shape.kind === 'object'
-      ? Object.entries(shape.fields).map(([name, of]) => ({ type: shape.name, name, of }))
-      : [],
-  );
-  const turns = new Turns();
-  const members = {
-    ...membersOf(operations, (operation) => [coordinateOf(operation), memberOf(operation, turns)]),
-    ...membersOf(fields, ({ type, name, of }) => [`${type}.${name}`, { cost: costOf(of, 0) }]),
+  const schemaHasType = (name: string): boolean => schema.getType(name) !== undefined;
+  const usesScalar = (name: string): boolean =>
+    shapes.some((shape) => shape.kind === 'scalar' && shape.name === name);
+  const missingScalars = [...fieldScalars].filter(({ name }) => usesScalar(name) && !schemaHasType(name));
+
+  const hasComputedFields = operations.some(({ space }) => space !== undefined);
+  const needsDirective = hasComputedFields && !schema.getDirective('semanticNonNull');
+
+  const extension = {
+    typeDefs: printOperationTypeDefs(operations, schemaHasType),
+    shared: needsDirective ? { semanticNonNull } : {},
+    types: missingScalars,
+    members: buildMembersByCoordinate(operations, shapes),
   };
-  const needsDirective = operations.some(({ space }) => space) && !schema.getDirective('semanticNonNull');
-  const shared = needsDirective ? { semanticNonNull } : {};
-  return extend(schema, [{ typeDefs: typeDefsOf(operations, exists), shared, types, members }], {
-    assumeValidSDL: false,
-  });
+  return extend(schema, [extension], { assumeValidSDL: false });
 }
 
-function memberOf(operation: OwnOperation, turns: Turns): Member {
-  const { root, space, args, returns, cost, permissions } = operation;
-  // The rows of a page share the cost of a field.
-  const work = { Query: cost, Mutation: cost + callCost, Field: Math.ceil((2 * cost) / maxRows) }[root];
+/** Builds a member for each operation, and for each field of the object types in the results. */
+function buildMembersByCoordinate(
+  operations: readonly OwnOperation[],
+  shapes: readonly TypeShape[],
+): Record<string, Member> {
+  const members: Record<string, Member> = {};
+  // Different mutations can conflict over the same rows, so all of them wait in one queue.
+  const turns = new TurnQueue();
+  for (const operation of operations) {
+    members[getOperationCoordinate(operation)] = buildOperationMember(operation, turns);
+  }
+
+  for (const shape of shapes) {
+    if (shape.kind !== 'object') continue;
+    for (const [fieldName, fieldShape] of Object.entries(shape.fields)) {
+      // Such a field reads nothing, but a list multiplies the cost of what is selected inside it.
+      members[`${shape.name}.${fieldName}`] = { cost: buildFieldCost(fieldShape, 0) };
+    }
+  }
+  return members;
+}
+
+function buildOperationMember(operation: OwnOperation, turns: TurnQueue): Member {
+  const { root, space, args, returns, permissions } = operation;
   return {
     requires: permissions,
-    cost: costOf(returns, work),
-    resolve: space ? fieldResolverOf(operation, space) : resolverOf(operation, turns),
-    checkArguments: (given) => parseArguments(args, given),
+    cost: buildFieldCost(returns, estimateWork(operation)),
+    resolve: space
+      ? createComputedFieldResolver(operation, space)
+      : createOperationResolver(operation, turns),
+    checkArguments: (given) => parseOperationArguments(args, given),
+    // The value can depend on who the caller is, so users must not share it.
     isPersonal: root !== 'Mutation',
   };
 }
 
-const costOf = (shape: Shape, work: number): FieldCost => ({ work, items: fixed(maxItemsOf(shape)) });
+/** The number of rows that are assumed to share one call of a computed field: half of a full batch. */
+const assumedRowsPerCall = maxRowsPerCall / 2;
 
-const maxItemsOf = (shape: Shape): number =>
-  'of' in shape ? maxItemsOf(shape.of) * (shape.kind === 'list' ? shape.max : 1) : 1;
+/** Returns the cost of resolving an operation once. The declared `cost` is the limit for the reads of one call. */
+function estimateWork({ root, cost }: OwnOperation): number {
+  if (root === 'Field') return Math.ceil(cost / assumedRowsPerCall);
+  // A mutation makes one more database call, for its writes.
+  if (root === 'Mutation') return cost + callCost;
+  return cost;
+}
+
+const buildFieldCost = (shape: TypeShape, work: number): FieldCost => ({
+  work,
+  items: fixed(countMaxItems(shape)),
+});
+
+/** Returns the largest number of items in a value: the product of the limits of nested lists, or 1 without a list. */
+function countMaxItems(shape: TypeShape): number {
+  if (shape.kind === 'list') return shape.max * countMaxItems(shape.of);
+  if (shape.kind === 'nullable') return countMaxItems(shape.of);
+  return 1;
+}

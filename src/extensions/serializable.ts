@@ -1,75 +1,149 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { within, type Clock } from '../base/clock.js';
 import { ConflictError, UnconfirmedWriteError } from '../records/model/errors.js';
-import { keyOfRead, ReadsChangedError, type ReadLog, type SeenRead } from '../records/query/read.js';
-import type { Turn, Turns } from './turns.js';
+import {
+  keyOfRead,
+  ReadsChangedError,
+  type Read,
+  type ReadLog,
+  type SeenRead,
+} from '../records/query/read.js';
+import type { QueuedTurn, TurnQueue } from './turns.js';
 
-/** Calls of one gateway take turns, so a call loses only to other gateways and programs, and each time by chance. */
-const maxRepetitions = 100;
+/*
+ * Optimistic concurrency for serializable mutations. An attempt logs its reads, and sends them with its writes to the
+ * leader (the writable database node). If a read now has another result, the leader refuses the attempt, and the mutation
+ * runs again. Before that, the call waits for its turn: a lock on the contended reads, among the calls of this gateway.
+ */
+
+/** In its turn, a call conflicts only with other gateways and programs, and by chance. So it rarely reaches this limit. */
+const maxConflicts = 100;
+/** The limit for the random pause between two attempts, which grows by 1 ms with each attempt. */
 const maxPauseMs = 20;
-/** Before the deadline: enough to run once more, so that the error is about the conflict. */
-const reserveMs = 50;
-/** Without a visible write for this long, a call waits for the cluster, and not for other calls. */
+/** No repetition starts this close to the deadline, so that the client gets an error about the conflict, not a timeout. */
+const deadlineReserveMs = 50;
+/** If no call has made progress for this long, the cause is the cluster, and not contention. */
 const stallMs = 1_000;
 
-interface Call {
+interface SerializableOptions {
+  /** The name of the mutation, for errors. */
   readonly name: string;
-  readonly turns: Turns;
+  readonly turns: TurnQueue;
   readonly clock: Clock;
   readonly deadlineAt: number;
+  /** Called each time the mutation must run again. */
   readonly onRepetition: () => void;
 }
 
 /**
- * Runs `attempt` until the leader finds its reads unchanged. Rejects like it, with ConflictError, or with UnconfirmedWriteError.
- *
- * The leader also refuses an attempt because of a write that no majority has confirmed yet. Reads do not show that write, so the
- * next attempt reads the same. That is no conflict: the call waits for a slow leader, or for its successor.
+ * Calls `attempt` until the leader finds its reads unchanged. Rejects with any other error of `attempt`, with
+ * ConflictError, or with UnconfirmedWriteError.
  */
-export async function runSerializable<T>(attempt: (log: ReadLog) => Promise<T>, call: Call): Promise<T> {
-  const { name, turns, clock, deadlineAt } = call;
-  const timeLeft = () => deadlineAt - reserveMs - clock.now();
-  const errorAtDeadline = () =>
-    clock.now() - turns.progressAt < stallMs ? new ConflictError(name) : new UnconfirmedWriteError(name);
-  const own: { turn?: Turn; wait?: Promise<unknown> } = {};
-  const takeTurn = (keys: readonly string[]): void => {
-    own.turn?.end();
-    const { begun } = (own.turn = turns.take(keys));
-    own.wait = within(() => begun, timeLeft(), errorAtDeadline);
-  };
-  // A new call does not race with those that wait.
-  const before: ReadLog['before'] = (read) => {
-    if (own.turn === undefined && !turns.isEmpty && turns.has(keyOfRead(read))) takeTurn([keyOfRead(read)]);
-    return own.wait;
-  };
-  let conflicts = 0;
-  let lastReads: readonly SeenRead[] = [];
-  try {
-    for (let count = 0; ; count++) {
-      const reads: SeenRead[] = [];
-      try {
-        const result = await attempt({ reads, before });
-        turns.noteProgress(clock.now());
-        return result;
-      } catch (error) {
-        if (!(error instanceof ReadsChangedError)) throw error;
-        if (!haveSameResults(reads, lastReads)) {
-          conflicts += 1;
+export function runSerializable<T>(
+  attempt: (log: ReadLog) => Promise<T>,
+  options: SerializableOptions,
+): Promise<T> {
+  return new SerializableCall(options).run(attempt);
+}
+
+/** The state of one call of a mutation, across its attempts. */
+class SerializableCall {
+  readonly #options: SerializableOptions;
+  /** The turn that this call holds or waits for. Undefined until the call meets contention. */
+  #turn: QueuedTurn | undefined;
+  /** Resolves when the turn begins, or rejects when the time is up. Undefined without a turn. */
+  #turnBegun: Promise<unknown> | undefined;
+  #conflictCount = 0;
+  #previousReads: readonly SeenRead[] = [];
+
+  constructor(options: SerializableOptions) {
+    this.#options = options;
+  }
+
+  async run<T>(attempt: (log: ReadLog) => Promise<T>): Promise<T> {
+    const { name, turns, clock, onRepetition } = this.#options;
+    try {
+      for (let attemptIndex = 0; ; attemptIndex++) {
+        const reads: SeenRead[] = [];
+        let changedRead: Read;
+        try {
+          const result = await attempt({ reads, before: (read) => this.#queueIfContended(read) });
           turns.noteProgress(clock.now());
+          return result;
+        } catch (error) {
+          if (!(error instanceof ReadsChangedError)) throw error;
+          changedRead = error.read;
         }
-        lastReads = reads;
-        if (conflicts > maxRepetitions) throw new ConflictError(name);
-        if (timeLeft() <= 0) throw errorAtDeadline();
-        call.onRepetition();
-        const [key, held] = [keyOfRead(error.read), own.turn?.keys ?? []];
-        // In its turn, it has lost to another gateway, whose write may not be confirmed yet.
-        if (held.includes(key)) await delay(Math.random() * Math.min(count, maxPauseMs));
-        else takeTurn([...held, key]);
-        await own.wait;
+
+        this.#recordRefusal(reads);
+        if (this.#conflictCount > maxConflicts) throw new ConflictError(name);
+        if (this.#getTimeLeftMs() <= 0) throw this.#createDeadlineError();
+        onRepetition();
+
+        const changedKey = keyOfRead(changedRead);
+        const heldKeys = this.#turn?.keys ?? [];
+        if (heldKeys.includes(changedKey)) {
+          // This call had the turn, so the change came from another gateway. That write may need time to be confirmed.
+          await delay(Math.random() * Math.min(attemptIndex, maxPauseMs));
+        } else {
+          this.#replaceTurn([...heldKeys, changedKey]);
+        }
+        await this.#turnBegun;
       }
+    } finally {
+      this.#turn?.end();
     }
-  } finally {
-    own.turn?.end();
+  }
+
+  /**
+   * Runs before each read. If other calls already queue for this read, a new call joins the queue instead of racing them.
+   * Returns the promise that the read must wait for, if any.
+   */
+  #queueIfContended(read: Read): Promise<unknown> | undefined {
+    const { turns } = this.#options;
+    if (this.#turn === undefined && !turns.isEmpty) {
+      const key = keyOfRead(read);
+      if (turns.has(key)) this.#replaceTurn([key]);
+    }
+    return this.#turnBegun;
+  }
+
+  /** Gives up the current turn, and queues for the reads with these keys. */
+  #replaceTurn(keys: readonly string[]): void {
+    this.#turn?.end();
+    const turn = this.#options.turns.enqueue(keys);
+    this.#turn = turn;
+    this.#turnBegun = within(
+      () => turn.begun,
+      this.#getTimeLeftMs(),
+      () => this.#createDeadlineError(),
+    );
+  }
+
+  /**
+   * Counts a refused attempt as a conflict, unless it has read the same results as the previous attempt.
+   *
+   * The leader also refuses an attempt because of a write that no majority of nodes has confirmed yet. Reads do not show
+   * that write, so their results stay the same. That is no conflict: the call waits for a slow leader, or for its successor.
+   */
+  #recordRefusal(reads: readonly SeenRead[]): void {
+    const { turns, clock } = this.#options;
+    if (!haveSameResults(reads, this.#previousReads)) {
+      this.#conflictCount += 1;
+      turns.noteProgress(clock.now());
+    }
+    this.#previousReads = reads;
+  }
+
+  #getTimeLeftMs(): number {
+    const { clock, deadlineAt } = this.#options;
+    return deadlineAt - deadlineReserveMs - clock.now();
+  }
+
+  #createDeadlineError(): Error {
+    const { name, turns, clock } = this.#options;
+    const hasRecentProgress = clock.now() - turns.progressAt < stallMs;
+    return hasRecentProgress ? new ConflictError(name) : new UnconfirmedWriteError(name);
   }
 }
 

@@ -1,28 +1,37 @@
 import { createRequire } from 'node:module';
 import * as graphql from 'graphql';
 
-/** The files of graphql that define the classes of a schema and of errors. Other files use only their public exports. */
-const classFiles =
+/**
+ * Matches the files of the graphql package that define the classes of schemas and errors, and captures the folder of the
+ * package. Its other files use only the public exports of these files, so the whole package can stand in for each of them.
+ */
+const classFilePattern =
   /^(.*\/node_modules\/graphql)\/(?:type\/(?:definition|directives|introspection|scalars|schema)|error\/GraphQLError)\.js$/;
 
 let isShared = false;
 
 /**
- * graphql recognizes types and errors by `instanceof`, so the copy that a project installs for its plugins would refuse the schema
- * of our bundle. From now on, each further copy of the same major version gets our classes, however it is imported.
+ * Patches Node's module loader, so that each copy of graphql that is loaded later uses the classes of the gateway's copy,
+ * if both have the same major version. graphql recognizes types and errors by `instanceof`, so the copy that a project
+ * installs for its plugins would otherwise refuse the gateway's schema. Idempotent.
  */
 export function shareGraphQL(): void {
   if (isShared) return;
   isShared = true;
+
   const require = createRequire(import.meta.url);
+  const isReplaceable = (file: string): boolean => {
+    const packageFolder = classFilePattern.exec(file)?.[1];
+    if (packageFolder === undefined) return false;
+    const { versionInfo }: Partial<typeof graphql> = require(`${packageFolder}/version.js`);
+    return versionInfo?.major === graphql.versionInfo.major;
+  };
+
   // oxlint-disable-next-line typescript/no-deprecated -- the only hook of Node 20 that `require` and `import` both pass
   const { extensions } = require;
-  const load = extensions['.js'];
+  const loadOriginal = extensions['.js'];
   extensions['.js'] = (module, file) => {
-    const folder = classFiles.exec(file)?.[1];
-    const { versionInfo }: Partial<typeof graphql> =
-      folder === undefined ? {} : require(`${folder}/version.js`);
-    if (versionInfo?.major === graphql.versionInfo.major) module.exports = graphql;
-    else load(module, file);
+    if (isReplaceable(file)) module.exports = graphql;
+    else loadOriginal(module, file);
   };
 }

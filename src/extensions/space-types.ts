@@ -11,14 +11,19 @@ import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter
 import { operatorsOf } from '../records/query/filter.js';
 import { ordersBy } from '../records/query/order.js';
 import { fieldTypeOf } from '../records/values/field-types.js';
-import { operationsFolderOf, type Project } from './load.js';
+import { operationsFolderOf, type ProjectConfig } from './load.js';
 
-/** Without a tsconfig.json, an editor does not find spaces.d.ts. */
+/*
+ * Generates operations/spaces.d.ts: the TypeScript types of the spaces (tables) in a project's config.yaml. Editors and tsc
+ * check the project's custom operations against these types. A renamed field or space also keeps its former name.
+ */
+
+/** The options of the generated tsconfig.json. Without a tsconfig.json, an editor does not find spaces.d.ts. */
 const compilerOptions = {
   target: 'ES2023',
   module: 'preserve',
   strict: true,
-  // Refuses undefined as the value of a condition.
+  // Refuses undefined as the value of a filter condition.
   exactOptionalPropertyTypes: true,
   allowJs: true,
   allowImportingTsExtensions: true,
@@ -27,162 +32,217 @@ const compilerOptions = {
 };
 
 /**
- * Writes operations/spaces.d.ts for editors if it has changed, and a tsconfig.json beside it if the project has none. Does nothing
- * without that folder. Rejects with OperatorError.
+ * Writes operations/spaces.d.ts if it is missing or outdated, and a tsconfig.json beside it if the project has none. Does
+ * nothing if the folder operations/ does not exist. Rejects with OperatorError.
  */
-export async function writeSpaceTypes(project: Project): Promise<void> {
+export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
   const folder = operationsFolderOf(project);
   if (!existsSync(folder)) return;
-  const [path, text] = [join(folder, 'spaces.d.ts'), printSpaceTypes(project.spaces)];
+
+  const typesPath = join(folder, 'spaces.d.ts');
+  const types = printSpaceTypes(project.spaces);
   try {
-    if (text !== (await readFile(path, 'utf8').catch(() => null))) await writeFile(path, text);
-    if (['.', '..'].some((place) => existsSync(join(folder, place, 'tsconfig.json')))) return;
-    await writeFile(join(folder, 'tsconfig.json'), `${JSON.stringify({ compilerOptions }, null, 2)}\n`);
+    const savedTypes = await readFile(typesPath, 'utf8').catch(() => null);
+    if (savedTypes !== types) await writeFile(typesPath, types);
+
+    const tsconfigPath = join(folder, 'tsconfig.json');
+    const hasTsconfig = existsSync(tsconfigPath) || existsSync(join(folder, '../tsconfig.json'));
+    if (!hasTsconfig) await writeFile(tsconfigPath, `${JSON.stringify({ compilerOptions }, null, 2)}\n`);
   } catch (cause) {
     throw new OperatorError('Cannot write the types of the spaces', [messageOf(cause)], { cause });
   }
 }
 
-/** A warning if operations/spaces.d.ts is from another declaration. A missing file misleads no compiler. */
-export async function warnOfStaleTypes(project: Project): Promise<readonly string[]> {
+/** Resolves to a warning if operations/spaces.d.ts exists and does not match config.yaml, otherwise to an empty list. */
+export async function warnOfStaleTypes(project: ProjectConfig): Promise<readonly string[]> {
   const path = join(operationsFolderOf(project), 'spaces.d.ts');
-  const saved = await readFile(path, 'utf8').catch(() => null);
-  if (saved === null || withoutLayout(saved) === withoutLayout(printSpaceTypes(project.spaces))) return [];
+  const savedTypes = await readFile(path, 'utf8').catch(() => null);
+  if (savedTypes === null) return [];
+
+  const currentTypes = printSpaceTypes(project.spaces);
+  if (stripFormatting(savedTypes) === stripFormatting(currentTypes)) return [];
   return [
     `${path} does not match config.yaml, so tsc checks the operations against other fields: run employee-gateway types`,
   ];
 }
 
-/** Git can have changed the line endings of a file, and a formatter its spaces, quotes and separators. */
-const withoutLayout = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');
+/** Removes the header comment, and what Git or a formatter can change: whitespace, quotes, parentheses and separators. */
+const stripFormatting = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');
 
-export const printSpaceTypes = (spaces: readonly Space[]): string =>
-  [
+/** Returns the content of spaces.d.ts. */
+export function printSpaceTypes(spaces: readonly Space[]): string {
+  const rowInterfaces = spaces.flatMap((space) => ['', ...printRowInterface(space)]);
+  const spaceEntries = spaces.flatMap((space) => printSpaceEntry(space, spaces));
+  return [
     '// Generated from config.yaml by `employee-gateway start` or `types`. Do not edit.',
-    ...spaces.flatMap((space) => ['', ...rowOf(space)]),
+    ...rowInterfaces,
     '',
-    // Inside the module, its own names would hide those of rows. No row type begins with _.
-    ...block(
-      'interface _Spaces',
-      spaces.flatMap((space) => partsOf(space, spaces)),
-    ),
+    // `_Spaces` stands outside `declare module`, where the module's exports would hide row types with the same names.
+    // Its own name is safe, because no row type begins with an underscore.
+    ...printBlock('interface _Spaces', spaceEntries),
     '',
-    ...block("declare module 'employee-gateway'", ['interface Spaces extends _Spaces {}']),
+    ...printBlock("declare module 'employee-gateway'", ['interface Spaces extends _Spaces {}']),
     '',
   ].join('\n');
+}
 
-const block = (head: string, lines: readonly string[], end = ''): string[] => [
-  `${head} {`,
-  ...lines.map((line) => `  ${line}`),
-  `}${end}`,
-];
-const comment = (text: string | null): string[] =>
-  text === null ? [] : [`/** ${text.replaceAll('*/', '*\\/')} */`];
-const union = (names: readonly string[]): string => names.map((name) => `'${name}'`).join(' | ');
+/** Returns the lines of `head { … }`, with the body indented. */
+function printBlock(head: string, body: readonly string[], terminator = ''): string[] {
+  const indentedBody = body.map((line) => `  ${line}`);
+  return [`${head} {`, ...indentedBody, `}${terminator}`];
+}
 
-const primitives: Readonly<Record<string, string>> = {
+const printObjectProperty = (name: string, body: readonly string[]): string[] =>
+  printBlock(`${name}:`, body, ';');
+
+function printDocComment(text: string | null): string[] {
+  if (text === null) return [];
+  const escapedText = text.replaceAll('*/', '*\\/');
+  return [`/** ${escapedText} */`];
+}
+
+const printStringUnion = (values: readonly string[]): string =>
+  values.map((value) => `'${value}'`).join(' | ');
+
+/** The TypeScript types of GraphQL scalars. All other scalars are strings. */
+const typesByScalar: Readonly<Record<string, string>> = {
   Int: 'number',
   Float: 'number',
   Boolean: 'boolean',
   JSON: 'unknown',
 };
 
-function primitiveOf(field: SpaceField): string {
-  if (field.values !== null) return `(${union(field.values)})`;
-  return field.isSerial ? 'number' : (primitives[fieldTypeOf(field).scalar.name] ?? 'string');
+function printNonNullType(field: SpaceField): string {
+  const enumValues = field.values;
+  if (enumValues !== null) return `(${printStringUnion(enumValues)})`;
+  if (field.isSerial) return 'number';
+  return typesByScalar[fieldTypeOf(field).scalar.name] ?? 'string';
 }
 
-const typeOf = (field: SpaceField): string => primitiveOf(field) + (field.isNullable ? ' | null' : '');
+function printFieldType(field: SpaceField): string {
+  const type = printNonNullType(field);
+  return field.isNullable ? `${type} | null` : type;
+}
 
-/** The former name of a field or a relation; empty if it has none. */
-const listFormerNames = (space: Space, name: string): string[] =>
-  [...formerNamesIn(space)].flatMap(([former, present]) => (present === name ? former : []));
+const listGraphqlNames = (fields: readonly SpaceField[]): string[] =>
+  fields.map(({ graphqlName }) => graphqlName);
 
-/** A member under its present name, and deprecated under its former name. */
-const withFormerName = (space: Space, name: string, print: (name: string) => string): string[] => [
-  print(name),
-  ...listFormerNames(space, name).flatMap((former) => [`/** @deprecated Use \`${name}\`. */`, print(former)]),
-];
+/** Returns the former names of a field or a relation. Empty if it was not renamed. */
+function listFormerNames(space: Space, name: string): string[] {
+  const renamings = [...formerNamesIn(space)].filter(([, present]) => present === name);
+  return renamings.map(([former]) => former);
+}
 
-function rowOf(space: Space): string[] {
+/** Prints a property under its present name, and again, marked as deprecated, under its former name. */
+function printWithFormerName(space: Space, name: string, printProperty: (name: string) => string): string[] {
+  const lines = [printProperty(name)];
+  for (const formerName of listFormerNames(space, name)) {
+    lines.push(`/** @deprecated Use \`${name}\`. */`, printProperty(formerName));
+  }
+  return lines;
+}
+
+function printRowInterface(space: Space): string[] {
   const { names, description, fields } = space;
-  const property = (field: SpaceField): string[] => {
-    const type = typeOf({ ...field, isNullable: field.isNullable || field.readRule !== null });
-    return [
-      ...comment(field.description),
-      ...withFormerName(space, field.graphqlName, (name) => `readonly ${name}: ${type};`),
-    ];
-  };
-  const id = fields.some(isId) ? [] : ['readonly id: string;'];
+  const properties = fields.flatMap((field) => printRowProperty(space, field));
+  // Every row has an `id`. If no field has this name, the id is a string that is built from the primary key.
+  if (!fields.some(isId)) properties.unshift('readonly id: string;');
+  return [...printDocComment(description), ...printBlock(`export interface ${names.type}`, properties)];
+}
+
+function printRowProperty(space: Space, field: SpaceField): string[] {
+  // A field is also null if its read rule hides it from the caller.
+  const isNullable = field.isNullable || field.readRule !== null;
+  const type = printFieldType({ ...field, isNullable });
   return [
-    ...comment(description),
-    ...block(`export interface ${names.type}`, [...id, ...fields.flatMap(property)]),
+    ...printDocComment(field.description),
+    ...printWithFormerName(space, field.graphqlName, (name) => `readonly ${name}: ${type};`),
   ];
 }
 
-function partsOf(space: Space, spaces: readonly Space[]): string[] {
-  const children = childrenOf(space, spaces).flatMap((each) =>
-    withFormerName(
-      space,
-      each.name,
-      (list) => `${list}: [${union([each.space.name])}, ${union([each.field.graphqlName])}];`,
-    ),
+/** Prints the property of `_Spaces` for a space. api.ts derives the types of its database methods from this property. */
+function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
+  const body = [`row: ${space.names.type};`];
+  if (!space.fields.some(isId)) body.push(`key: ${printStringUnion(listGraphqlNames(space.key))};`);
+  body.push(
+    ...printNewRow(space),
+    ...printChildren(space, spaces),
+    ...printFilter(space),
+    `order: ${printStringUnion(listSortableNames(space))};`,
+    `permission: ${printStringUnion(permissionsOfSpaces([space]))};`,
   );
-  const { names, fields } = space;
-  const ordered = namesOf(fields.filter((field) => ordersBy(space, field).length > 0));
-  const formerOrdered = ordered.flatMap((name) => listFormerNames(space, name));
-  const parts = [
-    `row: ${names.type};`,
-    ...(fields.some(isId) ? [] : [`key: ${union(namesOf(space.key))};`]),
-    ...block(
-      'newRow:',
-      fields.filter(({ isUpdateTime }) => !isUpdateTime).flatMap((field) => newValueOf(space, field)),
-      ';',
-    ),
-    ...(children.length > 0 ? block('children:', children, ';') : []),
-    ...block(
-      'filter:',
-      filterKeysOf(space)
-        .filter(hasConditions)
-        .flatMap((key) =>
-          withFormerName(space, key.name, (name) => `${name}?: ${filterTypeOf(space, key)};`),
-        ),
-      ';',
-    ),
-    `order: ${union([...new Set(['id', ...ordered, ...formerOrdered])])};`,
-    `permission: ${union(permissionsOfSpaces([space]))};`,
-  ];
-  const ownNames = listSpaceNames(space).filter((name) => findSpace(name, spaces) === space);
-  return ownNames.flatMap((name) => block(`${isIdentifier(name) ? name : union([name])}:`, parts, ';'));
+
+  // A renamed space gets a property for its other name too, unless `spaces` has a separate entry with that name.
+  const spaceNames = listSpaceNames(space).filter((name) => findSpace(name, spaces) === space);
+  return spaceNames.flatMap((name) => {
+    const quotedName = `'${name}'`;
+    const propertyName = isIdentifier(name) ? name : quotedName;
+    return printObjectProperty(propertyName, body);
+  });
 }
 
-const namesOf = (fields: readonly SpaceField[]): string[] => fields.map(({ graphqlName }) => graphqlName);
+function printNewRow(space: Space): string[] {
+  const writableFields = space.fields.filter(({ isUpdateTime }) => !isUpdateTime);
+  const properties = writableFields.flatMap((field) => printNewRowProperty(space, field));
+  return printObjectProperty('newRow', properties);
+}
 
-/** A renamed field can be given under either name, so neither is required. */
-function newValueOf(space: Space, field: SpaceField): string[] {
+function printNewRowProperty(space: Space, field: SpaceField): string[] {
   const { graphqlName } = field;
-  if (isRequired(space, field) && listFormerNames(space, graphqlName).length === 0)
-    return [`${graphqlName}: ${typeOf(field)};`];
-  return withFormerName(space, graphqlName, (name) => `${name}?: ${typeOf(field)} | undefined;`);
+  const type = printFieldType(field);
+  // A renamed field can be given under either name, so neither name is required.
+  const isRenamed = listFormerNames(space, graphqlName).length > 0;
+  if (isRequired(space, field) && !isRenamed) return [`${graphqlName}: ${type};`];
+  return printWithFormerName(space, graphqlName, (name) => `${name}?: ${type} | undefined;`);
 }
 
-const hasConditions = (key: FilterKey): boolean => key.kind !== 'field' || operatorsOf(key.field).length > 0;
+/** Prints `[space, foreign key]` for each list of rows that refer to this space. Prints nothing without such lists. */
+function printChildren(space: Space, spaces: readonly Space[]): string[] {
+  const properties = childrenOf(space, spaces).flatMap((relation) => {
+    const type = `['${relation.space.name}', '${relation.field.graphqlName}']`;
+    return printWithFormerName(space, relation.name, (name) => `${name}: ${type};`);
+  });
+  return properties.length > 0 ? printObjectProperty('children', properties) : [];
+}
 
-function filterTypeOf(space: Space, key: FilterKey): string {
-  if (key.kind === 'field') return conditionsOf(key.field);
+function listSortableNames(space: Space): string[] {
+  const sortableFields = space.fields.filter((field) => ordersBy(space, field).length > 0);
+  const presentNames = listGraphqlNames(sortableFields);
+  const formerNames = presentNames.flatMap((name) => listFormerNames(space, name));
+  return [...new Set(['id', ...presentNames, ...formerNames])];
+}
+
+function printFilter(space: Space): string[] {
+  const properties = filterKeysOf(space).flatMap((key) => {
+    if (key.kind === 'field' && operatorsOf(key.field).length === 0) return [];
+    const type = printFilterKeyType(space, key);
+    return printWithFormerName(space, key.name, (name) => `${name}?: ${type};`);
+  });
+  return printObjectProperty('filter', properties);
+}
+
+function printFilterKeyType(space: Space, key: FilterKey): string {
+  if (key.kind === 'field') return printConditionsType(key.field);
   if (key.kind === 'search') return 'string';
-  if (key.kind === 'id' && space.key.length > 1)
-    return '{ eq?: string; in?: readonly string[]; ne?: string }';
-  if (key.kind === 'id') return conditionsOf({ ...idFieldOf(space), isSerial: false });
-  const filter = `_Spaces['${key.kind === 'relation' ? key.space : space.name}']['filter']`;
-  return key.kind === 'and' || key.kind === 'or' ? `readonly ${filter}[]` : filter;
+  if (key.kind === 'id') {
+    const hasCompositeKey = space.key.length > 1;
+    if (hasCompositeKey) return '{ eq?: string; in?: readonly string[]; ne?: string }';
+    return printConditionsType({ ...idFieldOf(space), isSerial: false });
+  }
+
+  // The remaining keys hold nested filters: a relation, `and`, `or` and `not`.
+  const filteredSpace = key.kind === 'relation' ? key.space : space.name;
+  const filterType = `_Spaces['${filteredSpace}']['filter']`;
+  const isList = key.kind === 'and' || key.kind === 'or';
+  return isList ? `readonly ${filterType}[]` : filterType;
 }
 
-function conditionsOf(field: SpaceField): string {
-  const value = primitiveOf(field);
-  const operands = { value, list: `readonly ${value}[]`, flag: 'boolean' };
+/** Prints the filter operators of a field, such as `{ eq?: number; in?: readonly number[] }`. */
+function printConditionsType(field: SpaceField): string {
+  const valueType = printNonNullType(field);
+  const operandTypes = { value: valueType, list: `readonly ${valueType}[]`, flag: 'boolean' };
   const conditions = operatorsOf(field).map(
-    ({ graphqlName, operand }) => `${graphqlName}?: ${operands[operand]}`,
+    ({ graphqlName, operand }) => `${graphqlName}?: ${operandTypes[operand]}`,
   );
   return `{ ${conditions.join('; ')} }`;
 }

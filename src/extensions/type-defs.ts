@@ -1,93 +1,139 @@
 import { clusterPermissionsOf } from '../auth/field-permissions.js';
 import { fixedNamesOf, Names, namesOfScalar } from '../records/model/names.js';
 import { mutationNamesOf, relationNameOf, type Space } from '../records/model/space.js';
-import { coordinateOf, type OwnOperation, type Shape, type Shapes } from './declaration.js';
+import {
+  getOperationCoordinate,
+  type OwnOperation,
+  type ShapesByName,
+  type TypeShape,
+} from './declaration.js';
 
-/** All types in the arguments and the result, at every depth. */
-export const shapesOf = ({ args, returns }: OwnOperation): Shape[] =>
-  [...Object.values(args), returns].flatMap(withInner);
+/*
+ * Prints the custom operations of a project in the GraphQL schema language, and finds conflicts among their names. A shape
+ * is the declared type of an argument or a result. A space is a table, for which the gateway generates GraphQL types.
+ */
 
-function withInner(shape: Shape): Shape[] {
-  if ('of' in shape) return withInner(shape.of);
-  return [shape, ...('fields' in shape ? Object.values(shape.fields).flatMap(withInner) : [])];
+/** Lists the named types in the arguments and the result of an operation, at every depth. */
+export const shapesOf = ({ args, returns }: OwnOperation): TypeShape[] =>
+  [...Object.values(args), returns].flatMap(listNamedShapes);
+
+function listNamedShapes(shape: TypeShape): TypeShape[] {
+  if (shape.kind === 'nullable' || shape.kind === 'list') return listNamedShapes(shape.of);
+  if (!('fields' in shape)) return [shape];
+  const fieldShapes = Object.values(shape.fields).flatMap(listNamedShapes);
+  return [shape, ...fieldShapes];
 }
 
-function printType(shape: Shape): string {
-  if (shape.kind === 'nullable') return printType(shape.of).replace(/!$/, '');
+/** Prints a reference to a type, such as `[Int!]!`. */
+function printType(shape: TypeShape): string {
+  if (shape.kind === 'nullable') return printNullableType(shape.of);
   if (shape.kind === 'list') return `[${printType(shape.of)}]!`;
-  return `${shape.kind === 'row' ? shape.space.names.type : shape.name}!`;
+  if (shape.kind === 'row') return `${shape.space.names.type}!`;
+  return `${shape.name}!`;
 }
 
-const printFields = (fields: Shapes): string[] =>
+/** Prints a reference to a type without the final `!`. */
+const printNullableType = (shape: TypeShape): string => printType(shape).replace(/!$/, '');
+
+const printFields = (fields: ShapesByName): string[] =>
   Object.entries(fields).map(([name, shape]) => `${name}: ${printType(shape)}`);
 
-function printDefinition(shape: Shape): string {
+/** Prints the definition of a type. Returns an empty string for scalars and rows, which are defined elsewhere. */
+function printDefinition(shape: TypeShape): string {
   if (shape.kind === 'enum') return `enum ${shape.name} { ${shape.names.join()} }`;
   if (!('fields' in shape)) return '';
-  return `${shape.kind === 'input' ? 'input' : 'type'} ${shape.name} { ${printFields(shape.fields).join()} }`;
+  const keyword = shape.kind === 'input' ? 'input' : 'type';
+  return `${keyword} ${shape.name} { ${printFields(shape.fields).join()} }`;
 }
 
-const keyArgument =
+const idempotencyKeyArgument =
   '"A retry with the same key changes nothing, and gets the first result." idempotencyKey: String';
 
-function printOperation({ root, space, name, description, args, returns }: OwnOperation): string {
-  const all = [...printFields(args), ...(root === 'Mutation' ? [keyArgument] : [])];
-  // A failed mutation must not remove the results of the others from the response, nor a field its page.
-  const type = printType(root === 'Query' ? returns : { kind: 'nullable', of: returns });
-  const mark = root === 'Field' && returns.kind !== 'nullable' ? '@semanticNonNull' : '';
-  const field = `${name}${all.length === 0 ? '' : `(${all.join()})`}: ${type} ${mark}`;
-  return `extend type ${space?.names.type ?? root} { ${description === undefined ? '' : JSON.stringify(description)} ${field} }`;
+function printArguments({ root, args }: OwnOperation): string {
+  const definitions = printFields(args);
+  if (root === 'Mutation') definitions.push(idempotencyKeyArgument);
+  return definitions.length === 0 ? '' : `(${definitions.join()})`;
 }
 
-/** The operations and their types in the schema language, without the enums that exist already. */
-export const typeDefsOf = (operations: readonly OwnOperation[], exists: (type: string) => boolean): string =>
-  [
-    ...new Set(
-      operations
-        .flatMap(shapesOf)
-        .filter((shape) => shape.kind !== 'enum' || !exists(shape.name))
-        .map(printDefinition),
-    ),
-    ...operations.map(printOperation),
-  ].join('\n');
+function printOperation(operation: OwnOperation): string {
+  const { root, space, name, description, returns } = operation;
+  // GraphQL propagates the error of a non-null field to its parent. Mutations and computed fields are therefore nullable:
+  // a failure must not remove the results of other mutations, or a whole page of rows.
+  const type = root === 'Query' ? printType(returns) : printNullableType(returns);
+  const isNullOnlyOnError = root === 'Field' && returns.kind !== 'nullable';
+  const directive = isNullOnlyOnError ? '@semanticNonNull' : '';
+  const field = `${name}${printArguments(operation)}: ${type} ${directive}`;
 
-/** A problem for each name of an operation or a type that has two meanings. */
+  const parentType = space?.names.type ?? root;
+  const quotedDescription = description === undefined ? '' : JSON.stringify(description);
+  return `extend type ${parentType} { ${quotedDescription} ${field} }`;
+}
+
+/** Prints the operations and their types, except for the enums that the schema already has. */
+export function printOperationTypeDefs(
+  operations: readonly OwnOperation[],
+  schemaHasType: (name: string) => boolean,
+): string {
+  const shapes = operations.flatMap(shapesOf);
+  const newShapes = shapes.filter((shape) => shape.kind !== 'enum' || !schemaHasType(shape.name));
+  const definitions = new Set(newShapes.map(printDefinition));
+  return [...definitions, ...operations.map(printOperation)].join('\n');
+}
+
+/** Returns a message for each operation or type whose name is already defined as something else. */
 export function findNameConflicts(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
-  const names = new Names([
-    ...fixedNamesOf(spaces),
-    ...spaces.flatMap(mutationNamesOf).map((name) => `Mutation.${name}`),
-    ...spaces.flatMap((space) => memberNamesOf(space).map((name) => `${space.names.type}.${name}`)),
-    ...Object.keys(clusterPermissionsOf(spaces)),
-    ...operations.flatMap(shapesOf).flatMap((shape) => (shape.kind === 'scalar' ? shape.name : [])),
-  ]);
-  for (const space of spaces) claimEnums(space, names);
+  const names = new Names(listGatewayNames(operations, spaces));
+  for (const space of spaces) claimEnumNames(space, names);
+
   const problems: string[] = [];
   for (const operation of operations) {
     const { place } = operation;
-    const claim = (wanted: string, meaning?: string): void => {
-      const owner = names.claim(wanted, { place, meaning });
-      if (owner !== null) problems.push(`${place}: ${wanted} is already defined by ${owner}`);
+    // Several claims can share a name if they have the same `meaning`, which is the definition of the type as a string.
+    const claimName = (name: string, meaning?: string): void => {
+      const owner = names.claim(name, { place, meaning });
+      if (owner !== null) problems.push(`${place}: ${name} is already defined by ${owner}`);
     };
-    claim(coordinateOf(operation));
+
+    claimName(getOperationCoordinate(operation));
     for (const shape of shapesOf(operation)) {
-      if (shape.kind === 'enum') claim(shape.name, shape.names.join());
-      if ('fields' in shape) claim(shape.name, JSON.stringify(shape));
+      if (shape.kind === 'enum') claimName(shape.name, shape.names.join());
+      if ('fields' in shape) claimName(shape.name, JSON.stringify(shape));
     }
   }
   return problems;
 }
 
-const memberNamesOf = ({ fields, referrers }: Space): readonly string[] => [
-  'id',
-  ...[...fields, ...referrers].map(({ graphqlName }) => graphqlName),
-  ...fields.filter(({ references }) => references !== null).map(relationNameOf),
-];
+/** Lists the type names and the field coordinates (`Type.field`) that the gateway itself defines. */
+function listGatewayNames(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
+  const mutations = spaces.flatMap(mutationNamesOf).map((name) => `Mutation.${name}`);
+  const rowFields = spaces.flatMap(listRowFieldCoordinates);
+  const clusterFields = Object.keys(clusterPermissionsOf(spaces));
+  const usedScalars = operations
+    .flatMap(shapesOf)
+    .filter((shape) => shape.kind === 'scalar')
+    .map(({ name }) => name);
+  return [...fixedNamesOf(spaces), ...mutations, ...rowFields, ...clusterFields, ...usedScalars];
+}
 
-/** An operation can use the enum of a field, by declaring the same name and values. */
-function claimEnums(space: Space, names: Names): void {
+function listRowFieldCoordinates({ names, fields, referrers }: Space): readonly string[] {
+  const storedFields = fields.map(({ graphqlName }) => graphqlName);
+  const incomingRelations = referrers.map(({ graphqlName }) => graphqlName);
+  const outgoingRelations = fields.filter(({ references }) => references !== null).map(relationNameOf);
+  const fieldNames = ['id', ...storedFields, ...incomingRelations, ...outgoingRelations];
+  return fieldNames.map((name) => `${names.type}.${name}`);
+}
+
+/**
+ * Claims the names of the enums in a space, and of the types that are generated for these enums. An operation can use such
+ * an enum by declaring the same name and values.
+ */
+function claimEnumNames(space: Space, names: Names): void {
   for (const { index, enumName, values } of space.fields) {
+    if (enumName === null) continue;
     const place = `spaces.${space.name}.fields[${index}].values`;
-    for (const name of enumName === null ? [] : namesOfScalar({ name: enumName }))
-      names.claim(name, { place, meaning: name === enumName ? values?.join() : undefined });
+    for (const name of namesOfScalar({ name: enumName })) {
+      const meaning = name === enumName ? values?.join() : undefined;
+      names.claim(name, { place, meaning });
+    }
   }
 }

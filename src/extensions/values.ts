@@ -11,122 +11,160 @@ import type { MaskedRow } from '../records/store/masks.js';
 import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
-import type { Shape, Shapes } from './declaration.js';
+import type { ShapesByName, TypeShape } from './declaration.js';
 
-/* Converts between the values of the gateway and the plain ones of a project's functions. */
+/*
+ * Converts the values that go into and come out of a project's custom operations. The project's code works with "plain"
+ * values: times and large integers are strings, and a row is an object with the GraphQL names of its fields. The gateway
+ * works with `Row`, which wraps a list of stored values. A shape is the declared type of an argument or a result.
+ */
 
-/** Times and large integers become texts. */
-export const toPlain = (value: unknown): unknown =>
+/** Converts a Date or a bigint to a string, and returns other values unchanged. */
+export const toPlainValue = (value: unknown): unknown =>
   value instanceof Date || typeof value === 'bigint' ? toStored(value) : value;
 
-/** A value that does not fit its declaration throws when the function reads it. */
+/** Converts a row to a plain object. A stored value that does not fit its field throws only when its property is read. */
 export function toPlainRow({ fields }: Space, row: Row): Input {
   const plain: Record<string, unknown> = { id: row.id };
   for (const field of fields) {
     try {
-      plain[field.graphqlName] = plainValueOf(row, field);
+      plain[field.graphqlName] = readPlainValue(row, field);
     } catch {
       Object.defineProperty(plain, field.graphqlName, {
         enumerable: true,
-        get: () => plainValueOf(row, field),
+        get: () => readPlainValue(row, field),
       });
     }
   }
   return plain;
 }
 
-function plainValueOf(row: Row, field: SpaceField): unknown {
+function readPlainValue(row: Row, field: SpaceField): unknown {
   const value = outputOf(row, field);
-  // The nodes send small values of a wide integer as numbers.
-  return typeof value === 'number' && fieldTypeOf(field).scalar === bigIntScalar
-    ? String(value)
-    : toPlain(value);
+  // The database sends small values of a BigInt field as numbers.
+  if (typeof value === 'number' && fieldTypeOf(field).scalar === bigIntScalar) return String(value);
+  return toPlainValue(value);
 }
 
-/** The value that the rows of a group have in common. @throws InvalidStoredValueError */
-export const toPlainKey = (field: SpaceField, value: unknown): unknown =>
-  value === null ? null : plainValueOf(new Row(Object.assign([], { [field.index]: value })), field);
+/**
+ * Converts the stored value that the rows of a group have in common to a plain value.
+ * @throws InvalidStoredValueError
+ */
+export function toPlainGroupKey(field: SpaceField, value: unknown): unknown {
+  if (value === null) return null;
+  // The conversion needs a row, so this builds a row that has only this field.
+  const rowValues: unknown[] = [];
+  rowValues[field.index] = value;
+  return readPlainValue(new Row(rowValues), field);
+}
 
-export const fromPlainRow = (space: Space, plain: Input): Row =>
-  new (rowClassOf(space))(space.fields.map((field) => sentValueOf(plain, field)));
+/** Converts a plain object to a row of a space (table). */
+export function fromPlainRow(space: Space, plain: Input): Row {
+  const SpaceRow = rowClassOf(space);
+  const values = space.fields.map((field) => readWireValue(plain, field));
+  return new SpaceRow(values);
+}
 
-/** A value as a node sends it: `{}` if it does not fit. */
-function sentValueOf(plain: Input, field: SpaceField): unknown {
+/** Returns a field of a plain row in the form that the database sends. `{}` marks a value that does not fit its field. */
+function readWireValue(plain: Input, field: SpaceField): unknown {
   try {
-    const [value, { scalar }] = [plain[field.graphqlName] ?? null, fieldTypeOf(field)];
+    const value = plain[field.graphqlName] ?? null;
+    const { scalar } = fieldTypeOf(field);
     if (scalar === jsonScalar) return toStoredIn(field, value);
-    return value !== null && scalar === GraphQLID ? toIdPart(field, value) : value;
+    if (scalar === GraphQLID && value !== null) return toIdPart(field, value);
+    return value;
   } catch (error) {
     if (error instanceof InvalidStoredValueError) return {};
     throw error;
   }
 }
 
-const mapFields = (fields: Shapes, convert: (shape: Shape, name: string) => unknown): Input =>
-  Object.fromEntries(parseEach(Object.entries(fields), ([name, shape]) => [name, convert(shape, name)]));
-
-/** The arguments in the order of their declaration, with null for omitted ones that are not optional. @throws BadInputError */
-export function parseArguments(fields: Shapes, given: Input, prefix = ''): Input {
+/**
+ * Converts GraphQL arguments to plain values, in the order of their declaration. An omitted argument becomes null, unless
+ * it is declared with `t.optional`.
+ * @throws BadInputError that lists all invalid arguments
+ */
+export function parseOperationArguments(shapes: ShapesByName, given: Input, pathPrefix = ''): Input {
   const args: Record<string, unknown> = {};
-  parseEach(Object.entries(fields), ([name, shape]) => {
-    if (given[name] !== undefined || !isOptional(shape))
-      args[name] = parseArgument(shape, given[name], prefix + name);
+  parseEach(Object.entries(shapes), ([name, shape]) => {
+    if (given[name] === undefined && isOptional(shape)) return;
+    args[name] = parseArgument(shape, given[name], pathPrefix + name);
   });
   return args;
 }
 
-const isOptional = (shape: Shape): boolean =>
-  shape.kind === 'nullable' && (shape.isOptional === true || isOptional(shape.of));
+function isOptional(shape: TypeShape): boolean {
+  if (shape.kind !== 'nullable') return false;
+  return shape.isOptional === true || isOptional(shape.of);
+}
 
-function parseArgument(shape: Shape, value: unknown, path: string): unknown {
+function parseArgument(shape: TypeShape, value: unknown, path: string): unknown {
   if (value == null) return null;
   if (shape.kind === 'nullable') return parseArgument(shape.of, value, path);
-  if (shape.kind === 'input') return parseArguments(shape.fields, asObject(value), `${path}.`);
+  if (shape.kind === 'input') return parseOperationArguments(shape.fields, asObject(value), `${path}.`);
   if (shape.kind === 'list' && Array.isArray(value)) {
     if (value.length > shape.max)
       throw new BadInputError(path, `must hold ${shape.max} values at most, not ${value.length}`);
     return parseEach(value, (item, index) => parseArgument(shape.of, item, `${path}[${index}]`));
   }
-  const scalar = toPlain(value);
-  return shape.kind === 'scalar' && shape.name === 'ID' ? parseSerialId(String(scalar), path) : scalar;
+
+  const plainValue = toPlainValue(value);
+  const isGeneratedId = shape.kind === 'scalar' && shape.name === 'ID';
+  return isGeneratedId ? parseSerialId(String(plainValue), path) : plainValue;
 }
 
-/** Converts the rows in a result. */
-interface RowSource {
-  /** Null if the object is no row of the space. */
-  fromPlain(space: Space, plain: Input): MaskedRow | null;
+interface ResultOptions {
+  /** Names the value at the start of error messages. */
+  readonly path: string;
+  readonly plainRows: {
+    /** Converts a plain object to a row. Returns null if the object is no row of the space. */
+    fromPlain(space: Space, plain: Input): MaskedRow | null;
+  };
 }
 
-/** @throws TypeError that begins with `path`, if the result does not have its declared type. It is logged, so it has no value. */
-export function parseResult(
-  shape: Shape,
-  value: unknown,
-  { path, rows }: { path: string; rows: RowSource },
-): unknown {
-  if (shape.kind === 'nullable') return value == null ? null : parseResult(shape.of, value, { path, rows });
+/**
+ * Checks the result of an operation against its declared type, and converts the plain rows in it for GraphQL.
+ * @throws TypeError for a mismatch. The message goes to the log, so it never includes the value.
+ */
+export function parseOperationResult(shape: TypeShape, value: unknown, options: ResultOptions): unknown {
+  const { path, plainRows } = options;
+  if (shape.kind === 'nullable') return value == null ? null : parseOperationResult(shape.of, value, options);
   if (value == null) throw new TypeError(`${path} is missing`);
-  const object = asObject(value);
-  if ('fields' in shape)
-    return mapFields(shape.fields, (field, name) =>
-      parseResult(field, object[name], { path: `${path}.${name}`, rows }),
-    );
+  if ('fields' in shape) return parseResultFields(shape.fields, asObject(value), options);
+
   if (shape.kind === 'list') {
     if (!Array.isArray(value) || value.length > shape.max)
       throw new TypeError(`${path} must be a list of up to ${shape.max} items`);
-    return value.map((item, index) => parseResult(shape.of, item, { path: `${path}[${index}]`, rows }));
+    return value.map((item, index) =>
+      parseOperationResult(shape.of, item, { path: `${path}[${index}]`, plainRows }),
+    );
   }
+
   if (shape.kind === 'row') {
-    const row = rows.fromPlain(shape.space, object);
-    if (row !== null) return row;
-    throw new TypeError(`${path} must be a row of ${shape.space.name}`);
+    const row = plainRows.fromPlain(shape.space, asObject(value));
+    if (row === null) throw new TypeError(`${path} must be a row of ${shape.space.name}`);
+    return row;
   }
+
   if (shape.kind === 'scalar' && shape.name === jsonScalar.name) return copyAsJson(value, path);
-  if (shape.kind === 'enum' ? shape.names.some((name) => name === value) : isScalar(value, shape.name))
-    return value;
-  throw new TypeError(`${path} must be of type ${shape.name}`);
+  const isValid =
+    shape.kind === 'enum' ? shape.names.some((name) => name === value) : fitsScalar(value, shape.name);
+  if (!isValid) throw new TypeError(`${path} must be of type ${shape.name}`);
+  return value;
 }
 
-/** A value that JSON cannot hold must fail its field now, and not the whole response later. @throws TypeError */
+function parseResultFields(shapes: ShapesByName, object: Input, { path, plainRows }: ResultOptions): Input {
+  const entries = parseEach(Object.entries(shapes), ([name, shape]) => {
+    const value = parseOperationResult(shape, object[name], { path: `${path}.${name}`, plainRows });
+    return [name, value];
+  });
+  return Object.fromEntries(entries);
+}
+
+/**
+ * Copies a value through JSON. A value that JSON cannot hold thus fails its field now, and not the whole response later.
+ * @throws TypeError
+ */
 export function copyAsJson(value: unknown, path: string): unknown {
   try {
     return JSON.parse(JSON.stringify(value));
@@ -135,11 +173,11 @@ export function copyAsJson(value: unknown, path: string): unknown {
   }
 }
 
-const scalars = new Map([...fieldScalars].map((scalar) => [scalar.name, scalar]));
+const scalarsByName = new Map([...fieldScalars].map((scalar) => [scalar.name, scalar]));
 
-function isScalar(value: unknown, name: string): boolean {
+function fitsScalar(value: unknown, scalarName: string): boolean {
   try {
-    return scalars.get(name)?.serialize(value) !== undefined;
+    return scalarsByName.get(scalarName)?.serialize(value) !== undefined;
   } catch {
     return false;
   }

@@ -1,239 +1,140 @@
 import { randomInt, randomUUID } from 'node:crypto';
-import { GraphQLError } from 'graphql';
 import { BadInputError } from '../../base/errors.js';
 import { callCost } from '../../records/api/feature.js';
 import { countCost } from '../../records/api/lists.js';
-import { parsePageRequest, readPage } from '../../records/api/page.js';
-import { isNameOfSpace, listSpaceNames, presentName } from '../../records/model/former-names.js';
-import { findSpace, hasSerialIds, orderNameOf, rulePathOf, type Space } from '../../records/model/space.js';
-import { filterCostOf } from '../../records/query/filter-cost.js';
-import { firstGroups, parseGroupOrder } from '../../records/query/group-order.js';
-import { groupKeysOf, parseGroupKeys, totalFieldsOf } from '../../records/query/grouping.js';
+import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
+import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
-import { keyOf, ordersBy, type OrderBy } from '../../records/query/order.js';
-import { parseFilter } from '../../records/query/parse-filter.js';
-import { leaderMode } from '../../records/query/read-mode.js';
-import { rowById } from '../../records/query/read.js';
 import { asChild, maxSteps, type InputAt, type Step } from '../../records/query/write.js';
-import { utc } from '../../records/values/periods.js';
-import type { CallContext } from '../call.js';
-import { maxRows, type OwnOperation } from '../declaration.js';
-import { InputPaths, type GivenRow } from './input-paths.js';
-import { assertKeys, checkFilter, findAll, idOf, withAllArguments } from './inputs.js';
-import { withFormerProperties, withPresentProperties } from './plain-rows.js';
-import { fromPlainRow, toPlainKey } from '../values.js';
-import { writesOf, type Parent } from './writes.js';
+import type { OwnOperation } from '../declaration.js';
+import { refuseExtraArguments } from './extra-arguments.js';
+import { InputPaths, type PassedRow } from './input-paths.js';
+import { createReadLimitError, createReadMethods, type DatabaseContext } from './reads.js';
+import { createWriteMethods, type ParentStep } from './writes.js';
 
-interface OrderStep {
-  readonly field: string;
-  readonly descending?: boolean;
-}
-
-interface FindOptions {
-  readonly filter?: Input;
-  readonly orderBy?: string;
-  readonly descending?: boolean;
-  readonly thenBy?: readonly OrderStep[];
-  readonly first?: number;
-  readonly after?: Input;
-  readonly offset?: number;
-}
-
-type GroupsOptions = { readonly filter?: Input } & Partial<Record<'by' | 'sum', readonly string[]>>;
-
-type Source = Pick<CallContext, 'spaces' | 'store' | 'plainRows'>;
-
-/** The reads and writes of one call of a function. */
+/**
+ * Provides the `db` object for one call of a custom operation, a function that a project has written. Reads run at once,
+ * up to the cost that the operation declares. Writes are only queued, as steps that each change one row. The caller takes
+ * the steps from `finish`, and applies them in one transaction.
+ */
 export class UnitOfWork {
-  /** The `Database` of api.ts. */
+  /** The methods of each space (table) by its name. Projects know this object as `Database` of api.ts. */
   readonly db: object;
   readonly #operation: OwnOperation;
-  readonly #paths: InputPaths;
-  readonly #writes: Step[] = [];
-  /** For each of the writes. */
-  readonly #given: GivenRow[] = [];
-  #spent = 0;
+  readonly #inputPaths: InputPaths;
+  readonly #steps: Step[] = [];
+  /** The values that the operation has passed to `db` for each step, at the index of that step. */
+  readonly #passedRows: PassedRow[] = [];
+  #spentCost = 0;
   #readsInFlight = 0;
 
-  constructor(operation: OwnOperation, args: Input, context: Source) {
+  constructor(operation: OwnOperation, args: Input, context: DatabaseContext) {
     this.#operation = operation;
-    this.#paths = new InputPaths(operation.args, args);
-    const drawId = context.store.createIdDrawer({ spaces: operation.writes, steps: this.#writes });
-    const reading = { operation, read: this.#read.bind(this), paths: this.#paths };
-    const queue = { spaces: context.spaces, add: this.#queue.bind(this) };
-    const methodsOf = (space: Space) =>
-      withAllArguments(
-        space,
-        Object.assign(readsOf(space, context, reading), writesOf(space, queue), {
-          newId: () => drawId(space, () => newIdOf(space)),
-        }),
-      );
-    // Under either name of a renamed space, a mutation writes to the one that it has declared.
-    const findDeclared = (name: string) => operation.writes.find((space) => isNameOfSpace(name, space));
-    const names = new Set(context.spaces.flatMap(listSpaceNames));
-    this.db = Object.fromEntries(
-      [...names].map((name) => [name, methodsOf(findDeclared(name) ?? findSpace(name, context.spaces))]),
-    );
+    this.#inputPaths = new InputPaths(operation.args, args);
+    this.db = this.#createDatabase(context);
   }
 
-  /** Names an input in a rejection. A retry gets that of the first attempt, which can have had more writes. */
-  readonly inputAt: InputAt = (place, field) => {
-    const {
-      name,
-      writes: [space],
-    } = this.#operation;
-    const row = this.#given[place] ?? (space && { space, values: {} });
-    return field === null || row === undefined ? name : this.#paths.of(row, field);
+  /** Returns the input path that an error of a step names: the path of a field, or for a whole row the operation's name. */
+  readonly findInputPath: InputAt = (stepIndex, field) => {
+    const { name, writes: writableSpaces } = this.#operation;
+    if (field === null) return name;
+
+    const row = this.#passedRows[stepIndex];
+    if (row !== undefined) return this.#inputPaths.findPath(row, field);
+
+    // A retry gets the stored error of the first attempt, which can have had more steps than this attempt.
+    const [firstSpace] = writableSpaces;
+    if (firstSpace === undefined) return name;
+    return this.#inputPaths.findPath({ space: firstSpace, values: {} }, field);
   };
 
-  /** The writes. @throws TypeError if more can follow, as after `forEach(async …)`: only a part would be applied */
+  /**
+   * Returns the queued steps.
+   * @throws TypeError if a read is in flight, as after `forEach(async …)`, because writes after that read would be lost
+   */
   finish(): readonly Step[] {
     const { place, name } = this.#operation;
     if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
-    return this.#writes;
+    return this.#steps;
   }
 
-  #read<T>(amount: number, start: () => Promise<T>): Promise<T> {
-    const { name, cost } = this.#operation;
-    this.#spent += amount;
-    if (this.#spent > cost) {
+  #createDatabase(context: DatabaseContext): object {
+    const { spaces, store } = context;
+    const operation = this.#operation;
+    const readScope = { operation, runRead: this.#runRead.bind(this), inputPaths: this.#inputPaths };
+    const queue = { spaces, addStep: this.#addStep.bind(this) };
+    // With sharding, `drawId` chooses a random id that keeps the new row on the shard of the other steps.
+    const drawId = store.createIdDrawer({ spaces: operation.writes, steps: this.#steps });
+
+    const spaceNames = new Set(spaces.flatMap(listSpaceNames));
+    const entries = [...spaceNames].map((name) => {
+      // A renamed space can be in `spaces` under both of its names. Either name must lead to the entry in `writes`.
+      const writableSpace = operation.writes.find((candidate) => isNameOfSpace(name, candidate));
+      const space = writableSpace ?? findSpace(name, spaces);
+
+      const readMethods = createReadMethods(space, context, readScope);
+      const writeMethods = createWriteMethods(space, queue);
+      const newId = () => drawId(space, () => generateRandomId(space));
+      const methods = Object.assign(readMethods, writeMethods, { newId });
+      return [name, refuseExtraArguments(space, methods)];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  /** Charges the cost of a read, starts the read, and counts it as in flight until it settles. */
+  #runRead<T>(cost: number, start: () => Promise<T>): Promise<T> {
+    const { name, cost: maxCost } = this.#operation;
+    this.#spentCost += cost;
+    if (this.#spentCost > maxCost) {
       const fix = `read less, or declare a higher cost; get costs 1, find ${callCost}, count and groups ${countCost}`;
-      throw limitExceeded(`The reads of ${name} cost more than ${cost}: ${fix}`, 'readCost', cost);
+      throw createReadLimitError(
+        `The reads of ${name} cost more than ${maxCost}: ${fix}`,
+        'readCost',
+        maxCost,
+      );
     }
+
     const result = start();
-    const end = () => (this.#readsInFlight -= 1);
     this.#readsInFlight += 1;
-    result.then(end, end);
+    const onSettled = () => {
+      this.#readsInFlight -= 1;
+    };
+    result.then(onSettled, onSettled);
     return result;
   }
 
-  #queue(row: GivenRow, parse: () => Step, parent: Parent | undefined): number {
-    const write = this.#paths.parse(row, parse);
-    const { name, writes: spaces } = this.#operation;
-    if (!spaces.some((space) => space.name === write.space.name))
+  /** Parses and queues a step, and returns its index. `parent` is the earlier step whose row this row refers to, if any. */
+  #addStep(row: PassedRow, parseStep: () => Step, parent: ParentStep | undefined): number {
+    const step = this.#inputPaths.rewriteErrorPaths(row, parseStep);
+    const { name, writes: writableSpaces } = this.#operation;
+    const isWritable = writableSpaces.some((space) => space.name === step.space.name);
+    if (!isWritable) {
       throw new TypeError(
-        `${name} must be a mutation that has ${write.space.name} in writes, and write in its first function`,
+        `${name} must be a mutation that has ${step.space.name} in writes, and write in its first function`,
       );
-    if (this.#writes.length === maxSteps)
+    }
+    if (this.#steps.length === maxSteps)
       throw new BadInputError(name, `would change more than ${maxSteps} rows`);
-    this.#writes.push(parent ? asChild(write, parent, this.#writes) : write);
-    return this.#given.push(row) - 1;
+
+    const linkedStep = parent ? asChild(step, parent, this.#steps) : step;
+    this.#steps.push(linkedStep);
+    this.#passedRows.push(row);
+    return this.#steps.length - 1;
   }
 }
 
-interface Reading {
-  readonly operation: OwnOperation;
-  readonly read: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
-  readonly paths: InputPaths;
-}
-
-const warned = new WeakSet<OwnOperation>();
-
-/** A limit that counts only the rows of its caller never holds, and requests without a token do not show it. */
-function warnOfPartialCount(operation: OwnOperation, space: Space): void {
-  if (operation.rows !== undefined || rulePathOf(space, 'read') === null || warned.has(operation)) return;
-  warned.add(operation);
-  process.emitWarning(
-    `${operation.place}: ${operation.name} counts only the ${space.name} that its caller may read. Declare rows: 'all' to count all of them, or rows: 'visible' to keep that`,
-  );
-}
-
-function readsOf(space: Space, context: Source, { operation, read, paths }: Reading) {
-  const { spaces, store, plainRows } = context;
-  return {
-    get: (id: unknown) =>
-      read(1, async () => {
-        const key = paths.parse({ space, values: { id } }, () => idOf(space, id));
-        const row = await store.read(rowById(space, key, leaderMode));
-        return row && (await plainRows.toPlain(space, [row], store))[0];
-      }),
-    find: (options: FindOptions = {}) =>
-      read(callCost + filterCostOf(options.filter, space, spaces), () => find(space, options, context)),
-    count: (filter: Input = {}) =>
-      read(countCost + filterCostOf(filter, space, spaces), () => {
-        warnOfPartialCount(operation, space);
-        const parsed = parseFilter(space, checkFilter(space, filter, spaces), spaces);
-        return store.read({ kind: 'count', space, filter: parsed, mode: leaderMode });
-      }),
-    groups: (options: GroupsOptions = {}) =>
-      read(countCost + filterCostOf(options.filter, space, spaces), () => {
-        warnOfPartialCount(operation, space);
-        return readGroups(space, options, context);
-      }),
-  };
-}
-
-async function find(space: Space, options: FindOptions, context: Source): Promise<Input[]> {
-  const known = ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after', 'offset'];
-  assertKeys(options, known, 'option of find');
-  const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after, offset = 0 } = options;
-  if (!Number.isInteger(offset) || (offset > 0 && after != null))
-    throw new TypeError('offset must be an integer, and cannot be combined with after');
-  const { spaces } = context;
-  const args = {
-    filter: checkFilter(space, filter, spaces),
-    first: first ?? maxRows,
-    offset,
-    orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
-  };
-  const request = parsePageRequest(space, args, context);
-  const key =
-    after == null
-      ? null
-      : keyOf(fromPlainRow(space, withPresentProperties(space, after)), request.scope.order);
-  const page = await readPage({ ...request, after: key }, context.store, leaderMode);
-  // A part of the rows would look like all of them.
-  if (first == null && (await page.pageInfo.hasNextPage()))
-    throw limitExceeded(`More than ${maxRows} ${space.names.many} match`, 'foundRows', maxRows);
-  return context.plainRows.toPlain(space, page.nodes, context.store);
-}
-
-const toOrderBy = (space: Space, steps: readonly OrderStep[]): OrderBy | null =>
-  steps.reduceRight<OrderBy | null>((thenBy, step) => {
-    assertKeys(step, ['field', 'descending'], 'option of thenBy');
-    return { field: findOrderName(space, step.field), direction: step.descending ? 'DESC' : 'ASC', thenBy };
-  }, null);
-
-function findOrderName(space: Space, name: string): string {
-  if (name === 'id') return 'ID';
-  const field = space.fields.find(({ graphqlName }) => graphqlName === presentName(space, name));
-  if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
-  throw new TypeError(`${space.name} has no index on ${name}`);
-}
-
-async function readGroups(space: Space, options: GroupsOptions, { spaces, store }: Source): Promise<Input[]> {
-  assertKeys(options, ['filter', 'by', 'sum'], 'option of groups');
-  const filter = parseFilter(space, checkFilter(space, options.filter ?? {}, spaces), spaces);
-  const keys = groupKeysOf(space).filter(({ period }) => period === null);
-  const toPresent = (given: readonly string[] = []) => given.map((name) => presentName(space, name));
-  const names = findAll(toPresent(options.by), keys, 'field to group by').map(({ name }) => name);
-  const [by, sum] = [
-    parseGroupKeys(names, keys),
-    findAll(toPresent(options.sum), totalFieldsOf(space, 'sum'), 'number'),
-  ];
-  const grouping = { by, sum, min: [], max: [], offsets: utc };
-  const all = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
-  const order = parseGroupOrder(space, null, by);
-  return firstGroups(all, { order, grouping, limit: all.length }).map((group) => ({
-    by: withFormerProperties(
-      space,
-      Object.fromEntries(by.map(({ field }, at) => [field.graphqlName, toPlainKey(field, group.by[at])])),
-    ),
-    count: group.count,
-    sum: withFormerProperties(
-      space,
-      Object.fromEntries(sum.map(({ graphqlName }, at) => [graphqlName, group.sum[at]])),
-    ),
-  }));
-}
-
-function newIdOf(space: Space): number | string {
-  // From 2^52 on: the nodes never generate these ids (write/ids.lua).
-  if (hasSerialIds(space)) return randomInt(2 ** 26, 2 ** 27) * 2 ** 26 + randomInt(2 ** 26);
+function generateRandomId(space: Space): number | string {
+  if (hasSerialIds(space)) return generateRandomSerialId();
   if (space.key.length === 1 && space.key[0].type === 'uuid') return randomUUID();
-  // A large number would move the sequence of an existing space.
+  // Other numeric keys are refused too: a large id would advance the sequence of a space that another program has created.
   throw new TypeError(`${space.name} has no random ids`);
 }
 
-const limitExceeded = (message: string, limit: string, max: number): Error =>
-  new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
+/** Returns a random integer from 2^52 to 2^53 - 1. The database never generates ids in this range (write/ids.lua). */
+function generateRandomSerialId(): number {
+  // `randomInt` cannot draw 52 bits at once, so this draws two halves of 26 bits.
+  const halfRange = 2 ** 26;
+  const highBits = randomInt(halfRange);
+  const lowBits = randomInt(halfRange);
+  return 2 ** 52 + highBits * halfRange + lowBits;
+}

@@ -10,147 +10,194 @@ import type { Input } from '../../records/query/inputs.js';
 import { filterLimits } from '../../records/query/parse-filter.js';
 import { fieldTypeOf } from '../../records/values/field-types.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
-import { toPlain } from '../values.js';
+import { toPlainValue } from '../values.js';
 
-/* GraphQL validates the inputs of clients, but not those of a function. An ignored typo in a filter would match every row. */
+/*
+ * Checks the rows, ids and filters that a project's custom operation passes to the database methods of a space (table).
+ * GraphQL validates the inputs of clients, but not these values, and an ignored typo in a filter would match every row.
+ * A TypeError reports a mistake in the project's code. A BadInputError reports an invalid value to the client.
+ */
 
-export function assertKeys(given: unknown, known: readonly string[], noun: string): asserts given is object {
-  // A promise, a list or a Map has no keys to check.
-  if (typeof given !== 'object' || given === null || Symbol.toStringTag in given || Array.isArray(given))
-    throw new TypeError(`Expected an object, each of whose keys is one ${noun}: ${known.join(', ')}`);
-  const unknown = Object.keys(given).find((key) => !known.includes(key));
-  if (unknown !== undefined) throw new TypeError(`${unknown} is no ${noun}: use ${known.join(', ')}`);
-}
-
-type Method = (...args: never[]) => unknown;
-
-const maxArguments: Readonly<Record<string, number>> = { newId: 0, update: 3, upsert: 2, remove: 2 };
-
-/** Makes the methods of `db` refuse an argument that they would ignore. */
-export function withAllArguments(space: Space, methods: Readonly<Record<string, Method>>): object {
-  const guard = (name: string, method: Method): Method => {
-    const max = maxArguments[name] ?? 1;
-    return (...args) => {
-      if (isCallback(args, max)) return method(...args.slice(0, 1));
-      if (args.slice(max).every((each) => each === undefined)) return method(...args);
-      throw new TypeError(`Too many arguments for db.${space.name}.${name}: it takes ${max}`);
-    };
-  };
-  const guarded: Record<string, Method> = {};
-  for (const [name, method] of Object.entries(methods)) guarded[name] = guard(name, method);
-  return guarded;
-}
-
-/** As in `ids.map(db.users.get)`, `set.forEach(db.users.remove)` or `Array.from(ids, db.users.get)`. */
-function isCallback([item, index, items]: readonly unknown[], max: number): boolean {
-  if (items === undefined) return max < 2 && typeof index === 'number';
-  const isCollection = Array.isArray(items) || items instanceof Set || items instanceof Map;
-  return max < 3 && isCollection && (typeof index !== 'object' || index === item);
-}
-
-const namesOf = (all: readonly { readonly graphqlName: string }[]): string[] =>
-  all.map(({ graphqlName }) => graphqlName);
-
-export const findAll = <T extends { graphqlName: string }>(
-  names: readonly string[] = [],
-  all: readonly T[],
+/** Throws unless `given` is an object with only known keys. `noun` says in messages what a key is, such as "option of find". */
+export function assertKnownKeys(
+  given: unknown,
+  knownKeys: readonly string[],
   noun: string,
-) =>
-  names.map((name) => {
-    const found = all.find(({ graphqlName }) => graphqlName === name);
-    if (found === undefined) throw new TypeError(`${name} is no ${noun}: use ${namesOf(all).join(', ')}`);
-    return found;
-  });
-
-function checkRow({ name, names, fields }: Space, row: Input): Input {
-  assertKeys(row, [...new Set(['id', ...namesOf(fields)])], `field of ${name}`);
-  // Functions use the stored texts of an enum, not its names. They are checked with the limits.
-  for (const field of fields.filter(({ values }) => values === null)) {
-    const [value, { scalar, example }] = [row[field.graphqlName], fieldTypeOf(field)];
-    if (value == null || isAcceptedBy(scalar, toPlain(value))) continue;
-    const isRounded = field.type === 'decimal' && typeof value === 'number';
-    const hint = isRounded
-      ? ': a computed number can be inexact, so pass a text such as "12.50"'
-      : field.type === 'date'
-        ? `, a text such as "${example}"`
-        : '';
-    throw new BadInputError(`${names.one}.${field.graphqlName}`, `must be of type ${scalar.name}${hint}`);
-  }
-  return row;
+): asserts given is object {
+  if (!isKeyedObject(given))
+    throw new TypeError(`Expected an object, each of whose keys is one ${noun}: ${knownKeys.join(', ')}`);
+  const unknownKey = Object.keys(given).find((key) => !knownKeys.includes(key));
+  if (unknownKey !== undefined)
+    throw new TypeError(`${unknownKey} is no ${noun}: use ${knownKeys.join(', ')}`);
 }
 
+function isKeyedObject(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null) return false;
+  // A promise or a Map, which has a `toStringTag`, has no keys, and would pass for an empty object.
+  return !Array.isArray(value) && !(Symbol.toStringTag in value);
+}
+
+const listGraphqlNames = (items: readonly { readonly graphqlName: string }[]): string[] =>
+  items.map(({ graphqlName }) => graphqlName);
+
+/** Returns the candidate for each name. Throws for an unknown name, with `noun` as the word for a candidate. */
+export function pickByGraphqlName<T extends { graphqlName: string }>(
+  names: readonly string[],
+  candidates: readonly T[],
+  noun: string,
+): T[] {
+  return names.map((name) => {
+    const match = candidates.find(({ graphqlName }) => graphqlName === name);
+    if (match !== undefined) return match;
+    throw new TypeError(`${name} is no ${noun}: use ${listGraphqlNames(candidates).join(', ')}`);
+  });
+}
+
+function checkFieldNamesAndTypes(space: Space, row: Input): void {
+  const fieldNames = new Set(['id', ...listGraphqlNames(space.fields)]);
+  assertKnownKeys(row, [...fieldNames], `field of ${space.name}`);
+
+  for (const field of space.fields) {
+    // Operations use the stored strings of an enum, not its GraphQL names. The parser of the row checks these later.
+    const isEnum = field.values !== null;
+    if (isEnum) continue;
+
+    const value = row[field.graphqlName];
+    const { scalar } = fieldTypeOf(field);
+    if (value == null || isAcceptedBy(scalar, toPlainValue(value))) continue;
+    const path = `${space.names.one}.${field.graphqlName}`;
+    throw new BadInputError(path, `must be of type ${scalar.name}${suggestFormat(field, value)}`);
+  }
+}
+
+/** Returns advice to append to the message about a wrong type, or an empty string. */
+function suggestFormat(field: SpaceField, value: unknown): string {
+  if (field.type === 'decimal' && typeof value === 'number')
+    return ': a computed number can be inexact, so pass a text such as "12.50"';
+  if (field.type === 'date') return `, a text such as "${fieldTypeOf(field).example}"`;
+  return '';
+}
+
+/** Parses an id that an operation has passed. @throws BadInputError */
 export function idOf(space: Space, id: unknown): Id {
   const path = `${space.names.one}.id`;
-  // A text key would accept "undefined".
+  // For a string key, a missing id would become the valid id "undefined". For numeric ids, `parseId` refuses it.
   if (id == null && !hasSerialIds(space)) throw new BadInputError(path, 'must not be null');
   return parseId(space, formatId(id), path);
 }
 
-/** `id` is no field of a space whose key has another name. A copy of a row has both. */
+/** Checks a row that is to be added, and returns it unchanged. */
 export function checkNewRow(space: Space, row: Input): Input {
-  checkRow(space, row);
-  const missing = space.key.find(({ graphqlName }) => row[graphqlName] == null);
-  if (row['id'] == null || missing === undefined) return row;
-  throw new TypeError(`A new row of ${space.name} gets its id from ${missing.graphqlName}, not from id`);
+  checkFieldNamesAndTypes(space, row);
+
+  // If the primary key has another name, `id` is only derived from it. A copy of a row has both, but `id` alone is a mistake.
+  const missingKeyField = space.key.find(({ graphqlName }) => row[graphqlName] == null);
+  if (row['id'] != null && missingKeyField !== undefined) {
+    throw new TypeError(
+      `A new row of ${space.name} gets its id from ${missingKeyField.graphqlName}, not from id`,
+    );
+  }
+  return row;
 }
 
-/** For changes and `expected`. A copy of the row has its key, but another key would be ignored. */
+/**
+ * Checks the new or expected values for the row with this id, and returns them unchanged. The values can include the row's
+ * primary key, as a copy of the row does. A different key is refused, because the write would silently ignore it.
+ */
 export function checkValues(space: Space, values: Input, id: Id): Input {
-  checkRow(space, values);
-  const parts = [id].flat();
-  const isOther = (field: SpaceField, index: number): boolean => {
-    const value = toPlain(values[field.graphqlName]);
-    return value != null && keyOfValue(formatId(value), field) !== keyOfValue(formatId(parts[index]), field);
-  };
-  const isOtherId = values['id'] != null && keyOfId(space, idOf(space, values['id'])) !== keyOfId(space, id);
-  if (!isOtherId && !space.key.some(isOther)) return values;
-  throw new TypeError(`The key of a row of ${space.name} cannot be changed or compared`);
+  checkFieldNamesAndTypes(space, values);
+  if (hasDifferentId(space, values, id) || hasDifferentKeyField(space, values, id))
+    throw new TypeError(`The key of a row of ${space.name} cannot be changed or compared`);
+  return values;
 }
 
-/** Stops where the parser will refuse the filter for its size. */
-export function checkFilter(root: Space, given: Input, spaces: readonly Space[]): Input {
-  const queue = [{ space: root, filter: given }];
-  for (const [index, { space, filter: part }] of queue.entries()) {
+function hasDifferentId(space: Space, values: Input, id: Id): boolean {
+  if (values['id'] == null) return false;
+  const givenId = idOf(space, values['id']);
+  return keyOfId(space, givenId) !== keyOfId(space, id);
+}
+
+function hasDifferentKeyField(space: Space, values: Input, id: Id): boolean {
+  // The id of a composite key is a list, with one part for each field of the key.
+  const idParts = [id].flat();
+  return space.key.some((field, index) => {
+    const value = toPlainValue(values[field.graphqlName]);
+    if (value == null) return false;
+    const givenPart = keyOfValue(formatId(value), field);
+    const actualPart = keyOfValue(formatId(idParts[index]), field);
+    return givenPart !== actualPart;
+  });
+}
+
+interface SpaceFilter {
+  readonly space: Space;
+  readonly filter: Input;
+}
+
+/** Checks a filter and its nested filters for unknown keys and missing values. Returns the filter unchanged. */
+export function checkFilter(space: Space, filter: Input, spaces: readonly Space[]): Input {
+  // The loop also visits the filters that it appends.
+  const queue: SpaceFilter[] = [{ space, filter }];
+  for (const [index, current] of queue.entries()) {
+    // The parser will refuse a filter of this size, so the rest needs no check.
     if (index > filterLimits.filters) break;
-    const keys = filterKeysOf(space);
-    const names = [...keys.map(({ name }) => name), ...formerNamesIn(space).keys()];
-    assertKeys(part, names, `field of ${space.name}`);
-    const filter = withPresentKeys(space, part, 'filter');
-    for (const key of keys.filter(({ name }) => name in filter)) {
-      const value = filter[key.name];
-      if (value == null) throw missingValue(key.name);
-      if (key.kind === 'field') checkConditions(value, key.field);
-      else if (key.kind === 'id') checkConditions(value, idFieldOf(space));
-      else if (key.kind === 'search') checkSearch(value, key.name);
-      else {
-        const inner = key.kind === 'relation' ? findSpace(key.space, spaces) : space;
-        for (const each of partsOf(value, key)) queue.push({ space: inner, filter: each });
-      }
+    const nestedFilters = checkFilterLevel(current, spaces);
+    for (const nested of nestedFilters) queue.push(nested);
+  }
+  return filter;
+}
+
+/** Checks the top level of a filter. Returns the filters under its relations, `and`, `or` and `not`, still unchecked. */
+function checkFilterLevel({ space, filter }: SpaceFilter, spaces: readonly Space[]): SpaceFilter[] {
+  const keys = filterKeysOf(space);
+  const keyNames = keys.map(({ name }) => name);
+  // A renamed field is also accepted under its former name.
+  const formerNames = formerNamesIn(space).keys();
+  assertKnownKeys(filter, [...keyNames, ...formerNames], `field of ${space.name}`);
+  const valuesByKey = withPresentKeys(space, filter, 'filter');
+
+  const nestedFilters: SpaceFilter[] = [];
+  for (const key of keys.filter(({ name }) => name in valuesByKey)) {
+    const value = valuesByKey[key.name];
+    if (value == null) throw createMissingValueError(key.name);
+
+    if (key.kind === 'field') {
+      checkConditions(value, key.field);
+    } else if (key.kind === 'id') {
+      checkConditions(value, idFieldOf(space));
+    } else if (key.kind === 'search') {
+      if (typeof value !== 'string') throw new TypeError(`${key.name} must be a text`);
+    } else {
+      const nestedSpace = key.kind === 'relation' ? findSpace(key.space, spaces) : space;
+      for (const nested of toFilterList(value, key))
+        nestedFilters.push({ space: nestedSpace, filter: nested });
     }
   }
-  return given;
+  return nestedFilters;
 }
 
-function partsOf(value: unknown, { kind, name }: FilterKey): readonly Input[] {
-  const isList = kind === 'and' || kind === 'or';
-  if (typeof value !== 'object' || value === null || Array.isArray(value) !== isList)
-    throw new TypeError(`${name} must be ${isList ? 'a list of filters' : 'a filter'}`);
-  // `checkFilter` refuses a part that is no object.
-  return Array.isArray(value) ? value : [asObject(value)];
+/** Returns the filters under a key: `and` and `or` must have a list, and other keys a single filter. */
+function toFilterList(value: unknown, { kind, name }: FilterKey): readonly Input[] {
+  if (kind === 'and' || kind === 'or') {
+    if (!Array.isArray(value)) throw new TypeError(`${name} must be a list of filters`);
+    return value;
+  }
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new TypeError(`${name} must be a filter`);
+  return [asObject(value)];
 }
 
-function checkSearch(text: unknown, name: string): void {
-  if (typeof text !== 'string') throw new TypeError(`${name} must be a text`);
-}
-
+/** Checks the conditions for one field, such as `{ gte: 1, lt: 5 }`. */
 function checkConditions(conditions: unknown, field: SpaceField): void {
-  assertKeys(conditions, namesOf(operatorsOf(field)), `operator of ${field.graphqlName}`);
-  const [operator] = Object.entries(conditions).find(([, operand]) => operand == null) ?? [];
-  if (operator !== undefined) throw missingValue(`${field.graphqlName}.${operator}`);
+  const operatorNames = listGraphqlNames(operatorsOf(field));
+  assertKnownKeys(conditions, operatorNames, `operator of ${field.graphqlName}`);
+  for (const [operator, operand] of Object.entries(conditions)) {
+    if (operand == null) throw createMissingValueError(`${field.graphqlName}.${operator}`);
+  }
 }
 
-/** GraphQL ignores such a condition. Here it is often a mistake, after which a mutation would change all rows. */
-const missingValue = (key: string): TypeError =>
+/** The GraphQL API ignores a condition without a value. In code, that is often a mistake, which could change all rows. */
+const createMissingValueError = (key: string): TypeError =>
   new TypeError(
     `The filter has no value for ${key}. Leave out an optional condition: { ...(value != null && { field: { eq: value } }) }. To find null, use isNull: true`,
   );

@@ -6,76 +6,106 @@ import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fromPlainRow, toPlainRow } from '../values.js';
 
-/** The key of the values that a row had when it was read. A spread keeps it, and JSON does not show it. */
-const asRead = Symbol('the row as it was read');
+/*
+ * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields
+ * that access rules forbid the caller to read. This module converts in both directions. If a field of a space (table) was
+ * renamed, a plain row has the value under both the former and the present name.
+ */
 
-/** The rows that one call of a function has got, as plain objects, and the way back for those that it returns. */
+/** The key under which a plain row keeps its values as they were read. A spread copies a symbol, and JSON omits it. */
+const valuesAsReadKey = Symbol('the row as it was read');
+
+/** Converts the rows of one call of an operation. A row that the operation returns hides the same fields as when it was read. */
 export class PlainRows {
-  /** The rows with rules for their fields: by the plain object, and for copies of it by the space and the id. */
+  /**
+   * The masked row behind each plain row, for spaces with rules for fields. Each row has two keys: the plain object, and
+   * a string with the space and the id, which also finds the row for a copy of that object.
+   */
   readonly #originals = new Map<object | string, MaskedRow>();
   readonly #callerStore: Store;
 
-  /** `callerStore` has the rules of the caller, also if the function reads all rows. */
+  /** `callerStore` must apply the caller's rules, even if the operation itself reads without rules. */
   constructor(callerStore: Store) {
     this.#callerStore = callerStore;
   }
 
-  /** A field that a rule of `store` hides is null. A renamed field has both its names. Rejects like a read. */
+  /** Converts rows to plain objects, with null for fields that the rules of `store` hide. Evaluating a rule can need a read. */
   async toPlain(space: Space, rows: readonly MaskedRow[], store: Store): Promise<Input[]> {
-    const isMasked = store.hasFieldRules(space);
-    const revealed = await store.revealAll(space, rows);
-    return revealed.map((row) => {
-      const plain = withFormerProperties(space, toPlainRow(space, row));
-      if (isMasked) this.#originals.set(plain, row).set(keyOfCopy(space, row.id), row);
+    const hasFieldRules = store.hasFieldRules(space);
+    const revealedRows = await store.revealAll(space, rows);
+    return revealedRows.map((row) => {
+      const plain = addFormerProperties(space, toPlainRow(space, row));
+      if (hasFieldRules) {
+        this.#originals.set(plain, row);
+        this.#originals.set(buildRowKey(space, row.id), row);
+      }
       return plain;
     });
   }
 
-  /** Null if the object is no row of the space. Throws like `withPresentProperties`. */
+  /**
+   * Converts an object to a row that is masked for the caller. Returns null if the object lacks a field of the space.
+   * @throws TypeError if the two names of a renamed field have different new values
+   */
   fromPlain(space: Space, given: Input): MaskedRow | null {
     const plain = withPresentProperties(space, given);
-    if (!space.fields.every(({ graphqlName }) => graphqlName in plain)) return null;
+    const hasAllFields = space.fields.every(({ graphqlName }) => graphqlName in plain);
+    if (!hasAllFields) return null;
+
     const row = fromPlainRow(space, plain);
-    const original = this.#originals.get(given) ?? this.#originals.get(keyOfCopy(space, plain['id']));
+    const original = this.#originals.get(given) ?? this.#originals.get(buildRowKey(space, plain['id']));
     return this.#callerStore.mask(space, row, original);
   }
 }
 
-const keyOfCopy = ({ name, renamedTo }: Space, id: unknown): string => `${renamedTo ?? name} ${String(id)}`;
+/** Returns a string that identifies a row, and is equal for both names of a renamed space. */
+const buildRowKey = ({ name, renamedTo }: Space, id: unknown): string => `${renamedTo ?? name} ${String(id)}`;
 
-/** Adds the former name of each renamed field to its values. */
-export function withFormerProperties(space: Space, plain: Input): Input {
-  const formerNames = [...formerNamesIn(space)].filter(([, present]) => Object.hasOwn(plain, present));
-  if (formerNames.length === 0) return plain;
-  // Descriptors, because the getter of an invalid value throws.
-  const properties = Object.getOwnPropertyDescriptors(plain);
-  const original: unknown = Object.defineProperties({}, properties);
-  for (const [former, present] of formerNames)
-    Object.defineProperty(plain, former, { ...properties[present] });
-  return Object.assign(plain, { [asRead]: original });
+/** Adds each renamed field to `plain` under its former name too, and records the values as read. Returns `plain`. */
+export function addFormerProperties(space: Space, plain: Input): Input {
+  const renamings = [...formerNamesIn(space)].filter(([, present]) => Object.hasOwn(plain, present));
+  if (renamings.length === 0) return plain;
+
+  // Descriptors are copied instead of values, because an invalid stored value is a getter that throws.
+  const descriptors = Object.getOwnPropertyDescriptors(plain);
+  const valuesAsRead: unknown = Object.defineProperties({}, descriptors);
+  for (const [former, present] of renamings)
+    Object.defineProperty(plain, former, { ...descriptors[present] });
+  return Object.assign(plain, { [valuesAsReadKey]: valuesAsRead });
 }
 
 /**
- * Values from a function, with only the present names. A copy of a row has both names of a field: the one that the function has
- * changed counts. @throws TypeError if it has given them two new values
+ * Returns the values that an operation has given, under their present names only. A copy of a row has a renamed field
+ * under both names. If the two values differ, the value that the operation has changed wins.
+ * @throws TypeError if the two names have different new values
  */
 export function withPresentProperties(space: Space, given: Input): Input {
-  // The checks of the caller refuse what is no object.
+  // Untyped code can pass anything. Later checks refuse a value that is no object.
   if (typeof given !== 'object' || given === null) return given;
-  const original: unknown = Reflect.get(given, asRead);
-  const wasRead = (name: string, value: unknown): boolean =>
-    typeof original === 'object' &&
-    original !== null &&
-    isDeepStrictEqual(Reflect.get(original, name), value);
+
   let result = given;
   for (const [former, present] of formerNamesIn(space)) {
-    if (!Object.hasOwn(given, former) || !Object.hasOwn(given, present)) continue;
-    if (isDeepStrictEqual(given[former], given[present]) || wasRead(present, given[former])) continue;
-    if (!wasRead(present, given[present]))
+    const hasBothNames = Object.hasOwn(given, former) && Object.hasOwn(given, present);
+    if (!hasBothNames || isDeepStrictEqual(given[former], given[present])) continue;
+
+    const isFormerChanged = !equalsValueAsRead(given, present, given[former]);
+    if (!isFormerChanged) continue;
+
+    const isPresentChanged = !equalsValueAsRead(given, present, given[present]);
+    if (isPresentChanged) {
       throw new TypeError(
         `${former} is the former name of ${present} in ${space.name}: give only one a value`,
       );
+    }
     result = { ...result, [present]: given[former] };
   }
+  // With null as the error path, the present name wins wherever an object has both names.
   return withPresentKeys(space, result, null);
+}
+
+/** True if a field had this value when the row was read. False for an object that does not come from a read. */
+function equalsValueAsRead(row: Input, fieldName: string, value: unknown): boolean {
+  const valuesAsRead: unknown = Reflect.get(row, valuesAsReadKey);
+  if (typeof valuesAsRead !== 'object' || valuesAsRead === null) return false;
+  return isDeepStrictEqual(Reflect.get(valuesAsRead, fieldName), value);
 }

@@ -17,123 +17,203 @@ import {
 } from '../../records/query/inputs.js';
 import { parseUpserts, upsertKeysOf } from '../../records/query/upserts.js';
 import type { Step } from '../../records/query/write.js';
-import type { GivenRow } from './input-paths.js';
-import { assertKeys, checkNewRow, checkValues, idOf } from './inputs.js';
+import type { PassedRow } from './input-paths.js';
+import { assertKnownKeys, checkNewRow, checkValues, idOf } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 
-/* The methods of `db` that write. */
+/*
+ * The methods with which a project's custom mutation writes a space (table), such as `db.users.add`. They only validate
+ * their input and queue a step: the change of one row, which is applied later. An input can include children, the rows that
+ * refer to its row by a foreign key. `withPresentProperties` translates the former names of renamed fields.
+ */
 
-interface WriteOptions {
-  readonly expected?: Input;
-  readonly increment?: Input;
-}
-
-/** `place` is that of its step. */
-export interface Parent {
+/** The queued step of the row that a child refers to. */
+export interface ParentStep {
+  /** The index of the parent's step in the queue. */
   readonly place: number;
+  /** The child's foreign key to the parent. */
   readonly field: SpaceField;
 }
 
-export interface Queue {
+interface StepQueue {
   readonly spaces: readonly Space[];
-  /** Returns the place of the step. */
-  readonly add: (row: GivenRow, parse: () => Step, parent: Parent | undefined) => number;
+  /** Queues the result of `parseStep`, and returns its index. `row` lets errors name the client's argument for a field. */
+  readonly addStep: (row: PassedRow, parseStep: () => Step, parent: ParentStep | undefined) => number;
 }
 
-/** With a `parent`, they write its children. */
-export function writesOf(space: Space, queue: Queue, parent?: Parent) {
-  const { one } = space.names;
-  const present = (values: Input) => withPresentProperties(space, values);
-  const push = (values: Input, parse: () => Step) => queue.add({ space, values }, parse, parent);
-  const expectedIn = ({ expected }: WriteOptions, id: Id) =>
-    parseExpected(space, checkValues(space, present(expected ?? {}), id), one);
-  const amountsIn = (options: WriteOptions, id: Id) => {
-    const increment = present(options.increment ?? {});
-    const names = incrementableFieldsOf(space).map(({ graphqlName }) => graphqlName);
-    assertKeys(increment, names, `number of ${space.name}`);
-    return checkValues(space, increment, id);
-  };
+interface WriteScope {
+  readonly space: Space;
+  readonly queue: StepQueue;
+  /** Set only while children are written. */
+  readonly parent?: ParentStep;
+}
+
+interface WriteOptions {
+  /** The values that the row must still have, for optimistic locking. */
+  readonly expected?: Input;
+  /** The amounts to add to stored numbers. */
+  readonly increment?: Input;
+}
+
+/** Creates `add`, `update`, `upsert` and `remove` for one space. */
+export function createWriteMethods(space: Space, queue: StepQueue) {
+  const scope = { space, queue };
+  // `bind` adds no stack frame. The stack of an error has only ten frames, and should reach the project's code.
   return {
-    add(input: Input): void {
-      const given = present(input);
-      const [row, lists] = splitChildren(space, given, queue);
-      const place = push({ ...row }, () => parseNewRow(space, checkNewRow(space, row), one, parent?.field));
-      for (const children of lists) writeChildren(children, { add: given[children.name] }, place, queue);
-    },
-    update(givenId: unknown, input: Input, options: WriteOptions = {}): void {
-      const given = present(input);
-      const [values, lists] = splitChildren(space, given, queue);
-      if (space.incrementName in asObject(values))
-        throw new TypeError(`Amounts are an option: db.${space.name}.update(id, changes, { increment })`);
-      const place = push({ ...values, id: givenId }, () => {
-        const id = idOf(space, givenId);
-        assertKeys(options, ['expected', 'increment'], 'option of a write');
-        const changes = parseNewValues(space, checkValues(space, values, id), one);
-        const increment = parseIncrement(space, amountsIn(options, id), values, one);
-        return {
-          kind: 'update',
-          space,
-          path: one,
-          id,
-          changes,
-          increment,
-          expected: expectedIn(options, id),
-        };
-      });
-      for (const children of lists) writeChildren(children, given[children.name], place, queue);
-    },
-    upsert(given: Input, options: { readonly by?: unknown } = {}): void {
-      const input = present(given);
-      assertKeys(options, ['by'], 'option of an upsert');
-      const by = findKey(space, options.by);
-      push({ ...input }, () => {
-        const row = { space, input: checkNewRow(space, input), path: one };
-        const [step] = parseUpserts(by, [row], () => [parseNewRow(space, input, one)]);
-        if (step === undefined) throw new TypeError('An upsert without a step');
-        return step;
-      });
-    },
-    remove(givenId: unknown, options: WriteOptions = {}): void {
-      push({ id: givenId }, () => {
-        const id = idOf(space, givenId);
-        assertKeys(options, ['expected'], 'option of a write');
-        return { kind: 'remove', space, path: one, id, expected: expectedIn(options, id) };
-      });
-    },
+    add: queueAdd.bind(null, scope),
+    update: queueUpdate.bind(null, scope),
+    upsert: queueUpsert.bind(null, scope),
+    remove: queueRemove.bind(null, scope),
   };
 }
 
-/** The values of a row itself, and the children that it has values for. */
-function splitChildren(space: Space, given: Input, { spaces }: Queue): [Input, readonly Children[]] {
-  const lists = childrenOf(space, spaces).filter(({ name }) => name in asObject(given));
-  if (lists.length === 0) return [given, lists];
-  const values = Object.entries(given).filter(([key]) => lists.every(({ name }) => name !== key));
-  return [Object.fromEntries(values), lists.filter(({ name }) => given[name] != null)];
+function queueAdd({ space, queue, parent }: WriteScope, givenRow: Input): void {
+  const input = withPresentProperties(space, givenRow);
+  const { values, childRelations } = separateChildren(space, input, queue.spaces);
+  const parseStep = () => {
+    checkNewRow(space, values);
+    return parseNewRow(space, values, space.names.one, parent?.field);
+  };
+  const parentIndex = queue.addStep({ space, values: { ...values } }, parseStep, parent);
+
+  for (const relation of childRelations) {
+    queueChildren(relation, { add: input[relation.name] }, { queue, parentIndex });
+  }
 }
 
-function writeChildren({ name, space, field }: Children, lists: unknown, place: number, queue: Queue): void {
-  assertKeys(lists, childKinds, `list of ${name}`);
-  const rows = writesOf(space, queue, { place, field });
+function queueUpdate(
+  { space, queue, parent }: WriteScope,
+  givenId: unknown,
+  givenChanges: Input,
+  options: WriteOptions = {},
+): void {
+  const input = withPresentProperties(space, givenChanges);
+  const { values, childRelations } = separateChildren(space, input, queue.spaces);
+  // The GraphQL API takes increments among the changes, so a project could try the same here.
+  if (space.incrementName in asObject(values))
+    throw new TypeError(`Amounts are an option: db.${space.name}.update(id, changes, { increment })`);
+
+  const parseStep = (): Step => {
+    const path = space.names.one;
+    const id = idOf(space, givenId);
+    assertKnownKeys(options, ['expected', 'increment'], 'option of a write');
+    checkValues(space, values, id);
+    const changes = parseNewValues(space, values, path);
+    const amounts = readIncrementOption(space, options, id);
+    const increment = parseIncrement(space, amounts, values, path);
+    const expected = parseExpectedOption(space, options, id);
+    return { kind: 'update', space, path, id, changes, increment, expected };
+  };
+  const parentIndex = queue.addStep({ space, values: { ...values, id: givenId } }, parseStep, parent);
+
+  for (const relation of childRelations) {
+    queueChildren(relation, input[relation.name], { queue, parentIndex });
+  }
+}
+
+function queueUpsert(
+  { space, queue, parent }: WriteScope,
+  givenRow: Input,
+  options: { readonly by?: unknown } = {},
+): void {
+  const input = withPresentProperties(space, givenRow);
+  assertKnownKeys(options, ['by'], 'option of an upsert');
+  const uniqueKey = findUniqueKey(space, options.by);
+
+  const parseStep = (): Step => {
+    const path = space.names.one;
+    checkNewRow(space, input);
+    const parseAsNewRows = () => [parseNewRow(space, input, path)];
+    const row = { space, input, path };
+    const [step] = parseUpserts(uniqueKey, [row], parseAsNewRows);
+    if (step === undefined) throw new TypeError('An upsert without a step');
+    return step;
+  };
+  queue.addStep({ space, values: { ...input } }, parseStep, parent);
+}
+
+function queueRemove(
+  { space, queue, parent }: WriteScope,
+  givenId: unknown,
+  options: WriteOptions = {},
+): void {
+  const parseStep = (): Step => {
+    const id = idOf(space, givenId);
+    assertKnownKeys(options, ['expected'], 'option of a write');
+    const expected = parseExpectedOption(space, options, id);
+    return { kind: 'remove', space, path: space.names.one, id, expected };
+  };
+  queue.addStep({ space, values: { id: givenId } }, parseStep, parent);
+}
+
+function parseExpectedOption(space: Space, options: WriteOptions, id: Id) {
+  const expected = withPresentProperties(space, options.expected ?? {});
+  checkValues(space, expected, id);
+  return parseExpected(space, expected, space.names.one);
+}
+
+/** Returns the amounts of the option `increment`, after checking their field names and types. */
+function readIncrementOption(space: Space, options: WriteOptions, id: Id): Input {
+  const amounts = withPresentProperties(space, options.increment ?? {});
+  const fieldNames = incrementableFieldsOf(space).map(({ graphqlName }) => graphqlName);
+  assertKnownKeys(amounts, fieldNames, `number of ${space.name}`);
+  return checkValues(space, amounts, id);
+}
+
+/** Splits an input into the values of the row itself, and the relations for which the input has children. */
+function separateChildren(
+  space: Space,
+  input: Input,
+  spaces: readonly Space[],
+): { values: Input; childRelations: readonly Children[] } {
+  const namedRelations = childrenOf(space, spaces).filter(({ name }) => name in asObject(input));
+  if (namedRelations.length === 0) return { values: input, childRelations: [] };
+
+  const isRelationName = (key: string) => namedRelations.some(({ name }) => name === key);
+  const fieldEntries = Object.entries(input).filter(([key]) => !isRelationName(key));
+  return {
+    values: Object.fromEntries(fieldEntries),
+    childRelations: namedRelations.filter(({ name }) => input[name] != null),
+  };
+}
+
+/** Queues the children of one relation. `rowsByKind` can have a list of rows under `add`, `update` and `remove`. */
+function queueChildren(
+  { name, space, field }: Children,
+  rowsByKind: unknown,
+  { queue, parentIndex }: { readonly queue: StepQueue; readonly parentIndex: number },
+): void {
+  assertKnownKeys(rowsByKind, childKinds, `list of ${name}`);
+  const scope: WriteScope = { space, queue, parent: { place: parentIndex, field } };
+
   for (const kind of childKinds) {
-    const items: unknown = Reflect.get(lists, kind) ?? [];
-    if (!Array.isArray(items)) throw new TypeError(`${name} needs a list of rows to ${kind}`);
-    for (const item of items) {
-      if (kind === 'add') rows.add(item);
-      else if (kind === 'update') rows.update(asObject(item)['id'], item);
-      else rows.remove(asObject(item)['id']);
+    const rows: unknown = Reflect.get(rowsByKind, kind) ?? [];
+    if (!Array.isArray(rows)) throw new TypeError(`${name} needs a list of rows to ${kind}`);
+    for (const row of rows) {
+      if (kind === 'add') queueAdd(scope, row);
+      else if (kind === 'update') queueUpdate(scope, asObject(row)['id'], row);
+      else queueRemove(scope, asObject(row)['id']);
     }
   }
 }
 
-const textOf = (names: readonly unknown[]): string => names.map(String).toSorted().join(', ');
-
-function findKey(space: Space, by: unknown): Fields {
+/** Finds the unique key whose fields `by` names: one name, or a list in any order. The default is the primary key. */
+function findUniqueKey(space: Space, by: unknown): Fields {
   if (by === undefined || by === 'id') return space.key;
-  const keys = new Map(upsertKeysOf(space).map((key) => [textOf(key.map((each) => each.graphqlName)), key]));
-  const names = [by].flat().map((name) => (typeof name === 'string' ? presentName(space, name) : name));
-  const found = keys.get(textOf(names));
-  if (found !== undefined) return found;
-  throw new TypeError(
-    `by must have the fields of a unique key of ${space.name}: [${[...keys.keys()].join('], [')}]`,
-  );
+
+  const keysByFieldNames = new Map<string, Fields>();
+  for (const key of upsertKeysOf(space)) {
+    const fieldNames = key.map(({ graphqlName }) => graphqlName);
+    keysByFieldNames.set(joinSorted(fieldNames), key);
+  }
+
+  const givenNames = [by].flat();
+  const presentNames = givenNames.map((name) => (typeof name === 'string' ? presentName(space, name) : name));
+  const uniqueKey = keysByFieldNames.get(joinSorted(presentNames));
+  if (uniqueKey !== undefined) return uniqueKey;
+
+  const choices = [...keysByFieldNames.keys()].join('], [');
+  throw new TypeError(`by must have the fields of a unique key of ${space.name}: [${choices}]`);
 }
+
+const joinSorted = (names: readonly unknown[]): string => names.map(String).toSorted().join(', ');

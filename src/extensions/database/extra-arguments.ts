@@ -1,0 +1,39 @@
+import type { Space } from '../../records/model/space.js';
+
+type Method = (...args: never[]) => unknown;
+
+/** The number of parameters of each database method. Methods that are not listed have one parameter. */
+const parameterCounts: Readonly<Record<string, number>> = { newId: 0, update: 3, upsert: 2, remove: 2 };
+
+/**
+ * Wraps the database methods of a space (table), such as `db.users.get`, so that they throw for a surplus argument. A
+ * project's code can call them without a type check, and a misplaced option would otherwise be silently ignored.
+ */
+export function refuseExtraArguments(space: Space, methods: Readonly<Record<string, Method>>): object {
+  const guardedMethods: Record<string, Method> = {};
+  for (const [name, method] of Object.entries(methods)) {
+    const parameterCount = parameterCounts[name] ?? 1;
+    guardedMethods[name] = (...args) => {
+      // As the callback of an iteration, the method gets only the item.
+      if (isCalledByIteration(args, parameterCount)) return method(...args.slice(0, 1));
+
+      const extraArguments = args.slice(parameterCount);
+      if (extraArguments.every((argument) => argument === undefined)) return method(...args);
+      throw new TypeError(`Too many arguments for db.${space.name}.${name}: it takes ${parameterCount}`);
+    };
+  }
+  return guardedMethods;
+}
+
+/** True if the arguments are too many for the method, and look like those that an iteration passes to its callback. */
+function isCalledByIteration([item, index, collection]: readonly unknown[], parameterCount: number): boolean {
+  // `Array.from(ids, db.users.get)` passes two arguments: the item and its index.
+  if (collection === undefined) return parameterCount < 2 && typeof index === 'number';
+
+  // `ids.map(db.users.get)` and `set.forEach(db.users.remove)` pass the collection as a third argument.
+  if (parameterCount >= 3) return false;
+  const isCollection = Array.isArray(collection) || collection instanceof Set || collection instanceof Map;
+  // A Set passes the item again in place of an index. Any other object in that position could be options.
+  const looksLikeIndex = typeof index !== 'object' || index === item;
+  return isCollection && looksLikeIndex;
+}

@@ -1,0 +1,225 @@
+import { GraphQLError } from 'graphql';
+import { callCost } from '../../records/api/feature.js';
+import { countCost } from '../../records/api/lists.js';
+import { parsePageRequest, readPage } from '../../records/api/page.js';
+import { presentName } from '../../records/model/former-names.js';
+import { orderNameOf, rulePathOf, type Space } from '../../records/model/space.js';
+import { filterCostOf } from '../../records/query/filter-cost.js';
+import { firstGroups, parseGroupOrder } from '../../records/query/group-order.js';
+import {
+  groupKeysOf,
+  parseGroupKeys,
+  totalFieldsOf,
+  type Group,
+  type Grouping,
+} from '../../records/query/grouping.js';
+import type { Input } from '../../records/query/inputs.js';
+import { keyOf, ordersBy, type OrderBy } from '../../records/query/order.js';
+import { parseFilter } from '../../records/query/parse-filter.js';
+import { leaderMode } from '../../records/query/read-mode.js';
+import { rowById } from '../../records/query/read.js';
+import { utc } from '../../records/values/periods.js';
+import type { CustomCallContext } from '../call.js';
+import { maxRowsPerCall, type OwnOperation } from '../declaration.js';
+import { fromPlainRow, toPlainGroupKey } from '../values.js';
+import type { InputPaths } from './input-paths.js';
+import { assertKnownKeys, checkFilter, idOf, pickByGraphqlName } from './inputs.js';
+import { addFormerProperties, withPresentProperties } from './plain-rows.js';
+
+/*
+ * The methods with which a project's custom operation reads a space (table), such as `db.users.find`. All of them read from
+ * the leader, and return rows as plain objects. A renamed field can be used under its former or its present name.
+ */
+
+export type DatabaseContext = Pick<CustomCallContext, 'spaces' | 'store' | 'plainRows'>;
+
+interface ReadScope {
+  readonly operation: OwnOperation;
+  /** Charges the cost to the operation, and starts the read. Throws if the operation exceeds its limit. */
+  readonly runRead: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
+  readonly inputPaths: InputPaths;
+}
+
+interface SortField {
+  readonly field: string;
+  readonly descending?: boolean;
+}
+
+interface FindOptions {
+  readonly filter?: Input;
+  readonly orderBy?: string;
+  readonly descending?: boolean;
+  readonly thenBy?: readonly SortField[];
+  readonly first?: number;
+  /** The last row of the previous page. */
+  readonly after?: Input;
+  readonly offset?: number;
+}
+
+interface GroupsOptions {
+  readonly filter?: Input;
+  readonly by?: readonly string[];
+  readonly sum?: readonly string[];
+}
+
+const singleRowCost = 1;
+
+/** Creates `get`, `find`, `count` and `groups` for one space. */
+export function createReadMethods(
+  space: Space,
+  context: DatabaseContext,
+  { operation, runRead, inputPaths }: ReadScope,
+) {
+  const { spaces, store, plainRows } = context;
+  return {
+    get(givenId: unknown) {
+      return runRead(singleRowCost, async () => {
+        const passedRow = { space, values: { id: givenId } };
+        const id = inputPaths.rewriteErrorPaths(passedRow, () => idOf(space, givenId));
+        const row = await store.read(rowById(space, id, leaderMode));
+        if (row === null) return null;
+        const [plainRow] = await plainRows.toPlain(space, [row], store);
+        return plainRow;
+      });
+    },
+
+    find(options: FindOptions = {}) {
+      const cost = callCost + filterCostOf(options.filter, space, spaces);
+      return runRead(cost, () => findRows(space, options, context));
+    },
+
+    count(givenFilter: Input = {}) {
+      const cost = countCost + filterCostOf(givenFilter, space, spaces);
+      return runRead(cost, () => {
+        warnOfPartialCount(operation, space);
+        checkFilter(space, givenFilter, spaces);
+        const filter = parseFilter(space, givenFilter, spaces);
+        return store.read({ kind: 'count', space, filter, mode: leaderMode });
+      });
+    },
+
+    groups(options: GroupsOptions = {}) {
+      const cost = countCost + filterCostOf(options.filter, space, spaces);
+      return runRead(cost, () => {
+        warnOfPartialCount(operation, space);
+        return readGroups(space, options, context);
+      });
+    },
+  };
+}
+
+const warnedOperations = new WeakSet<OwnOperation>();
+
+/**
+ * Warns once if an operation counts a space with a row-level read rule, and does not declare `rows`. The count then covers
+ * only the caller's rows, so a check such as "at most 10 bookings" does not hold. A developer who tests without a token
+ * sees all rows, and would not notice.
+ */
+function warnOfPartialCount(operation: OwnOperation, space: Space): void {
+  if (operation.rows !== undefined || warnedOperations.has(operation)) return;
+  const hasReadRule = rulePathOf(space, 'read') !== null;
+  if (!hasReadRule) return;
+
+  warnedOperations.add(operation);
+  process.emitWarning(
+    `${operation.place}: ${operation.name} counts only the ${space.name} that its caller may read. Declare rows: 'all' to count all of them, or rows: 'visible' to keep that`,
+  );
+}
+
+const findOptionNames = ['filter', 'orderBy', 'descending', 'thenBy', 'first', 'after', 'offset'];
+
+async function findRows(space: Space, options: FindOptions, context: DatabaseContext): Promise<Input[]> {
+  const { spaces, store, plainRows } = context;
+  assertKnownKeys(options, findOptionNames, 'option of find');
+  const { filter = {}, orderBy = 'id', descending = false, thenBy = [], first, after, offset = 0 } = options;
+  if (!Number.isInteger(offset) || (offset > 0 && after != null))
+    throw new TypeError('offset must be an integer, and cannot be combined with after');
+
+  const graphqlArgs = {
+    filter: checkFilter(space, filter, spaces),
+    first: first ?? maxRowsPerCall,
+    offset,
+    orderBy: toOrderBy(space, [{ field: orderBy, descending }, ...thenBy]),
+  };
+  const request = parsePageRequest(space, graphqlArgs, context);
+  const afterRow = after == null ? null : fromPlainRow(space, withPresentProperties(space, after));
+  const afterKey = afterRow === null ? null : keyOf(afterRow, request.scope.order);
+  const page = await readPage({ ...request, after: afterKey }, store, leaderMode);
+
+  // Without `first`, the operation expects all matching rows, and would take a truncated list for complete.
+  if (first == null && (await page.pageInfo.hasNextPage())) {
+    const message = `More than ${maxRowsPerCall} ${space.names.many} match`;
+    throw createReadLimitError(message, 'foundRows', maxRowsPerCall);
+  }
+  return plainRows.toPlain(space, page.nodes, store);
+}
+
+/** Converts a list of sort fields to GraphQL's `orderBy`, in which each field has the next field nested as `thenBy`. */
+function toOrderBy(space: Space, sortFields: readonly SortField[]): OrderBy | null {
+  let orderBy: OrderBy | null = null;
+  for (const sortField of sortFields.toReversed()) {
+    assertKnownKeys(sortField, ['field', 'descending'], 'option of thenBy');
+    orderBy = {
+      field: findOrderName(space, sortField.field),
+      direction: sortField.descending ? 'DESC' : 'ASC',
+      thenBy: orderBy,
+    };
+  }
+  return orderBy;
+}
+
+/** Returns the GraphQL enum value that sorts by a field. Throws if no index can sort by that field. */
+function findOrderName(space: Space, fieldName: string): string {
+  if (fieldName === 'id') return 'ID';
+  const field = space.fields.find(({ graphqlName }) => graphqlName === presentName(space, fieldName));
+  if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
+  throw new TypeError(`${space.name} has no index on ${fieldName}`);
+}
+
+async function readGroups(
+  space: Space,
+  options: GroupsOptions,
+  { spaces, store }: DatabaseContext,
+): Promise<Input[]> {
+  assertKnownKeys(options, ['filter', 'by', 'sum'], 'option of groups');
+  const checkedFilter = checkFilter(space, options.filter ?? {}, spaces);
+  const filter = parseFilter(space, checkedFilter, spaces);
+  const grouping = parseGroupingOptions(space, options);
+
+  const groups = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
+  const defaultOrder = parseGroupOrder(space, null, grouping.by);
+  const sortedGroups = firstGroups(groups, { order: defaultOrder, grouping, limit: groups.length });
+  return sortedGroups.map((group) => toPlainGroup(space, group, grouping));
+}
+
+/** Resolves the field names in `by` and `sum`. Periods such as months, minimums and maximums are not offered here. */
+function parseGroupingOptions(space: Space, options: GroupsOptions) {
+  const toPresentNames = (names: readonly string[] = []) => names.map((name) => presentName(space, name));
+
+  const availableKeys = groupKeysOf(space).filter(({ period }) => period === null);
+  const chosenKeys = pickByGraphqlName(toPresentNames(options.by), availableKeys, 'field to group by');
+  const chosenKeyNames = chosenKeys.map(({ name }) => name);
+  const by = parseGroupKeys(chosenKeyNames, availableKeys);
+
+  const summableFields = totalFieldsOf(space, 'sum');
+  const sum = pickByGraphqlName(toPresentNames(options.sum), summableFields, 'number');
+  return { by, sum, min: [], max: [], offsets: utc };
+}
+
+/** Converts a group, whose keys and sums are lists in the order of `grouping`, to objects with the names of the fields. */
+function toPlainGroup(space: Space, group: Group, grouping: Grouping): Input {
+  const keyEntries = grouping.by.map(({ field }, index) => [
+    field.graphqlName,
+    toPlainGroupKey(field, group.by[index]),
+  ]);
+  const sumEntries = grouping.sum.map((field, index) => [field.graphqlName, group.sum[index]]);
+  return {
+    by: addFormerProperties(space, Object.fromEntries(keyEntries)),
+    count: group.count,
+    sum: addFormerProperties(space, Object.fromEntries(sumEntries)),
+  };
+}
+
+/** Creates the error that a client gets if an operation reads too much. `limit` is the name of the exceeded limit. */
+export const createReadLimitError = (message: string, limit: string, max: number): Error =>
+  new GraphQLError(message, { extensions: { code: 'LIMIT_EXCEEDED', limit, max } });
