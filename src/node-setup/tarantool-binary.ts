@@ -6,16 +6,19 @@ import { promisify } from 'node:util';
 import { OperatorError } from '../base/errors.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
 
-/**
- * - `tarantool3` reads config.yaml and elects a leader itself. For production.
- * - `tarantool2` (2.6 or later) needs cluster/.../tarantool2 for both. For development.
- */
+/** A Tarantool executable on this machine. */
 export interface TarantoolBinary {
   readonly path: string;
-  /** Such as `3.3.0`. */
+  /** The version number, such as `3.3.0`. */
   readonly version: string;
+  /**
+   * - `tarantool3` reads config.yaml and elects a leader itself. It is meant for production.
+   * - `tarantool2` (2.6 or later) needs this package's Lua code for both tasks. It is meant for development.
+   */
   readonly engine: 'tarantool3' | 'tarantool2';
 }
+
+const versionTimeoutMs = 5_000;
 
 const waysToInstall = [
   'Debian or Ubuntu: apt-get install tarantool (2.6, for development)',
@@ -24,10 +27,11 @@ const waysToInstall = [
 ];
 
 interface TarantoolSearch {
-  /** The setting TARANTOOL: a path, a program name, or null. */
+  /** The setting TARANTOOL: a path or a program name. Null if it is not set. */
   readonly wanted: string | null;
+  /** The folders to search, in the format of the variable PATH. */
   readonly searchPath: string;
-  /** Called if there is none. Resolves to false if it could not install one. */
+  /** Called if `wanted` is null and no Tarantool is on the PATH. Resolves to true if it has installed Tarantool. */
   readonly install: () => Promise<boolean>;
 }
 
@@ -39,16 +43,21 @@ export async function findTarantool({
 }: TarantoolSearch): Promise<TarantoolBinary> {
   if (wanted !== null) {
     const path = wanted.includes('/') ? wanted : await findOnPath(wanted, searchPath);
-    if (path === null) throw notFound(`TARANTOOL is ${JSON.stringify(wanted)}, which is not on the PATH`);
-    return readBinary(path, `TARANTOOL is ${JSON.stringify(wanted)}`);
+    if (path === null)
+      throw createNotFoundError(`TARANTOOL is ${JSON.stringify(wanted)}, which is not on the PATH`);
+    return inspectBinary(path, `TARANTOOL is ${JSON.stringify(wanted)}`);
   }
+
   let path = await findOnPath('tarantool', searchPath);
-  if (path === null && (await install())) path = await findOnPath('tarantool', searchPath);
-  if (path === null) throw notFound('Tarantool is not installed');
-  return readBinary(path, `The Tarantool on the PATH is ${path}`);
+  if (path === null) {
+    const isInstalled = await install();
+    if (isInstalled) path = await findOnPath('tarantool', searchPath);
+  }
+  if (path === null) throw createNotFoundError('Tarantool is not installed');
+  return inspectBinary(path, `The Tarantool on the PATH is ${path}`);
 }
 
-/** Parses the output of `tarantool --version`; null for anything else. */
+/** Parses the output of `tarantool --version`, such as "Tarantool 3.3.0-0-g5fc82b8". Returns null for other text. */
 export function parseTarantoolVersion(
   output: string,
 ): { version: string; major: number; minor: number } | null {
@@ -58,33 +67,45 @@ export function parseTarantoolVersion(
   return { version: `${major}.${minor}.${patch}`, major: Number(major), minor: Number(minor) };
 }
 
-async function readBinary(path: string, source: string): Promise<TarantoolBinary> {
+/** Checks that a file is a supported Tarantool. `source` starts each error message, and says where the path came from. */
+async function inspectBinary(path: string, source: string): Promise<TarantoolBinary> {
   const file = await stat(path).catch(() => null);
-  if (file === null) throw notFound(`${source}, which does not exist`);
-  if (!(await isProgram(path))) throw notFound(`${source}, which is not executable`);
-  const output = await promisify(execFile)(path, ['--version'], { timeout: 5_000 }).catch(
-    (error: unknown) => {
-      if (explainOpenFileLimit(error) !== null) throw error;
-      return null;
-    },
-  );
-  const parsed = output === null ? null : parseTarantoolVersion(output.stdout);
-  if (parsed === null) throw notFound(`${source}, which is not Tarantool`);
+  if (file === null) throw createNotFoundError(`${source}, which does not exist`);
+  if (!(await isExecutableFile(path))) throw createNotFoundError(`${source}, which is not executable`);
+
+  const output = await readVersionOutput(path);
+  const parsed = output === null ? null : parseTarantoolVersion(output);
+  if (parsed === null) throw createNotFoundError(`${source}, which is not Tarantool`);
+
   const { version, major, minor } = parsed;
-  if (major < 2 || (major === 2 && minor < 6))
-    throw notFound(`${source}, which is version ${version}; 2.6 or later is needed`);
+  const isTooOld = major < 2 || (major === 2 && minor < 6);
+  if (isTooOld) throw createNotFoundError(`${source}, which is version ${version}; 2.6 or later is needed`);
   return { path, version, engine: major === 2 ? 'tarantool2' : 'tarantool3' };
+}
+
+/** Resolves to what a program prints for `--version`, or to null if the program fails. */
+async function readVersionOutput(path: string): Promise<string | null> {
+  const execution = promisify(execFile)(path, ['--version'], { timeout: versionTimeoutMs });
+  try {
+    const { stdout } = await execution;
+    return stdout;
+  } catch (error) {
+    // A lack of file descriptors says nothing about the program.
+    const hasHitOpenFileLimit = explainOpenFileLimit(error) !== null;
+    if (hasHitOpenFileLimit) throw error;
+    return null;
+  }
 }
 
 async function findOnPath(name: string, searchPath: string): Promise<string | null> {
   for (const folder of searchPath.split(delimiter)) {
     const path = join(folder, name);
-    if (folder !== '' && (await isProgram(path))) return path;
+    if (folder !== '' && (await isExecutableFile(path))) return path;
   }
   return null;
 }
 
-async function isProgram(path: string): Promise<boolean> {
+async function isExecutableFile(path: string): Promise<boolean> {
   try {
     await access(path, constants.X_OK);
     return (await stat(path)).isFile();
@@ -93,5 +114,5 @@ async function isProgram(path: string): Promise<boolean> {
   }
 }
 
-const notFound = (problem: string): OperatorError =>
+const createNotFoundError = (problem: string): OperatorError =>
   new OperatorError(`${problem}. To get Tarantool`, waysToInstall);

@@ -8,37 +8,55 @@ import { asObject } from '../base/json.js';
 import type { NodeCommand } from './node-command.js';
 import type { TarantoolBinary } from './tarantool-binary.js';
 
-const missingCode = 3;
+/* Checks, before local nodes start, that Tarantool can load vshard, its Lua module for sharding. */
 
-/** As Tarantool 3 looks for it, and as tarantool2/sharding.lua does. */
-const isUsable = {
+/** The exit code by which the probe reports that vshard is missing. It differs from the code 1 of other failures. */
+const missingExitCode = 3;
+const probeTimeoutMs = 5_000;
+
+/** Lua expressions that are truthy if a node would find a usable vshard. */
+const probeExpressions = {
+  // Tarantool 3 itself looks for these two modules.
   tarantool3: "package.search('vshard-ee') or package.search('vshard')",
+  // On Tarantool 2, tarantool2/sharding.lua accepts only the stand-in for vshard that the tests use.
   tarantool2: "select(2, pcall(require, 'vshard')).is_stand_in",
 };
 
-/** True if a config.yaml has `sharding` in any scope, and this Tarantool loads vshard for that, even without `sharding.roles`. */
-export const validatesWithVshard = ({ version }: TarantoolBinary, configText: string): boolean =>
-  version.localeCompare('3.8', 'en', { numeric: true }) >= 0 &&
-  findReplicaSets(asMap(parseTarantoolYaml(configText).value))
-    .flatMap(({ instances }) => instances)
-    .some(({ options }) => options['sharding'] != null);
+/**
+ * True if this Tarantool needs vshard just to validate a config.yaml. From version 3.8, that is the case if any instance
+ * has or inherits a `sharding` section, even without `sharding.roles`.
+ */
+export function validatesWithVshard({ version }: TarantoolBinary, configText: string): boolean {
+  const isOlderVersion = version.localeCompare('3.8', 'en', { numeric: true }) < 0;
+  if (isOlderVersion) return false;
 
-/** Checks that a node could be a shard. It would notice only after it has written its data directory. Rejects with OperatorError. */
+  const config = asMap(parseTarantoolYaml(configText).value);
+  const instances = findReplicaSets(config).flatMap((replicaSet) => replicaSet.instances);
+  return instances.some(({ options }) => options['sharding'] != null);
+}
+
+interface ProbeOptions extends Pick<NodeCommand, 'cwd' | 'environment'> {
+  /** The folder in which the error advises to install vshard. The default is `cwd`. */
+  readonly project?: string | undefined;
+}
+
+/**
+ * Runs Tarantool in the environment of a node, and rejects with OperatorError if it finds no usable vshard. The node itself
+ * would notice that only after it has written its data directory.
+ */
 export async function checkVshard(
   { engine, version, path }: TarantoolBinary,
-  {
-    cwd,
-    environment,
-    project = cwd,
-  }: Pick<NodeCommand, 'cwd' | 'environment'> & { project?: string | undefined },
+  { cwd, environment, project = cwd }: ProbeOptions,
 ): Promise<void> {
-  const args = ['-e', `os.exit((${isUsable[engine]}) and 0 or ${missingCode})`];
-  // The log of the node explains other failures.
-  const isMissing = await promisify(execFile)(path, args, { cwd, env: environment, timeout: 5_000 }).then(
-    () => false,
-    (error: unknown) => asObject(error)['code'] === missingCode,
+  const script = `os.exit((${probeExpressions[engine]}) and 0 or ${missingExitCode})`;
+  const probe = promisify(execFile)(path, ['-e', script], { cwd, env: environment, timeout: probeTimeoutMs });
+  const exitCode = await probe.then(
+    () => 0,
+    (error: unknown) => asObject(error)['code'],
   );
-  if (!isMissing) return;
+  // Other failures are ignored here, because the log of the node will explain them.
+  if (exitCode !== missingExitCode) return;
+
   if (engine === 'tarantool3') {
     throw new OperatorError(`Sharding needs the module vshard, which ${path} does not find`, [
       `run "tt rocks install vshard" in ${project}, or add its folder to LUA_PATH`,
