@@ -7,110 +7,150 @@ import { within } from '../base/clock.js';
 import { findParentDeathWrapper } from '../local/parent-death-signal.js';
 import { packageRoot } from '../base/package-root.js';
 
-/** What a test asks of its gateway. Each result is a text. */
-export type Call =
+/** A request from a test to the process of its gateway. Each result is a string. */
+export type TestProcessCall =
+  /** Returns a token for a user, or an empty string if the user needs no token. */
   | { readonly kind: 'sign'; readonly viewer: Viewer }
+  /** Returns the unexpected errors that the gateway has logged for a request. */
   | { readonly kind: 'explain'; readonly requestId: string }
+  /** Restores the rows that the database had at the start. */
   | { readonly kind: 'reset' }
+  /** Causes a failover, and returns the name of the killed node. An undefined `shard` means the first shard. */
   | { readonly kind: 'killLeader'; readonly shard: string | undefined };
 
-export type Message =
+/** A message from the process of the gateway to the test. */
+export type TestProcessMessage =
+  /** The gateway is ready. */
   | { readonly url: string; readonly requestTimeoutMs: number }
+  /** The call with this id has succeeded. */
   | { readonly id: number; readonly result: string }
+  /** The call with this id has failed, and `refusal` is the error message. */
   | { readonly id: number; readonly refusal: string };
 
-/** Above the limits inside the process, whose errors say more. */
+/** The time limit for a call. It exceeds the limits inside the child process, whose errors are more specific. */
 const callTimeoutMs = 120_000;
-/** A process that needs longer to react is blocked, such as by an endless loop. */
-const blockedMs = 5_000;
+/** A process that needs longer to react counts as blocked, for example by an endless loop. */
+const blockedAfterMs = 5_000;
+/** The message that the gateway is ready is treated as the reply to a call with this id. */
+const startCallId = 0;
 
-/** The process of test-process.ts. It does not keep this process alive, and ends with it. */
+/**
+ * Controls the child process (test-process.ts) that runs a gateway and its database nodes for a project's tests. The child
+ * does not keep the test process alive, and ends together with it.
+ */
 export class GatewayProcess {
+  /** The URL of the GraphQL endpoint. Empty until the gateway is ready. */
   url = '';
+  /** How long a client should wait for an HTTP response. Set when the gateway is ready. */
   responseTimeoutMs = 0;
   readonly #child: ChildProcess;
-  readonly #closed: Promise<string>;
-  /** By id; 0 is the start. */
-  readonly #pending = new Map<number, (message: Message) => void>();
-  #lastId = 0;
-  /** Until it is ready; later output goes to stderr. */
-  #output = '';
+  /** Resolves to an explanation when the child has ended. */
+  readonly #exitReason: Promise<string>;
+  /** The callbacks that wait for a reply, by the id of their call. */
+  readonly #pendingCalls = new Map<number, (message: TestProcessMessage) => void>();
+  #lastCallId = startCallId;
+  /** The output of the child until it is ready, kept to explain a failed start. Later output goes to stderr. */
+  #startupOutput = '';
 
-  /** Rejects with the output of a failed start. */
+  /** Resolves when the gateway is ready. If the start fails, rejects with an error that has the output of the child. */
   static async start(folder: string, env: NodeJS.ProcessEnv): Promise<GatewayProcess> {
     if (!existsSync(folder)) throw new Error(`The project ${resolve(folder)} does not exist`);
-    const wrapper = await findParentDeathWrapper();
-    const [program = '', ...args] = wrapper([
-      process.execPath,
-      join(packageRoot, 'dist/bundled/test-process.js'),
-    ]);
-    const started = new GatewayProcess(
-      spawn(program, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] }),
-    );
-    await started.#waitForReply(0).catch(async (error: unknown) => {
-      await started.stop();
+
+    // The wrapped command is killed when this process dies.
+    const wrapCommand = await findParentDeathWrapper();
+    const script = join(packageRoot, 'dist/bundled/test-process.js');
+    const [program = '', ...args] = wrapCommand([process.execPath, script]);
+    const child = spawn(program, args, { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
+
+    const gateway = new GatewayProcess(child);
+    try {
+      await gateway.#waitForReply(startCallId);
+    } catch (error) {
+      await gateway.stop();
       throw error;
-    });
-    return started;
+    }
+    return gateway;
   }
 
   private constructor(child: ChildProcess) {
     this.#child = child;
-    this.#closed = new Promise((end) => {
-      child.on('error', (error) => end(error.message));
-      child.on('close', (code, signal) => end(this.#output.trim() || `it ended with ${code ?? signal}`));
-    });
-    child.on('message', (message: Message) => this.#receive(message));
-    for (const stream of [child.stdout, child.stderr]) {
-      stream?.setEncoding('utf8').on('data', (text: string) => {
-        if (this.url === '') this.#output += text;
-        else process.stderr.write(text);
+    this.#exitReason = new Promise((resolveReason) => {
+      child.on('error', (error) => resolveReason(error.message));
+      child.on('close', (code, signal) => {
+        const reason = this.#startupOutput.trim() || `it ended with ${code ?? signal}`;
+        resolveReason(reason);
       });
+    });
+    child.on('message', (message: TestProcessMessage) => this.#handleMessage(message));
+
+    for (const stream of [child.stdout, child.stderr]) {
+      stream?.setEncoding('utf8').on('data', (text: string) => this.#handleOutput(text));
       if (stream instanceof Socket) stream.unref();
     }
     child.unref();
     child.channel?.unref();
   }
 
-  call(call: Call): Promise<string> {
-    const id = ++this.#lastId;
-    // After a failure, the process closes.
+  /** Resolves to the result of a call. Rejects if the call fails or times out, or if the child ends. */
+  call(call: TestProcessCall): Promise<string> {
+    this.#lastCallId += 1;
+    const id = this.#lastCallId;
+    // A send error is ignored: it means that the child is ending, which `#waitForReply` reports.
     this.#child.send({ id, call }, () => {});
     return this.#waitForReply(id);
   }
 
   async stop(): Promise<void> {
-    const waitForEnd = (signal: NodeJS.Signals) => {
-      this.#child.kill(signal);
-      return within(
-        () => this.#closed,
-        blockedMs,
-        () => new Error('The test gateway does not stop'),
-      );
-    };
-    await waitForEnd('SIGTERM').catch(() => waitForEnd('SIGKILL'));
+    try {
+      await this.#killAndWait('SIGTERM');
+    } catch {
+      await this.#killAndWait('SIGKILL');
+    }
   }
 
-  #receive(message: Message): void {
+  #killAndWait(signal: NodeJS.Signals): Promise<unknown> {
+    this.#child.kill(signal);
+    return within(
+      () => this.#exitReason,
+      blockedAfterMs,
+      () => new Error('The test gateway does not stop'),
+    );
+  }
+
+  #handleOutput(text: string): void {
+    const isReady = this.url !== '';
+    if (isReady) process.stderr.write(text);
+    else this.#startupOutput += text;
+  }
+
+  #handleMessage(message: TestProcessMessage): void {
     if ('url' in message) {
       this.url = message.url;
-      this.responseTimeoutMs = message.requestTimeoutMs + blockedMs;
-      process.stderr.write(this.#output);
-      this.#output = '';
+      this.responseTimeoutMs = message.requestTimeoutMs + blockedAfterMs;
+      process.stderr.write(this.#startupOutput);
+      this.#startupOutput = '';
     }
-    this.#pending.get('id' in message ? message.id : 0)?.(message);
+
+    const id = 'id' in message ? message.id : startCallId;
+    const resolveReply = this.#pendingCalls.get(id);
+    resolveReply?.(message);
   }
 
   async #waitForReply(id: number): Promise<string> {
-    const reply = new Promise<Message>((receive) => this.#pending.set(id, receive));
-    const message = await within(
-      () => Promise.race([reply, this.#closed]),
+    const reply = new Promise<TestProcessMessage>((resolveReply) => this.#pendingCalls.set(id, resolveReply));
+    const outcome = await within(
+      () => Promise.race([reply, this.#exitReason]),
       callTimeoutMs,
-      () => new Error(`The test gateway does not reply within ${callTimeoutMs / 1000} s\n${this.#output}`),
-    ).finally(() => this.#pending.delete(id));
-    if (typeof message === 'string')
-      throw new Error(`The test gateway ${id === 0 ? 'cannot start' : 'has stopped'}: ${message}`);
-    if ('refusal' in message) throw new Error(message.refusal);
-    return 'result' in message ? message.result : '';
+      () =>
+        new Error(`The test gateway does not reply within ${callTimeoutMs / 1000} s\n${this.#startupOutput}`),
+    ).finally(() => this.#pendingCalls.delete(id));
+
+    const hasExited = typeof outcome === 'string';
+    if (hasExited) {
+      const problem = id === startCallId ? 'cannot start' : 'has stopped';
+      throw new Error(`The test gateway ${problem}: ${outcome}`);
+    }
+    if ('refusal' in outcome) throw new Error(outcome.refusal);
+    return 'result' in outcome ? outcome.result : '';
   }
 }

@@ -5,54 +5,23 @@ import { consoleSocket, nodeDirectory } from '../node-setup/node-command.js';
 import { evaluate, evaluateIn } from '../local/node-console.js';
 import { prepareStepCall, type StepCall } from '../admin/steps/step-protocol.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
-import { explainNotWritable, isSetUp, type ReplicaSetView } from '../replicaset/view.js';
+import { explainNotWritable, isSetUp, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import { type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
+import { restoreRowsScript, saveRowsScript } from './reset-scripts.js';
 
-/** An election takes a second, on a busy machine several. */
+/** The time limit for each wait. An election takes a second, or several seconds on a busy machine. */
 const timeoutMs = 30_000;
+/** With fewer nodes, no majority remains after the leader is killed. */
+const minNodesForFailover = 3;
 
-/** The copies are in a space, so that every leader has them, and no value is decoded. Outcomes of writes are rows like all others. */
-const prelude = `
-local leadership, COPIES = require('replicaset.leadership'), 'records.test_rows'
-local is_kept = {[COPIES] = true, election_terms = true, _bucket = true, ['records.changes'] = true, ['records.handovers'] = true}
-local spaces = box.space._space:pairs({512}, {iterator = 'GE'}):map(function(row) return box.space[row.id] end)
-    :filter(function(space) return space.index[0] ~= nil and not is_kept[space.name] end):totable()
-local function each(rows, change)
-    for first = 1, #rows, 1000 do
-        box.begin()
-        for i = first, math.min(first + 999, #rows) do change(rows[i]) end
-        leadership.commit()
-    end
-end`;
+/** Matches what Tarantool's console prints around a result: everything up to the YAML item, and the closing `...`. */
+const consoleFramePattern = /^[^]*?---\n- |\n\.\.\.\n$/g;
 
-const save = `
-local copies = require('records.storage.internal_spaces').create(COPIES)
-copies:create_index('id', {parts = {{1, 'unsigned'}, {2, 'unsigned'}}})
-local count = 0
-for _, space in ipairs({box.space._sequence_data, box.space._schema, unpack(spaces)}) do
-    each(space:select(), function(row)
-        count = count + 1
-        copies:insert(box.tuple.new(row):update({{'!', 1, count}, {'!', 1, space.id}}))
-    end)
-end`;
-
-const restore = `
-local function saved(space)
-    return box.space[COPIES]:pairs({space.id}):map(function(copy) return box.tuple.new(copy):update({{'#', 1, 2}}) end):totable()
-end
-for _, space in ipairs(spaces) do
-    local key = require('key_def').new(space.index[0].parts)
-    each(space:select(), function(row) space:delete(key:extract_key(row)) end)
-end
-for _, space in ipairs(spaces) do
-    each(saved(space), function(row) space:replace(row) end)
-end
-each(box.space._sequence:select(), function(row) box.sequence[row.name]:reset() end)
-each(saved(box.space._sequence_data), function(row) box.sequence[box.space._sequence:get(row[1]).name]:set(row[2]) end)
--- The ids of removed rows, which are not generated.
-each(saved(box.space._schema), function(row) return row[1]:endswith('_sequence') and box.space._schema:replace(row) end)`;
-
-/** What tests do to the nodes. Call one method at a time. All reject with OperatorError. */
+/**
+ * Resets the data of the local Tarantool nodes of a test, and causes failovers. Each shard is a replica set with one elected
+ * leader. A view is what the gateway currently knows about a replica set, and a bucket is a group of rows that moves between
+ * shards as a unit. Call one method at a time. All methods reject with OperatorError.
+ */
 export class TestCluster {
   constructor(
     private readonly nodes: LocalNodes,
@@ -62,78 +31,115 @@ export class TestCluster {
 
   /** Waits for the migrations, and copies the rows for `reset`. */
   async save(): Promise<void> {
-    // No shard is copied while another can still send buckets.
-    for (const { replicaSet } of this.shards.all) await this.#waitForNodes(replicaSet);
-    await this.#runOnLeaders(save);
+    // No shard is copied while another shard can still send buckets to it.
+    for (const { replicaSet } of this.shards.all) await this.#waitForStableLeader(replicaSet);
+    await this.#runOnLeaders(saveRowsScript);
   }
 
+  /** Restores the rows that `save` has copied. */
   reset(): Promise<void> {
-    return this.#runOnLeaders(restore);
+    return this.#runOnLeaders(restoreRowsScript);
   }
 
-  async killLeader(shard: string | undefined): Promise<string> {
-    const { all } = this.shards;
-    const { replicaSet } = all.find(({ name }) => name === (shard ?? name)) ?? {};
-    if (replicaSet === undefined)
-      throw new OperatorError(`Unknown shard ${shard}`, [`use ${all.map(({ name }) => name).join(', ')}`]);
-    if (replicaSet.view.nodes.length < 3)
+  /** Kills the leader of a shard, and restarts it after the election. Resolves to its name when it follows the new leader. */
+  async killLeader(shardName: string | undefined): Promise<string> {
+    const replicaSet = this.#findReplicaSet(shardName);
+    if (replicaSet.view.nodes.length < minNodesForFailover)
       throw new OperatorError('Cannot kill the leader', ['a failover needs a replica set of three nodes']);
-    const killed = await this.#waitForNodes(replicaSet);
-    this.nodes.process(killed)?.signal('SIGKILL');
+
+    const oldLeader = await this.#waitForStableLeader(replicaSet);
+    this.nodes.process(oldLeader)?.signal('SIGKILL');
     try {
-      await this.#waitFor(replicaSet, ({ leader }) => leader !== null && leader !== killed);
+      await this.#waitFor(replicaSet, ({ leader }) => leader !== null && leader !== oldLeader);
     } finally {
-      await this.nodes.process(killed)?.exited;
-      await this.nodes.start([killed]);
+      await this.nodes.process(oldLeader)?.exited;
+      await this.nodes.start([oldLeader]);
     }
-    await this.#waitForNodes(replicaSet);
-    return killed;
+
+    await this.#waitForStableLeader(replicaSet);
+    return oldLeader;
   }
 
-  /** Resolves when all nodes have the changes: a test can read from any. */
-  async #runOnLeaders(code: string): Promise<void> {
-    const hex = Buffer.from(prelude + code).toString('hex');
-    const line = `local ok, err = pcall(loadstring(('${hex}'):fromhex(), 'reset')) box.rollback() return ok and 'finished' or tostring(err)`;
+  /** Returns the replica set of the named shard, or of the first shard if no name is given. */
+  #findReplicaSet(shardName: string | undefined): ReplicaSetObserver {
+    const shards = this.shards.all;
+    const shard = shardName == null ? shards[0] : shards.find(({ name }) => name === shardName);
+    if (shard !== undefined) return shard.replicaSet;
+
+    const knownNames = shards.map(({ name }) => name).join(', ');
+    throw new OperatorError(`Unknown shard ${shardName}`, [`use ${knownNames}`]);
+  }
+
+  /** Runs a Lua script on each leader. Resolves when all nodes have the changes, because a test can read from any node. */
+  async #runOnLeaders(script: string): Promise<void> {
     for (const { replicaSet } of this.shards.all) {
-      const leader = await this.#waitForNodes(replicaSet);
+      const leader = await this.#waitForStableLeader(replicaSet);
       const signal = timeoutSignal(timeoutMs);
-      const runStep = async <Result>(node: string, call: StepCall<Result>): Promise<Result> => {
-        const output = await evaluateIn(this.dataDir)(node, call.expression, signal);
-        return call.parseOutput(node, output);
-      };
-      const waitForSchema = () => runStep(leader, prepareStepCall('release.wait_for_schema'));
-      await waitForSchema().catch(async (error: unknown) => {
-        // A migration that fails is only in the log.
-        throw new OperatorError(
-          `${messageOf(error)}\n${await this.nodes.process(leader)?.lastLogLines()}`,
-          [],
-        );
-      });
-      const path = consoleSocket(nodeDirectory(this.dataDir, leader));
-      const output = await evaluate(line, { path, signal });
-      if (!/^- finished$/m.test(output))
-        throw new OperatorError(`${leader} cannot reset its rows`, [
-          output.replace(/^[^]*?---\n- |\n\.\.\.\n$/g, ''),
-        ]);
-      const position = await waitForSchema();
-      for (const { name } of replicaSet.view.nodes)
-        await runStep(name, prepareStepCall('release.wait_for_position', position));
+      await this.#waitForMigrations(leader, signal);
+      await this.#runScript(leader, script, signal);
+
+      // This step also returns the leader's replication position, which now includes the changes of the script.
+      const position = await this.#runStep(leader, prepareStepCall('release.wait_for_schema'), signal);
+      for (const { name } of replicaSet.view.nodes) {
+        await this.#runStep(name, prepareStepCall('release.wait_for_position', position), signal);
+      }
     }
   }
 
-  /** Resolves to the leader when the current processes of all nodes follow it, and it has its share of the buckets. */
-  async #waitForNodes(replicaSet: ReplicaSetObserver): Promise<string> {
-    const view = await this.#waitFor(replicaSet, (current) => {
-      const { leader, nodes } = current;
-      const follows = ({ name, status }: (typeof nodes)[number]) =>
-        status?.pid === this.nodes.pids.get(name) &&
-        (name === leader ||
-          status?.replication.some(({ peer, upstream }) => peer === leader && upstream?.status === 'follow'));
-      return (
-        leader !== null && nodes.every((node) => isSetUp(node) && follows(node)) && hasItsBuckets(current)
-      );
+  async #waitForMigrations(leader: string, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#runStep(leader, prepareStepCall('release.wait_for_schema'), signal);
+    } catch (error) {
+      // Only the log of the node says why a migration has failed.
+      const logLines = await this.nodes.process(leader)?.lastLogLines();
+      throw new OperatorError(`${messageOf(error)}\n${logLines}`, []);
+    }
+  }
+
+  /** Calls a step, one of the administrative Lua functions of a node, through the node's console. */
+  async #runStep<Result>(node: string, call: StepCall<Result>, signal: AbortSignal): Promise<Result> {
+    const evaluateOnNode = evaluateIn(this.dataDir);
+    const output = await evaluateOnNode(node, call.expression, signal);
+    return call.parseOutput(node, output);
+  }
+
+  async #runScript(node: string, script: string, signal: AbortSignal): Promise<void> {
+    // The console reads a single line, so the script is sent in hex. The rollback ends the transaction of a failed script.
+    const hex = Buffer.from(script).toString('hex');
+    const line = [
+      `local ok, err = pcall(loadstring(('${hex}'):fromhex(), 'reset'))`,
+      'box.rollback()',
+      "return ok and 'finished' or tostring(err)",
+    ].join(' ');
+
+    const path = consoleSocket(nodeDirectory(this.dataDir, node));
+    const output = await evaluate(line, { path, signal });
+    const hasFinished = /^- finished$/m.test(output);
+    if (hasFinished) return;
+
+    const luaError = output.replace(consoleFramePattern, '');
+    throw new OperatorError(`${node} cannot reset its rows`, [luaError]);
+  }
+
+  /** Resolves to the name of the leader when all other nodes follow it, and the shard has its share of the buckets. */
+  async #waitForStableLeader(replicaSet: ReplicaSetObserver): Promise<string> {
+    const stableView = await this.#waitFor(replicaSet, (view) => {
+      const { leader, nodes } = view;
+      if (leader === null) return false;
+      return nodes.every((node) => this.#isNodeReady(node, leader)) && hasFinishedRebalancing(view);
     });
-    return view.leader ?? '';
+    return stableView.leader ?? '';
+  }
+
+  #isNodeReady(node: NodeView, leader: string): boolean {
+    const { name, status } = node;
+    // After a restart, the view can still have the status of the killed process.
+    const isCurrentProcess = status?.pid === this.nodes.pids.get(name);
+    if (!isSetUp(node) || !isCurrentProcess) return false;
+    if (name === leader) return true;
+
+    const links = status?.replication ?? [];
+    return links.some(({ peer, upstream }) => peer === leader && upstream?.status === 'follow');
   }
 
   #waitFor(replicaSet: ReplicaSetObserver, condition: (view: ReplicaSetView) => boolean) {
@@ -145,7 +151,8 @@ export class TestCluster {
   }
 }
 
-function hasItsBuckets(view: ReplicaSetView): boolean {
+/** True if a shard has its target number of buckets, and no bucket is moving. Always true without sharding. */
+function hasFinishedRebalancing(view: ReplicaSetView): boolean {
   const buckets = statusOfLeader(view)?.buckets;
   if (buckets === undefined) return true;
   const { active, target, sending, receiving, garbage } = buckets;

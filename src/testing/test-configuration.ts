@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { isMap, parseDocument, visit } from 'yaml';
+import { type Document, isMap, parseDocument, visit } from 'yaml';
 import { parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
@@ -13,66 +13,126 @@ import { probePort } from '../local/ports.js';
 import { checkLogin } from '../local/preflight.js';
 import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
 
-/** Options that name addresses or files of the project's own nodes, or keep shards from getting equal shares. */
-const ownOptions = Object.entries({
-  '': ['iproto.listen', 'replication.peers', 'log', 'process'],
-  'iproto.advertise.': ['client', 'peer.uri', 'peer.params', 'sharding.uri', 'sharding.params'],
-  'sharding.': ['weight', 'lock', 'rebalancer_mode', 'rebalancer_disbalance_threshold'],
-}).flatMap(([prefix, names]) => names.map((name) => (prefix + name).split('.')));
+/*
+ * Adapts the configuration of a project for its tests. The test gateway and its Tarantool nodes get their own ports and
+ * data, so that they can run beside the project's development cluster, and beside other tests.
+ */
 
-/** All buckets begin on one shard, and the start waits until they are spread. */
+/** The options of config.yaml that the nodes of a test must not inherit. */
+const removedOptions = [
+  // These options name addresses or files of the project's regular nodes.
+  'iproto.listen',
+  'replication.peers',
+  'log',
+  'process',
+  'iproto.advertise.client',
+  'iproto.advertise.peer.uri',
+  'iproto.advertise.peer.params',
+  'iproto.advertise.sharding.uri',
+  'iproto.advertise.sharding.params',
+  // These options can keep shards from getting equal shares of the data.
+  'sharding.weight',
+  'sharding.lock',
+  'sharding.rebalancer_mode',
+  'sharding.rebalancer_disbalance_threshold',
+];
+
+/** Few buckets (units of sharded data) make the start fast: all begin on one shard, and the start waits until they are spread. */
 const bucketsPerShard = 10;
 
-/** The configuration of `start`, but on free ports of loopback and with this data directory. Rejects with OperatorError. */
+// The ports of the nodes are below the ephemeral range, where an outgoing connection could take the port of a killed node.
+const firstPort = 14_000;
+const lastPort = 19_999;
+const maxPortAttempts = 100;
+
+/**
+ * Reads the configuration of the project in the working directory, but with free loopback ports and this data directory.
+ * The ports stay reserved until `releases` is disposed. Rejects with OperatorError.
+ */
 export async function readTestConfiguration(dataDir: string, releases: DisposeStack): Promise<Configuration> {
   const dotEnvWarnings = await loadDotEnv(process.env);
-  const ownSettings = { HOST: '127.0.0.1', PORT: '0', TRUSTED_PROXIES: '', METRICS_ADDRESS: '' };
-  const given = await readConfiguration({ ...process.env, ...ownSettings, DATA_DIR: dataDir });
-  const { path, isPlain, spaces } = given.cluster;
-  if (path === defaultClusterConfigIn(packageRoot))
+  const testSettings = { HOST: '127.0.0.1', PORT: '0', TRUSTED_PROXIES: '', METRICS_ADDRESS: '' };
+  const original = await readConfiguration({ ...process.env, ...testSettings, DATA_DIR: dataDir });
+  checkProjectIsTestable(original);
+  checkLogin(original);
+
+  const configText = await buildTestConfigText(original, releases);
+  const cluster = parseClusterConfig(original.cluster.path, configText);
+  return { ...original, cluster, configText, warnings: [...dotEnvWarnings, ...original.warnings] };
+}
+
+function checkProjectIsTestable({ cluster }: Configuration): void {
+  const isPackageDefault = cluster.path === defaultClusterConfigIn(packageRoot);
+  if (isPackageDefault) {
     throw new OperatorError(`No config.yaml of a project is in ${process.cwd()} or above`, [
       'set the option `project` to its folder',
     ]);
-  if (isPlain || spaces.some(({ isExisting }) => isExisting))
-    throw new OperatorError(`${path} describes a cluster that runs elsewhere`, [
+  }
+
+  const needsExistingCluster = cluster.isPlain || cluster.spaces.some(({ isExisting }) => isExisting);
+  if (needsExistingCluster) {
+    throw new OperatorError(`${cluster.path} describes a cluster that runs elsewhere`, [
       'new nodes would lack its existing spaces: set CLUSTER_CONFIG to a file with roles.records that declares them as its own',
     ]);
-  checkLogin(given);
-  const configText = await rewriteConfig(given, releases);
-  const cluster = parseClusterConfig(path, configText);
-  return { ...given, cluster, configText, warnings: [...dotEnvWarnings, ...given.warnings] };
+  }
 }
 
-async function rewriteConfig({ cluster }: Configuration, releases: DisposeStack): Promise<string> {
+/** Returns the text of config.yaml without `removedOptions`, and with a newly reserved port for each instance. */
+async function buildTestConfigText({ cluster }: Configuration, releases: DisposeStack): Promise<string> {
   const text = await readConfigText(cluster.path);
-  // This schema keeps the spelling of each scalar, from which Tarantool takes its type.
-  const document = parseDocument(text.replace(/\r\n?/g, '\n'), { schema: 'failsafe' });
-  // Instances can share their options.
-  visit(document, { Alias: (_, alias) => document.createNode(alias.resolve(document)?.clone()) });
-  const replicaSets = findReplicaSets(asMap(parseTarantoolYaml(text).value));
-  for (const { name, variables } of replicaSets.flatMap(({ instances }) => instances)) {
-    const group = ['groups', variables['group_name']];
-    const replicaSet = [...group, 'replicasets', variables['replicaset_name']];
-    const instance = [...replicaSet, 'instances', name];
-    for (const scope of [[], group, replicaSet, instance])
-      for (const path of ownOptions.map((option) => [...scope, ...option]))
-        if (document.hasIn(path)) document.deleteIn(path);
-    if (!isMap(document.getIn(instance))) document.setIn(instance, document.createNode({}));
-    const uri = `127.0.0.1:${await reservePort({ cluster, releases })}`;
-    document.setIn([...instance, 'iproto', 'listen'], document.createNode([{ uri }]));
+  const document = parseEditableDocument(text);
+  const config = asMap(parseTarantoolYaml(text).value);
+  const instances = findReplicaSets(config).flatMap((replicaSet) => replicaSet.instances);
+
+  for (const { name, variables } of instances) {
+    // An instance inherits options from the top level (the empty path), from its group, and from its replica set.
+    const groupPath = ['groups', variables['group_name']];
+    const replicaSetPath = [...groupPath, 'replicasets', variables['replicaset_name']];
+    const instancePath = [...replicaSetPath, 'instances', name];
+    for (const scopePath of [[], groupPath, replicaSetPath, instancePath]) removeOptions(document, scopePath);
+
+    // An instance without options can have an empty value in place of a map.
+    if (!isMap(document.getIn(instancePath))) document.setIn(instancePath, document.createNode({}));
+    const port = await reservePort({ cluster, releases });
+    const listen = document.createNode([{ uri: `127.0.0.1:${port}` }]);
+    document.setIn([...instancePath, 'iproto', 'listen'], listen);
   }
-  if (cluster.bucketCount !== null)
-    document.setIn(['sharding', 'bucket_count'], String(bucketsPerShard * cluster.replicaSets.length));
+
+  if (cluster.bucketCount !== null) {
+    const bucketCount = bucketsPerShard * cluster.replicaSets.length;
+    document.setIn(['sharding', 'bucket_count'], String(bucketCount));
+  }
   return document.toString({ lineWidth: 0 });
 }
 
-/** Below the ports of outgoing connections, which could take that of a killed node. The lock keeps other tests from it. */
-async function reservePort(owner: Parameters<typeof tryLock>[1]): Promise<number> {
-  for (let attempt = 0; attempt < 100; attempt++) {
-    const port = randomInt(14_000, 20_000);
-    if (owner.cluster.nodes.some((node) => node.port === port)) continue;
-    if (!(await tryLock(`test port ${port}`, owner))) continue;
-    if ((await probePort({ host: '127.0.0.1', port })).kind === 'free') return port;
+function parseEditableDocument(text: string): Document {
+  const textWithUnixNewlines = text.replace(/\r\n?/g, '\n');
+  // The failsafe schema keeps the spelling of each scalar, from which Tarantool infers its type.
+  const document = parseDocument(textWithUnixNewlines, { schema: 'failsafe' });
+  // Instances can share options through an alias. Each alias becomes a copy, so that an edit changes only one instance.
+  visit(document, { Alias: (_, alias) => document.createNode(alias.resolve(document)?.clone()) });
+  return document;
+}
+
+function removeOptions(document: Document, scopePath: readonly unknown[]): void {
+  for (const option of removedOptions) {
+    const path = [...scopePath, ...option.split('.')];
+    if (document.hasIn(path)) document.deleteIn(path);
   }
-  throw new OperatorError('Found no free port of 127.0.0.1 from 14000 to 19999', []);
+}
+
+/** Finds a free port, and takes a lock that keeps other tests from choosing the same port. */
+async function reservePort(lockOwner: Parameters<typeof tryLock>[1]): Promise<number> {
+  for (let attempt = 0; attempt < maxPortAttempts; attempt++) {
+    const port = randomInt(firstPort, lastPort + 1);
+    const isUsedByProject = lockOwner.cluster.nodes.some((node) => node.port === port);
+    if (isUsedByProject) continue;
+
+    const hasLock = await tryLock(`test port ${port}`, lockOwner);
+    if (!hasLock) continue;
+
+    const probe = await probePort({ host: '127.0.0.1', port });
+    if (probe.kind === 'free') return port;
+  }
+  throw new OperatorError(`Found no free port of 127.0.0.1 from ${firstPort} to ${lastPort}`, []);
 }

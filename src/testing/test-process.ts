@@ -1,113 +1,165 @@
-/* The process of one test gateway: `start` without its watchers and its output. A file of its own in the bundle. */
+/*
+ * The entry point of the child process that runs a gateway and its Tarantool nodes for a project's tests. It works like the
+ * command `start`, without file watchers and progress output, and then answers the calls of gateway-process.ts over IPC.
+ */
 import { spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DevelopmentTokens } from '../auth/development-tokens.js';
-import { viewerSchema } from '../auth/viewer.js';
+import { type Viewer, viewerSchema } from '../auth/viewer.js';
 import { waitForFirstResponse } from '../cli/first-response.js';
 import { systemClock, timeoutSignal } from '../base/clock.js';
 import { accessModeOf } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import { DisposeStack } from '../base/dispose-stack.js';
 import { messageOf } from '../base/errors.js';
+import type { LocalNodes } from '../local/local-nodes.js';
 import { describeFailedNode, stackInProject } from '../local/messages.js';
 import { NodeControl } from '../local/node-control.js';
 import { prepareNodes } from '../local/prepare-nodes.js';
 import { describeLateStart } from '../local/shard-reports.js';
 import { findTarantool } from '../node-setup/tarantool-binary.js';
 import { openTerminal } from '../base/terminal.js';
-import type { Call, Message } from './gateway-process.js';
+import type { TestProcessCall, TestProcessMessage } from './gateway-process.js';
 import { TestCluster } from './test-cluster.js';
 import { readTestConfiguration } from './test-configuration.js';
 
-/** As for `start`. */
+/** The time limit for the gateway's first response. The command `start` has the same limit. */
 const startTimeoutMs = 60_000;
+const maxLoggedErrors = 1_000;
 
 const terminal = openTerminal(process.stdout, process.env);
-const send = (message: Message): void => void process.send?.(message, () => {});
-/** The last unexpected errors. */
-let logged: readonly { readonly requestId: string | undefined; readonly text: string }[] = [];
+/** The latest errors in the gateway's log. Responses mask unexpected errors, so a test asks for them by request id. */
+const loggedErrors: { readonly requestId: string | undefined; readonly text: string }[] = [];
 
-function fail(error: unknown): void {
+function sendToParent(message: TestProcessMessage): void {
+  // A send error is ignored: it means that the parent has ended, and then this process exits too.
+  process.send?.(message, () => {});
+}
+
+function exitWithError(error: unknown): void {
   process.stderr.write(`${messageOf(error)}\n`, () => process.exit(1));
 }
 
-/** A shell removes it when its input closes: also after a SIGKILL of this process. It holds stderr, so that `stop` waits for it. */
-function createDataDir(): string {
+/** Creates a directory that is removed when this process ends, even by SIGKILL. */
+function createTemporaryDataDir(): string {
   const path = mkdtempSync(join(tmpdir(), 'test-gateway-'));
-  // A node that is being killed can still create a file.
+  // `read` blocks until the pipe from this process closes. The removal of the path (`$0`) is tried twice, because a node
+  // that is being killed can still create a file.
   const script = 'read _; sleep 0.1; rm -rf "$0" 2>/dev/null || { sleep 1; rm -rf "$0"; }';
+  // The shell inherits stderr. The parent waits for that stream to close, and thus for the removal.
   spawn('/bin/sh', ['-c', script, path], { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
   return path;
 }
 
-function keepError(line: string): void {
+/** Prints a JSON line of the gateway's error log, and keeps it in `loggedErrors`. */
+function recordLoggedError(line: string): void {
   const { msg, err, requestId } = JSON.parse(line);
   const text = [msg, ...stackInProject(err?.stack)].join('\n  ');
-  logged = [...logged.slice(-999), { requestId, text }];
+  loggedErrors.push({ requestId, text });
+  if (loggedErrors.length > maxLoggedErrors) loggedErrors.shift();
   terminal.say(text);
 }
 
+function describeLoggedErrors(requestId: string): string {
+  const errors = loggedErrors.filter((error) => error.requestId === requestId);
+  return errors.map(({ text }) => text).join('\n');
+}
+
+/** Starts the nodes and the gateway, and saves the initial rows for later resets. */
 async function startCluster(configuration: Configuration, releases: DisposeStack) {
-  const { settings, cluster } = configuration;
-  const search = { wanted: settings.tarantool, searchPath: process.env['PATH'] ?? '' };
-  const tarantool = await findTarantool({ ...search, install: async () => false });
+  const { settings } = configuration;
+  const tarantool = await findTarantool({
+    wanted: settings.tarantool,
+    searchPath: process.env['PATH'] ?? '',
+    install: async () => false,
+  });
   const nodes = await prepareNodes({ configuration, gateway: settings }, { tarantool, terminal, releases });
   process.on('exit', () => nodes.kill());
-  const stopFailing = nodes.onLost((node) => void describeFailedNode(node).then(fail));
+
+  // The exit of a node is fatal only during the start. Later, tests kill nodes on purpose.
+  const stopWatchingExits = nodes.onLost((node) => void describeFailedNode(node).then(exitWithError));
   await nodes.start();
-  const [{ createGateway }, { createLog }] = await Promise.all([
-    import('../gateway.js'),
-    import('../observability/log.js'),
-  ]);
-  const logger = createLog({ logLevel: 'error' }, { write: keepError });
-  const localNodes = new NodeControl(nodes, () => {});
-  const gateway = await createGateway(configuration, logger, { localNodes });
-  const [{ url }, { shards }] = [await gateway.start(), gateway];
-  const signal = timeoutSignal(startTimeoutMs);
-  await waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal }).catch((error: unknown) => {
-    throw signal.aborted ? describeLateStart(shards, startTimeoutMs, settings.dataDir) : error;
-  });
-  const testCluster = new TestCluster(nodes, shards, settings.dataDir);
+  const { gateway, url } = await startGateway(configuration, nodes);
+  const testCluster = new TestCluster(nodes, gateway.shards, settings.dataDir);
   await testCluster.save();
-  stopFailing();
+  stopWatchingExits();
+
   for (const warning of [...configuration.warnings, ...gateway.operationWarnings]) terminal.say(warning);
   return { url, testCluster };
 }
 
-async function serve(): Promise<void> {
-  // Never released: the locks end with the process.
-  const releases = new DisposeStack();
-  const configuration = await readTestConfiguration(createDataDir(), releases);
-  const { url, testCluster } = await startCluster(configuration, releases);
+/** Starts the gateway, and waits until it answers a query. */
+async function startGateway(configuration: Configuration, nodes: LocalNodes) {
   const { settings, cluster } = configuration;
+  // These large modules are imported only now, so that they load while the nodes boot.
+  const [{ createGateway }, { createLog }] = await Promise.all([
+    import('../gateway.js'),
+    import('../observability/log.js'),
+  ]);
+  const logger = createLog({ logLevel: 'error' }, { write: recordLoggedError });
+  const localNodes = new NodeControl(nodes, () => {});
+  const gateway = await createGateway(configuration, logger, { localNodes });
+  const { url } = await gateway.start();
+
+  const { shards } = gateway;
+  const signal = timeoutSignal(startTimeoutMs);
+  await waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal }).catch((error: unknown) => {
+    throw signal.aborted ? describeLateStart(shards, startTimeoutMs, settings.dataDir) : error;
+  });
+  return { gateway, url };
+}
+
+/** Creates a function that returns the token for a test user, or an empty string if the user needs no token. */
+function createTokenSigner({ settings, cluster }: Configuration) {
   const tokens = new DevelopmentTokens({ settings, spaces: () => cluster.spaces, clock: systemClock });
-  // Otherwise a request without a token is unrestricted.
-  const knowsVisitors = settings.anonymousPermissions !== null || accessModeOf(settings) === 'token-required';
-  let lastChange: Promise<unknown> = Promise.resolve();
-  const run = async (call: Call): Promise<string> => {
-    if (call.kind === 'sign')
-      return call.viewer.kind === 'visitor' && knowsVisitors
-        ? ''
-        : tokens.sign(viewerSchema.parse(call.viewer));
-    if (call.kind === 'explain')
-      return logged.flatMap(({ requestId, text }) => (requestId === call.requestId ? text : [])).join('\n');
-    const change = lastChange.then(() =>
-      call.kind === 'reset' ? testCluster.reset().then(() => '') : testCluster.killLeader(call.shard),
-    );
-    lastChange = change.catch(() => {});
-    return change;
+  // A visitor is an anonymous client. If anonymous requests are unrestricted, only a token can restrict a visitor.
+  const restrictsAnonymousRequests =
+    settings.anonymousPermissions !== null || accessModeOf(settings) === 'token-required';
+
+  return (viewer: Viewer) => {
+    if (viewer.kind === 'visitor' && restrictsAnonymousRequests) return '';
+    return tokens.sign(viewerSchema.parse(viewer));
   };
-  process.on('message', ({ id, call }: { id: number; call: Call }) => {
-    run(call).then(
-      (result) => send({ id, result }),
-      (error: unknown) => send({ id, refusal: messageOf(error) }),
+}
+
+function createCallHandler(configuration: Configuration, testCluster: TestCluster) {
+  const signToken = createTokenSigner(configuration);
+
+  // Resets and failovers must not overlap, so each change waits until the previous change has settled.
+  let previousChange: Promise<unknown> = Promise.resolve();
+  const enqueueChange = <T>(change: () => Promise<T>): Promise<T> => {
+    const result = previousChange.then(change);
+    previousChange = result.catch(() => {});
+    return result;
+  };
+
+  return async (call: TestProcessCall): Promise<string> => {
+    if (call.kind === 'sign') return signToken(call.viewer);
+    if (call.kind === 'explain') return describeLoggedErrors(call.requestId);
+    if (call.kind === 'killLeader') return enqueueChange(() => testCluster.killLeader(call.shard));
+    await enqueueChange(() => testCluster.reset());
+    return '';
+  };
+}
+
+async function serve(): Promise<void> {
+  // This stack is never disposed: it holds locks, which end with the process.
+  const releases = new DisposeStack();
+  const configuration = await readTestConfiguration(createTemporaryDataDir(), releases);
+  const { url, testCluster } = await startCluster(configuration, releases);
+
+  const handleCall = createCallHandler(configuration, testCluster);
+  process.on('message', ({ id, call }: { id: number; call: TestProcessCall }) => {
+    handleCall(call).then(
+      (result) => sendToParent({ id, result }),
+      (error: unknown) => sendToParent({ id, refusal: messageOf(error) }),
     );
   });
-  send({ url: `${url}/graphql`, requestTimeoutMs: settings.requestTimeoutMs });
+  sendToParent({ url: `${url}/graphql`, requestTimeoutMs: configuration.settings.requestTimeoutMs });
 }
 
 process.setSourceMapsEnabled(true);
 for (const event of ['disconnect', 'SIGINT', 'SIGTERM', 'SIGHUP']) process.on(event, () => process.exit());
-await serve().catch(fail);
+await serve().catch(exitWithError);

@@ -1,9 +1,13 @@
-/* The module `employee-gateway/testing`: docs/testing.md. Its declarations are published alone, so they must import nothing. */
+/*
+ * The public module `employee-gateway/testing` (docs/testing.md), with which a project's tests start a real gateway and its
+ * Tarantool nodes. The type declarations of this file are published alone, so its exports must not use imported types.
+ */
 import { timeoutSignal } from '../base/clock.js';
 import { GatewayProcess } from './gateway-process.js';
 
 declare global {
-  // For projects without Node's types. TypeScript's own library for it would also change their types of iterators.
+  // Declares `Symbol.asyncDispose` for projects without Node's types. A reference to TypeScript's library
+  // `esnext.disposable` would also change the types of their iterators.
   interface SymbolConstructor {
     readonly asyncDispose: unique symbol;
   }
@@ -12,12 +16,13 @@ declare global {
 export interface TestGatewayOptions {
   /** A folder of the project. Default: the working directory. */
   readonly project?: string;
-  /** Settings and other variables. They win over the environment and `.env`. */
+  /** Environment variables for the gateway. They override the inherited environment and `.env`. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** As for `employee-gateway token`. Without roles and permissions, a user reads and writes all spaces. */
+/** A user, as for `employee-gateway token`. Without roles and permissions, the user reads and writes all spaces (tables). */
 export interface TestUser {
+  /** The subject of the token, which identifies the user. */
   readonly sub: string | number;
   readonly roles?: readonly string[];
   readonly permissions?: readonly string[];
@@ -31,17 +36,21 @@ export interface TestClient {
     variables?: object,
     options?: { readonly headers?: Readonly<Record<string, string>> },
   ): Promise<Data>;
-  /** The headers that identify this user, for another client. */
+  /** Resolves to the headers that identify this user, for use with another HTTP client. */
   headers(): Promise<Record<string, string>>;
 }
 
 export interface TestGateway {
-  /** Of the GraphQL endpoint. */
+  /** The URL of the GraphQL endpoint. */
   readonly url: string;
+  /** Returns a client that acts as a user, as an anonymous `visitor`, or with `unrestricted` access. */
   as(user: TestUser | 'visitor' | 'unrestricted'): TestClient;
-  /** Restores the rows and the next ids of the start, and forgets idempotency keys. */
+  /** Restores the rows and the id sequences to their state after the start, and forgets idempotency keys. */
   reset(): Promise<void>;
-  /** Resolves to the name of the killed node when another node leads, and the killed one follows it. Default: the first shard. */
+  /**
+   * Kills and restarts the leader of a shard, by default of the first shard. Resolves to the name of the killed node when
+   * that node follows the new leader.
+   */
   killLeader(shard?: string): Promise<string>;
   /** Resolves when the processes and their data are gone. Idempotent. */
   stop(): Promise<void>;
@@ -54,10 +63,10 @@ export interface ResponseError {
   readonly extensions: { readonly code: string; readonly [key: string]: unknown };
 }
 
-/** A response with errors. The message also has the causes of unexpected ones. */
+/** A response with errors. The message also has the logged causes of unexpected errors. */
 export class RequestError extends Error {
   override readonly name = 'RequestError';
-  /** Of the first error. */
+  /** The code of the first error. */
   readonly code: string | undefined;
   readonly errors: readonly ResponseError[];
   /** The part of the result that has not failed. */
@@ -71,66 +80,85 @@ export class RequestError extends Error {
   }
 }
 
-/** Starts the nodes and the gateway of a project, on free ports and with new data. Rejects with the reason, and cleans up. */
+/** Starts the nodes and the gateway of a project, on free ports and with new data. A failed start cleans up, and rejects. */
 export async function startTestGateway({ project, env }: TestGatewayOptions = {}): Promise<TestGateway> {
-  const child = await GatewayProcess.start(project ?? '.', {
-    ...process.env,
-    ...(project !== undefined && { CLUSTER_CONFIG: undefined }),
-    // A limit would count the requests of earlier tests.
-    RATE_LIMIT: '0',
-    ...env,
-  });
+  // A rate limit would also count the requests of earlier tests.
+  const baseEnv: NodeJS.ProcessEnv = { ...process.env, RATE_LIMIT: '0' };
+  // An inherited path of a config.yaml would override the chosen project.
+  if (project !== undefined) delete baseEnv['CLUSTER_CONFIG'];
+  const child = await GatewayProcess.start(project ?? '.', { ...baseEnv, ...env });
+
   const stop = () => child.stop();
   return {
     url: child.url,
-    as: (user) => clientOf(child, user),
-    reset: async () => void (await child.call({ kind: 'reset' })),
+    as: (user) => createClient(child, user),
+    reset: async () => {
+      await child.call({ kind: 'reset' });
+    },
     killLeader: (shard) => child.call({ kind: 'killLeader', shard }),
     stop,
     [Symbol.asyncDispose]: stop,
   };
 }
 
-function clientOf(child: GatewayProcess, user: Parameters<TestGateway['as']>[0]): TestClient {
-  let token: Promise<string> | undefined;
-  const headers = async () => {
-    const signed = await (token ??= child.call({ kind: 'sign', viewer: viewerOf(user) }));
-    return signed === '' ? {} : { authorization: `Bearer ${signed}` };
+type ClientIdentity = TestUser | 'visitor' | 'unrestricted';
+
+function createClient(child: GatewayProcess, user: ClientIdentity): TestClient {
+  let cachedToken: Promise<string> | undefined;
+  const getAuthHeaders = async () => {
+    cachedToken ??= child.call({ kind: 'sign', viewer: toViewer(user) });
+    const token = await cachedToken;
+    // The token is empty for a visitor that needs no token.
+    return token === '' ? {} : { authorization: `Bearer ${token}` };
   };
+
   return {
-    headers,
+    headers: getAuthHeaders,
     async request(query, variables, options) {
-      const all = new Headers({ 'content-type': 'application/json', ...(await headers()) });
-      for (const [name, value] of Object.entries(options?.headers ?? {})) all.set(name, value);
-      const body = JSON.stringify({ query, variables });
-      const signal = timeoutSignal(child.responseTimeoutMs);
-      const response = await fetch(child.url, { method: 'POST', headers: all, body, signal }).catch(
-        (cause: unknown) => {
-          throw new Error('The test gateway does not respond: it has stopped, or an operation blocks it', {
-            cause,
-          });
-        },
-      );
+      const authHeaders = await getAuthHeaders();
+      const headers = new Headers({ 'content-type': 'application/json', ...authHeaders });
+      for (const [name, value] of Object.entries(options?.headers ?? {})) headers.set(name, value);
+
+      const response = await postToGateway(child, headers, JSON.stringify({ query, variables }));
       const { data, errors } = JSON.parse(await response.text());
       if (errors === undefined) return data;
-      throw new RequestError(await explain(errors, child), { errors, data });
+
+      const message = await describeErrors(errors, child);
+      throw new RequestError(message, { errors, data });
     },
   };
 }
 
-async function explain(errors: readonly ResponseError[], child: GatewayProcess): Promise<string> {
+async function postToGateway(child: GatewayProcess, headers: Headers, body: string): Promise<Response> {
+  const signal = timeoutSignal(child.responseTimeoutMs);
+  try {
+    return await fetch(child.url, { method: 'POST', headers, body, signal });
+  } catch (cause) {
+    throw new Error('The test gateway does not respond: it has stopped, or an operation blocks it', {
+      cause,
+    });
+  }
+}
+
+async function describeErrors(errors: readonly ResponseError[], child: GatewayProcess): Promise<string> {
   const lines = errors.map(({ message, extensions }) => `${extensions.code}: ${message}`);
+  // A response masks an unexpected error, but has the request id under which the gateway has logged the cause.
   const requestId = errors.map(({ extensions }) => extensions['requestId']).find(Boolean);
-  if (typeof requestId === 'string') lines.push(await child.call({ kind: 'explain', requestId }));
+  if (typeof requestId === 'string') {
+    const loggedCauses = await child.call({ kind: 'explain', requestId });
+    lines.push(loggedCauses);
+  }
   return lines.join('\n');
 }
 
-function viewerOf(user: Parameters<TestGateway['as']>[0]) {
+/** Converts a user to a viewer: the description from which the gateway signs a token, with each claim as `name=json`. */
+function toViewer(user: ClientIdentity) {
   if (user === 'visitor' || user === 'unrestricted') return { kind: user };
   if (typeof user !== 'object' || user === null)
     throw new TypeError("as() needs a user such as { sub: 'ann' }, or 'visitor', or 'unrestricted'");
+
   const { sub, roles = [], permissions = [], claims = {} } = user;
-  const given = Object.entries(claims).filter(([, value]) => value !== undefined);
-  const entries = given.map(([name, value]) => `${name}=${JSON.stringify(value)}`);
-  return { kind: 'user', sub: String(sub ?? ''), roles, permissions, claims: entries } as const;
+  const definedClaims = Object.entries(claims).filter(([, value]) => value !== undefined);
+  const encodedClaims = definedClaims.map(([name, value]) => `${name}=${JSON.stringify(value)}`);
+  return { kind: 'user', sub: String(sub ?? ''), roles, permissions, claims: encodedClaims } as const;
 }
