@@ -1,86 +1,121 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fieldTitle, inputText, nameOf } from '../../state/values.js';
 import { ValueInput } from '../records/value-input.js';
-import { keepCell, saveCell, stateOf } from './cell-edits.js';
-import { focusNeighbor, type Step } from './grid-focus.js';
-import type { CellPlace } from './write-cell.js';
+import { readCellState, saveCell, updateCellDraft } from './cell-edits.js';
+import { type FocusMove, moveCellFocus } from './grid-focus.js';
+import type { GridCell } from './grid.js';
 
 interface Props {
-  readonly place: CellPlace;
-  /** True if the user has begun to type over the value. */
+  readonly cell: GridCell;
+  /** True if the user has opened the editor by typing over the value. */
   readonly isReplacing: boolean;
+  /** Called when the focus leaves the editor. */
   readonly onClose: () => void;
-  /** After `onClose`, if there is no cell to move on to. */
-  readonly onEdge: () => void;
+  /** Called after `onClose` if a key should move to the next cell, but the table ends there. */
+  readonly onReachEdge: () => void;
 }
 
-/** Where a key leads from an open cell; null if it belongs to the input. */
-function stepOf({ key, shiftKey, target }: KeyboardEvent): Step | null {
-  if (key === 'Tab') return shiftKey ? 'left' : 'right';
-  if (key === 'Enter' && shiftKey) return target instanceof HTMLTextAreaElement ? null : 'up';
-  if (key === 'Enter') return 'down';
-  if (!(target instanceof HTMLInputElement) || target.role === 'combobox') return null;
-  return key === 'ArrowUp' ? 'up' : key === 'ArrowDown' ? 'down' : null;
-}
+/** The input inside a table cell. Its text is saved when the focus leaves it, unless the user presses Escape. */
+export function CellEditor(props: Props) {
+  const { cell, onClose, onReachEdge } = props;
+  const { space, row, field } = cell;
+  const { text, setText, hadProblem, finish } = useEditorText(props);
+  const container = useRef<HTMLDivElement>(null);
 
-/** The input in a cell. Its text is saved when the focus leaves it, except by Escape. */
-export function CellEditor({ place, isReplacing, onClose, onEdge }: Props) {
-  const { space, row, field } = place;
-  const [shown] = useState(() => stateOf(place));
-  const before = shown.edit?.text ?? inputText(shown.row, field);
-  // A key that matches no option must not clear a choice.
-  const isChoice = field.values !== null || field.input === 'boolean';
-  const [text, setText] = useState(isReplacing && !isChoice ? '' : before);
-  const element = useRef<HTMLDivElement>(null);
-  /** Null once the editor has ended. */
-  const open = useRef<{ place: CellPlace; text: string } | null>({ place, text });
-  open.current &&= { place, text };
-
-  function end(action: typeof saveCell | null): void {
-    if (open.current !== null) action?.(open.current.place, open.current.text, shown);
-    open.current = null;
-  }
-  // Runs before the browser inserts the character of the key that has opened the editor.
+  // A layout effect runs before the browser inserts the character of the key that has opened the editor.
   useLayoutEffect(() => {
-    const input = element.current?.querySelector<HTMLElement>('input, select, textarea');
+    const input = container.current?.querySelector<HTMLElement>('input, select, textarea');
     input?.focus();
-    if (input instanceof HTMLInputElement && (field.relation !== null || shown.problem !== null))
-      input.select();
-    return () => end(keepCell);
+    const shouldSelectText = field.relation !== null || hadProblem;
+    if (input instanceof HTMLInputElement && shouldSelectText) input.select();
+
+    // An editor that is unmounted while the user types must not lose the text.
+    return () => finish('keepDraft');
   }, []);
 
+  function saveIfFocusLeft(editor: HTMLElement, { relatedTarget }: FocusEvent): void {
+    // After a switch to another window, the input is still the active element, and the editor stays open.
+    const nextFocused = relatedTarget instanceof Node ? relatedTarget : document.activeElement;
+    if (editor.contains(nextFocused)) return;
+    finish('save');
+    onClose();
+  }
+
+  function handleKey(editor: HTMLElement, event: KeyboardEvent): void {
+    if (event.defaultPrevented || event.isComposing) return;
+
+    if (event.key === 'Escape') {
+      event.preventDefault();
+      finish('cancel');
+      moveCellFocus(editor, 'sameCell');
+      return;
+    }
+
+    const move = findMoveForKey(event);
+    if (move === null) return;
+    event.preventDefault();
+    finish('save');
+    const hasMoved = moveCellFocus(editor, move);
+    if (!hasMoved) onReachEdge();
+  }
+
+  // A date is typed as the table shows it, in a plain text input (`code`), not part by part in a date picker.
+  const isDate = field.input === 'day' || field.input === 'time';
   return (
     <div
-      ref={element}
+      ref={container}
       class="editor"
-      onFocusOut={({ currentTarget, relatedTarget }) => {
-        // A switch to another window leaves the input the active element.
-        const next = relatedTarget instanceof Node ? relatedTarget : document.activeElement;
-        if (currentTarget.contains(next)) return;
-        end(saveCell);
-        onClose();
-      }}
-      onKeyDown={(event) => {
-        if (event.defaultPrevented || event.isComposing) return;
-        const step = event.key === 'Escape' ? 'here' : stepOf(event);
-        if (step === null) return;
-        event.preventDefault();
-        end(step === 'here' ? null : saveCell);
-        if (!focusNeighbor(event.currentTarget, step) && step !== 'here') onEdge();
-      }}
+      onFocusOut={(event) => saveIfFocusLeft(event.currentTarget, event)}
+      onKeyDown={(event) => handleKey(event.currentTarget, event)}
     >
       <ValueInput
         name="cell"
-        // A date is typed as the table shows it, not part by part.
-        field={field.input === 'day' || field.input === 'time' ? { ...field, input: 'code' } : field}
+        field={isDate ? { ...field, input: 'code' } : field}
         value={text}
-        placeholder={
-          field.input === 'day' || field.input === 'time' ? (field.example ?? undefined) : undefined
-        }
+        placeholder={isDate ? (field.example ?? undefined) : undefined}
         aria-label={`${fieldTitle(field)} of ${nameOf(space, row)}`}
-        aria-invalid={shown.problem !== null}
+        aria-invalid={hadProblem}
         onInput={setText}
       />
     </div>
   );
+}
+
+/** Holds the text of the editor, until `finish` decides what happens to it. */
+function useEditorText({ cell, isReplacing }: Props) {
+  const { field } = cell;
+  const [initialState] = useState(() => readCellState(cell));
+  const initialText = initialState.edit?.text ?? inputText(initialState.row, field);
+
+  // A select never starts empty: a key that matches no option must not clear the value.
+  const isSelect = field.values !== null || field.input === 'boolean';
+  const [text, setText] = useState(isReplacing && !isSelect ? '' : initialText);
+
+  // The unmount cleanup calls the `finish` of the first render, which needs the latest values.
+  const latest = useRef({ cell, text });
+  latest.current = { cell, text };
+  const isFinished = useRef(false);
+
+  /** Only the first call counts: a key that ends the edit also causes a `focusout`, and then the unmount. */
+  function finish(action: 'save' | 'keepDraft' | 'cancel'): void {
+    if (isFinished.current) return;
+    if (action === 'save') saveCell(latest.current.cell, latest.current.text, initialState);
+    if (action === 'keepDraft') updateCellDraft(latest.current.cell, latest.current.text, initialState);
+    isFinished.current = true;
+  }
+
+  return { text, setText, hadProblem: initialState.problem !== null, finish };
+}
+
+/** Returns where a key moves the focus from the editor, or null if the input handles the key itself. */
+function findMoveForKey({ key, shiftKey, target }: KeyboardEvent): FocusMove | null {
+  if (key === 'Tab') return shiftKey ? 'left' : 'right';
+  if (key === 'Enter' && shiftKey) return target instanceof HTMLTextAreaElement ? null : 'up';
+  if (key === 'Enter') return 'down';
+
+  // Text areas, selects and comboboxes need the arrow keys themselves.
+  const isPlainInput = target instanceof HTMLInputElement && target.role !== 'combobox';
+  if (isPlainInput && key === 'ArrowUp') return 'up';
+  if (isPlainInput && key === 'ArrowDown') return 'down';
+  return null;
 }

@@ -1,158 +1,163 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { SpaceDescription } from '../../../spaces.js';
-import { onTokenChange } from '../../../token-store.js';
 import { fieldValueOf, type Row, type Value } from '../../graphql/records.js';
-import type { Edit, Edits } from '../../state/record-form.js';
+import type { Edit } from '../../state/record-form.js';
 import { inputText } from '../../state/values.js';
-import { readDraft, writeDraft } from '../drafts.js';
-import { type CellPlace, hasText, writeCell } from './write-cell.js';
+import {
+  formatCellKey,
+  notifyCellListeners,
+  readCellEdits,
+  setCellEdit,
+  subscribeToCellChanges,
+} from './cell-drafts.js';
+import { CellWriteQueue } from './cell-write-queue.js';
+import type { GridCell } from './grid.js';
+import { type CellWriteOutcome, writeCell } from './write-cell.js';
+import { WrittenRowCache } from './written-row-cache.js';
 
 /*
- * What was typed into cells. A text is a draft until it is stored, so it outlives its list and a reload. Cells are written
- * one after another, while the user types on.
+ * Saves what the user types into table cells. An `Edit` is the typed `text`, and the value that the user had `seen`
+ * in the cell before. A write expects that value to be still stored; any other value is a conflict (optimistic locking).
+ *
+ * An edit is first kept as a draft in the browser, and then written in the background. A successful write removes
+ * the draft. A failed write adds a `problem` to it, and the user decides whether to save again or to discard.
  */
 
 export interface CellState {
-  /** The listed row, or a newer one that a write has returned. */
+  /** The row from the list, or a newer version that a write has returned. */
   readonly row: Row;
   /** Null if nothing is unsaved. */
   readonly edit: Edit | null;
-  /** Why the edit was not saved; null while it is being saved. */
+  /** Why the edit was not saved. Null while it is being saved, and if there is no edit. */
   readonly problem: string | null;
 }
 
-/* By cell: the row after its last write, with the values that a list can still have; the last write in the queue. */
-const replies = new Map<string, { readonly row: Row; readonly outdated: readonly Value[] }>();
-const pending = new Map<string, Promise<void>>();
-const listeners = new Set<() => void>();
-let queue = Promise.resolve();
+// These belong to no component, because writes go on after the user has left the table.
+const writeQueue = new CellWriteQueue(notifyCellListeners);
+const writtenRows = new WrittenRowCache();
 
-const draftNameOf = ({ many }: SpaceDescription): string => `${many} cells`;
-const editsOf = (space: SpaceDescription): Edits => readDraft(draftNameOf(space)).edits;
-const keyOf = ({ space, row, field }: CellPlace): string => `${space.many} ${field.name} ${row.id}`;
-const problemAt = (key: string, edit: Edit) => (pending.has(key) ? null : (edit.problem ?? 'Not saved yet.'));
-
-function setEdit(space: SpaceDescription, key: string, edit: Edit | null): void {
-  const { [key]: _replaced, ...others } = editsOf(space);
-  const edits = edit === null ? others : { ...others, [key]: edit };
-  writeDraft(draftNameOf(space), Object.keys(edits).length === 0 ? null : { edits });
-  for (const listener of listeners) listener();
+/** Returns what a cell should show now. */
+export function readCellState(cell: GridCell): CellState {
+  const row = writtenRows.getNewerRowOrEvict(cell) ?? cell.row;
+  const key = formatCellKey(cell);
+  const edit = readCellEdits(cell.space)[key] ?? null;
+  const problem = edit === null ? null : describeEditProblem(key, edit);
+  return { row, edit, problem };
 }
 
-export function stateOf(place: CellPlace): CellState {
-  const key = keyOf(place);
-  const reply = replies.get(key);
-  const isBehind = reply?.outdated.includes(fieldValueOf(place.row, place.field)) === true;
-  // The list has caught up. If it has the former value again, that is another change.
-  if (!isBehind) replies.delete(key);
-  const edit = editsOf(place.space)[key] ?? null;
-  return { row: isBehind ? reply.row : place.row, edit, problem: edit && problemAt(key, edit) };
+/** Returns why an edit is not saved, or null while it is being saved. */
+export function describeEditProblem(cellKey: string, edit: Edit): string | null {
+  if (writeQueue.isPending(cellKey)) return null;
+  return edit.problem ?? 'Not saved yet.';
 }
 
-/** The cells of a space whose texts are not stored. */
-export const unsavedIn = (space: SpaceDescription) =>
-  Object.entries(editsOf(space)).map(([key, edit]) => {
-    const [, name = '', ...id] = key.split(' ');
-    return {
-      name,
-      id: id.join(' '),
-      ...edit,
-      problem: problemAt(key, edit),
-      discard: () => setEdit(space, key, null),
-    };
-  });
-
-export const discardCell = (place: CellPlace): void => setEdit(place.space, keyOf(place), null);
-
-/** The value that a text typed over `shown` replaces. A write of this cell can have ended while the user typed. */
-function seenAt(place: CellPlace, shown: CellState): Value {
-  const { row, edit } = stateOf(place);
-  if (edit !== null) return edit.seen;
-  return fieldValueOf(shown.edit === null ? shown.row : row, place.field);
+export function discardCellEdit(cell: GridCell): void {
+  setCellEdit(cell.space, formatCellKey(cell), null);
 }
 
-/** Keeps a text without sending it. Returns false if the cell had it before. */
-export function keepCell(place: CellPlace, text: string, shown: CellState): boolean {
-  const key = keyOf(place);
-  const before = shown.edit === null ? shown.row : stateOf(place).row;
-  const isChange = pending.has(key) || text !== inputText(before, place.field);
-  setEdit(place.space, key, isChange ? { text, seen: seenAt(place, shown) } : null);
+/** Keeps a typed text as a draft and queues its write. `initialState` is the state in which the user began to type. */
+export function saveCell(cell: GridCell, text: string, initialState: CellState): void {
+  const needsWrite = updateCellDraft(cell, text, initialState);
+  if (needsWrite) queueWrite(cell);
+}
+
+/** Clears the problem of an unsaved edit, and queues its write. */
+export function retryCellEdit(cell: GridCell, { text, seen }: Edit): void {
+  setCellEdit(cell.space, formatCellKey(cell), { text, seen });
+  queueWrite(cell);
+}
+
+/**
+ * Keeps a typed text as a draft without sending it, and returns true. If the text changes nothing, removes the draft
+ * and returns false. `initialState` is the state in which the user began to type.
+ */
+export function updateCellDraft(cell: GridCell, text: string, initialState: CellState): boolean {
+  const key = formatCellKey(cell);
+  const baseRow = chooseBaseRow(cell, initialState);
+
+  // While a write is pending, even the original text is a change: it must undo that write.
+  const isChange = writeQueue.isPending(key) || text !== inputText(baseRow, cell.field);
+  const edit = isChange ? { text, seen: findSeenValue(cell, baseRow) } : null;
+  setCellEdit(cell.space, key, edit);
   return isChange;
 }
 
-/** Queues the write. `shown` is the state in which the user began to type: a later change of another user is a conflict. */
-export function saveCell(place: CellPlace, text: string, shown: CellState): void {
-  if (keepCell(place, text, shown)) enqueue(place);
+/** Returns the version of the row that the user has typed over. */
+function chooseBaseRow(cell: GridCell, initialState: CellState): Row {
+  // A change that another user has made during the typing must cause a conflict.
+  if (initialState.edit === null) return initialState.row;
+
+  // The user has typed over an earlier edit, whose write may have ended during the typing.
+  return readCellState(cell).row;
 }
 
-/** The cells that wait for the user, also those outside of `rows`. A conflict needs a decision of its own. */
-export const savableIn = (space: SpaceDescription, rows: readonly Row[]) =>
-  unsavedIn(space).flatMap(({ id, name, text, seen, problem, isConflict }) => {
-    const field = space.fields.find((each) => each.name === name);
-    if (!field?.can.update || problem === null || isConflict) return [];
-    const listed = rows.find((row) => row.id === id);
-    const place = { space, field, row: listed ?? { id, [name]: seen } };
-    const row = listed && stateOf(place).row;
-    return {
-      place,
-      /** True if a write has succeeded whose response was lost, as by a reload. */
-      isStored: row !== undefined && fieldValueOf(row, field) !== seen && hasText(row, field, text),
-      save(): void {
-        setEdit(space, keyOf(place), { text, seen });
-        enqueue(place);
-      },
-    };
-  });
-
-function enqueue(place: CellPlace): void {
-  const key = keyOf(place);
-  const ended = new AbortController();
-  const { signal } = ended;
-  // Nothing is sent in the name of the next user.
-  const stopWatching = onTokenChange(() => ended.abort());
-  addEventListener('beforeunload', (event) => event.preventDefault(), { signal });
-  const written = queue
-    .then(() => write(place, signal))
-    .catch((error: unknown) => (signal.aborted ? undefined : reportError(error)))
-    .finally(() => {
-      if (pending.get(key) === written) pending.delete(key);
-      ended.abort();
-      stopWatching();
-      for (const listener of listeners) listener();
-    });
-  queue = written;
-  pending.set(key, written);
+/** Returns `seen` for a new edit. An edit that replaces an unsaved edit expects the same stored value. */
+function findSeenValue(cell: GridCell, baseRow: Row): Value {
+  const unsavedEdit = readCellState(cell).edit;
+  return unsavedEdit === null ? fieldValueOf(baseRow, cell.field) : unsavedEdit.seen;
 }
 
-async function write(place: CellPlace, signal: AbortSignal): Promise<void> {
-  const { space, field } = place;
-  const key = keyOf(place);
-  const edit = editsOf(space)[key];
-  // An earlier write in the queue has taken this text, or was refused with it.
-  if (edit === undefined || edit.problem !== undefined || signal.aborted) return;
-  const { row, problem } = await writeCell(place, edit, signal);
+function queueWrite(cell: GridCell): void {
+  writeQueue.add(formatCellKey(cell), (signal) => sendDraft(cell, signal));
+}
+
+/** Writes the draft that the cell has when its turn in the queue comes, and records the outcome. */
+async function sendDraft(cell: GridCell, signal: AbortSignal): Promise<void> {
+  const edit = readCellEdits(cell.space)[formatCellKey(cell)];
+  // An earlier queued write of this cell may already have saved this draft, or failed with it.
+  const isAlreadyHandled = edit === undefined || edit.problem !== undefined;
+  if (isAlreadyHandled || signal.aborted) return;
+
+  const outcome = await writeCell(cell, edit, signal);
   signal.throwIfAborted();
-  const latest = editsOf(space)[key];
-  const isLatest = latest?.text === edit.text;
-  if (problem !== null && isLatest) setEdit(space, key, { ...latest, problem });
-  if (row === null) return;
-  const outdated = [...(replies.get(key)?.outdated ?? []), fieldValueOf(place.row, field), edit.seen];
-  const seen = fieldValueOf(row, field);
-  replies.set(key, { row, outdated: outdated.filter((value) => value !== seen) });
-  // A text that was typed meanwhile must not overwrite a conflict that the user has not seen.
-  if (latest === undefined || (problem !== null && !isLatest)) return;
-  if (problem === null) setEdit(space, key, isLatest ? null : { ...latest, seen });
-  else setEdit(space, key, { ...latest, seen, problem, isConflict: true });
+
+  if (outcome.kind !== 'failed') {
+    writtenRows.remember(cell, { storedRow: outcome.storedRow, expectedValue: edit.seen });
+  }
+  applyOutcomeToDraft(cell, edit.text, outcome);
 }
 
-/** Renders again when a cell changes its state. Rows that were read again, with another `rowsKey`, are newer than all replies. */
-export function useCellEdits(rowsKey?: string): void {
-  const [, setChanges] = useState(0);
+/** Updates the draft after a write. The user may have discarded or retyped the draft while the write was in flight. */
+function applyOutcomeToDraft(cell: GridCell, sentText: string, outcome: CellWriteOutcome): void {
+  const { space, field } = cell;
+  const key = formatCellKey(cell);
+  const draft = readCellEdits(space)[key];
+  if (draft === undefined) return;
+  const wasRetyped = draft.text !== sentText;
+
+  if (outcome.kind === 'saved') {
+    // A retyped text stays, and now expects the value that was just saved.
+    const seen = fieldValueOf(outcome.storedRow, field);
+    setCellEdit(space, key, wasRetyped ? { ...draft, seen } : null);
+    return;
+  }
+
+  // A retyped text keeps its old `seen`, so that it cannot overwrite a conflicting value that the user was never shown.
+  if (wasRetyped) return;
+
+  if (outcome.kind === 'conflict') {
+    // The message shows the conflicting value, so the next attempt may replace that value.
+    const seen = fieldValueOf(outcome.storedRow, field);
+    setCellEdit(space, key, { ...draft, seen, problem: outcome.problem, isConflict: true });
+  } else {
+    setCellEdit(space, key, { ...draft, problem: outcome.problem });
+  }
+}
+
+/**
+ * Renders the component again whenever the state of a cell changes. A component that lists rows passes `listKey`,
+ * which changes when it has loaded the rows anew. Such rows are newer than the cache of written rows, so it is cleared.
+ */
+export function useCellEdits(listKey?: string): void {
+  const [, setRenderCount] = useState(0);
+
   useLayoutEffect(() => {
-    const listener = () => setChanges((before) => before + 1);
-    listeners.add(listener);
-    if (replies.size > 0) listener();
-    if (rowsKey !== undefined) replies.clear();
-    return () => void listeners.delete(listener);
-  }, [rowsKey]);
+    const scheduleRender = () => setRenderCount((count) => count + 1);
+    const unsubscribe = subscribeToCellChanges(scheduleRender);
+
+    // The render before this effect may have shown cached rows.
+    if (!writtenRows.isEmpty) scheduleRender();
+    if (listKey !== undefined) writtenRows.clear();
+
+    return unsubscribe;
+  }, [listKey]);
 }

@@ -4,8 +4,8 @@ import { formatAddress, inSpace, toAddress } from '../../state/address.js';
 import { wholeText } from '../../state/copied-text.js';
 import { fieldTitle, formatValue, isNumber } from '../../state/values.js';
 import { CellEditor } from './cell-editor.js';
-import { discardCell, saveCell, stateOf } from './cell-edits.js';
-import { focusNeighbor } from './grid-focus.js';
+import { type CellState, discardCellEdit, readCellState, saveCell } from './cell-edits.js';
+import { moveCellFocus } from './grid-focus.js';
 import type { Grid } from './grid.js';
 
 interface Props {
@@ -14,88 +14,84 @@ interface Props {
   readonly field: FieldDescription;
 }
 
-/** Of a text in a tooltip. The editor and the row's page have all of it. */
-const maxPreviewLength = 1_000;
+/** The maximum number of characters in a tooltip. The editor and the page of the row show the whole text. */
+const maxTooltipLength = 1_000;
 
-export const classOf = (field: FieldDescription): string =>
+/** Returns the CSS class that aligns a column of numbers. A reference shows a label, even if it stores a number. */
+export const getColumnClass = (field: FieldDescription): string =>
   isNumber(field) && field.relation === null ? 'number' : '';
 
-export const pageOfRow = ({ address }: Grid, { id }: Row): string =>
+/** Returns the link to the page that shows one row of the table. */
+export const buildRowPageLink = ({ address }: Grid, { id }: Row): string =>
   formatAddress({ ...address, row: toAddress(id) });
 
-/** A reference leads to the row that it refers to, and a key to its own row. */
-function linkOf({ grid, row, field }: Props): string | null {
-  const value = fieldValueOf(row, field);
-  if (field.relation === null || value === null) return field.isKey ? pageOfRow(grid, row) : null;
-  return formatAddress({ ...inSpace(grid.address, field.relation.many), row: toAddress(String(value)) });
-}
-
-export function Cell({ grid, row: listed, field }: Props) {
+/** A cell of the editable table. It shows the stored value or the user's unsaved edit, and holds the editor while that is open. */
+export function Cell({ grid, row: listedRow, field }: Props) {
   const { space, cursor } = grid;
-  const place = { space, row: listed, field };
-  const state = stateOf(place);
+  const cell = { space, row: listedRow, field };
+  const state = readCellState(cell);
+  // Just after a write, `row` is newer than `listedRow`.
   const { row, edit, problem } = state;
-  const isCurrent = cursor.id === row.id && cursor.name === field.name;
-  const isLocked = isCurrent && cursor.mode === 'locked';
-  const isOpen = isCurrent && cursor.mode !== null && !isLocked;
-  const text = edit?.text ?? formatValue(row, field);
-  const link = edit === null ? linkOf({ grid, row, field }) : null;
-  const isName = field.name === space.label;
-  const Tag = isName ? 'th' : 'td';
 
-  // Only a cell that is cut has a tooltip, and shows it while it has the focus.
-  function measure({ currentTarget: cell }: { currentTarget: HTMLElement }): void {
-    const whole = edit?.text ?? wholeText(row, field);
-    const { scrollWidth = 0, clientWidth = 0 } = cell.firstElementChild ?? {};
-    if (scrollWidth <= clientWidth && !text.endsWith('…')) cell.removeAttribute('title');
-    else cell.title = whole.length > maxPreviewLength ? `${whole.slice(0, maxPreviewLength)}…` : whole;
+  const hasCursor = cursor.rowId === row.id && cursor.fieldName === field.name;
+  const mode = hasCursor ? cursor.mode : null;
+  const isEditing = mode === 'amend' || mode === 'replace';
+  // An edit at the edge of the table locks the cell, so that further typing does not overwrite it.
+  const isLocked = mode === 'locked';
+  const tabIndex = hasCursor ? 0 : -1;
+
+  const text = edit?.text ?? formatValue(row, field);
+  const link = edit === null ? buildCellLink({ grid, row, field }) : null;
+  const isMuted = isSerialId(field) || fieldValueOf(row, field) === null;
+  const isRowHeader = field.name === space.label;
+  const Tag = isRowHeader ? 'th' : 'td';
+
+  /** Also closes the editor, and unlocks the cell. */
+  const moveCursorHere = () => grid.moveCursor(row.id, field.name);
+
+  /** Only a truncated cell has a tooltip. The style sheet shows it while the cell has the focus, too. */
+  function updateTooltip({ currentTarget: element }: { currentTarget: HTMLElement }): void {
+    const isTruncated = isValueOverflowing(element) || text.endsWith('…');
+    if (isTruncated) element.title = shortenForTooltip(edit?.text ?? wholeText(row, field));
+    else element.removeAttribute('title');
   }
-  const action = (label: string, act: () => void) => (
-    <button
-      type="button"
-      class="small"
-      tabIndex={isCurrent ? 0 : -1}
-      onClick={({ currentTarget }) => {
-        focusNeighbor(currentTarget, 'here');
-        act();
-      }}
-    >
-      {label}
-    </button>
-  );
 
   return (
     <Tag
-      scope={isName ? 'row' : undefined}
-      class={classOf(field)}
-      tabIndex={isCurrent ? 0 : -1}
+      scope={isRowHeader ? 'row' : undefined}
+      class={getColumnClass(field)}
+      tabIndex={tabIndex}
       aria-readonly={!field.can.update}
       data-field={field.name}
       data-label={fieldTitle(field)}
-      data-state={edit === null ? undefined : problem === null ? 'saving' : 'failed'}
+      data-state={getSaveStatus(state)}
       onFocus={(event) => {
-        measure(event);
-        grid.point(row.id, field.name);
+        updateTooltip(event);
+        moveCursorHere();
       }}
-      onClick={() => isLocked && grid.point(row.id, field.name)}
-      onPointerEnter={measure}
-      onDblClick={() => field.can.update && !isOpen && grid.edit(place, 'amend')}
+      onClick={() => {
+        if (isLocked) moveCursorHere();
+      }}
+      onPointerEnter={updateTooltip}
+      onDblClick={() => {
+        if (field.can.update && !isEditing) grid.setCellMode(cell, 'amend');
+      }}
     >
-      <span class={isSerialId(field) || fieldValueOf(row, field) === null ? 'value muted' : 'value'}>
+      <span class={isMuted ? 'value muted' : 'value'}>
         {link === null ? (
           text
         ) : (
-          <a href={link} tabIndex={isCurrent && field.relation !== null ? 0 : -1}>
+          <a href={link} tabIndex={field.relation === null ? -1 : tabIndex}>
             {text}
           </a>
         )}
       </span>
-      {isOpen && (
+      {isEditing && (
         <CellEditor
-          place={place}
-          isReplacing={cursor.mode === 'replace'}
-          onClose={() => grid.point(row.id, field.name)}
-          onEdge={() => grid.edit(place, 'locked')}
+          cell={cell}
+          isReplacing={mode === 'replace'}
+          onClose={moveCursorHere}
+          onReachEdge={() => grid.setCellMode(cell, 'locked')}
         />
       )}
       {isLocked && (
@@ -105,10 +101,63 @@ export function Cell({ grid, row: listed, field }: Props) {
       )}
       {edit !== null && problem !== null && (
         <p class="cell-problem">
-          <span role="alert">{problem}</span> {action('Save again', () => saveCell(place, edit.text, state))}{' '}
-          {action('Discard', () => discardCell(place))}
+          <span role="alert">{problem}</span>{' '}
+          <CellButton
+            label="Save again"
+            tabIndex={tabIndex}
+            onPress={() => saveCell(cell, edit.text, state)}
+          />{' '}
+          <CellButton label="Discard" tabIndex={tabIndex} onPress={() => discardCellEdit(cell)} />
         </p>
       )}
     </Tag>
   );
+}
+
+interface CellButtonProps {
+  readonly label: string;
+  readonly tabIndex: number;
+  readonly onPress: () => void;
+}
+
+/** A button that disappears when it is pressed, and therefore first moves the focus to its cell. */
+function CellButton({ label, tabIndex, onPress }: CellButtonProps) {
+  return (
+    <button
+      type="button"
+      class="small"
+      tabIndex={tabIndex}
+      onClick={({ currentTarget }) => {
+        moveCellFocus(currentTarget, 'sameCell');
+        onPress();
+      }}
+    >
+      {label}
+    </button>
+  );
+}
+
+/** Links a reference to the row that it refers to, and a primary key to its own row. Returns null for other cells. */
+function buildCellLink({ grid, row, field }: Props): string | null {
+  const value = fieldValueOf(row, field);
+  if (field.relation !== null && value !== null) {
+    const relatedList = inSpace(grid.address, field.relation.many);
+    return formatAddress({ ...relatedList, row: toAddress(String(value)) });
+  }
+  return field.isKey ? buildRowPageLink(grid, row) : null;
+}
+
+/** Returns undefined if the cell has no unsaved edit. */
+function getSaveStatus({ edit, problem }: CellState): 'saving' | 'failed' | undefined {
+  if (edit === null) return undefined;
+  return problem === null ? 'saving' : 'failed';
+}
+
+function isValueOverflowing(cellElement: HTMLElement): boolean {
+  const valueElement = cellElement.firstElementChild;
+  return valueElement !== null && valueElement.scrollWidth > valueElement.clientWidth;
+}
+
+function shortenForTooltip(text: string): string {
+  return text.length > maxTooltipLength ? `${text.slice(0, maxTooltipLength)}…` : text;
 }

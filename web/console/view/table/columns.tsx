@@ -5,54 +5,75 @@ import { fieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 
-const storageKeyOf = ({ many }: SpaceDescription): string => `employee-gateway.columns.${many}`;
+/*
+ * Lets the user choose which fields of a space (a Tarantool table) are shown as columns. The choice is a
+ * comma-separated list of field names. It is kept in the address (the URL fragment) and in local storage.
+ */
 
-function recall(space: SpaceDescription): string {
+const getStorageKey = (space: SpaceDescription): string => `employee-gateway.columns.${space.many}`;
+
+/** Returns the last choice made in this browser, or '' if there is no choice or storage is blocked. */
+function readStoredChoice(space: SpaceDescription): string {
   try {
-    return localStorage.getItem(storageKeyOf(space)) ?? '';
+    return localStorage.getItem(getStorageKey(space)) ?? '';
   } catch {
     return '';
   }
 }
 
-/** All fields are stored as no choice, so that a field that is declared later is shown too. */
-function choose(space: SpaceDescription, fields: readonly FieldDescription[]): void {
-  const columns = fields.map(({ name }) => name).join();
+function saveChoice(space: SpaceDescription, fields: readonly FieldDescription[]): void {
+  const columns = fields.map(({ name }) => name).join(',');
+  // Choosing all fields is stored as no choice, so that a field that is declared later is shown too.
+  const hasAllFields = fields.length === space.fields.length;
   try {
-    localStorage.setItem(storageKeyOf(space), fields.length === space.fields.length ? '' : columns);
+    localStorage.setItem(getStorageKey(space), hasAllFields ? '' : columns);
   } catch {
-    // Storage can be blocked or full. The address has the choice.
+    // Storage can be blocked or full. The address still has the choice.
   }
   navigate({ columns }, 'same');
 }
 
-/** Those of the address; otherwise those last chosen in this browser, or all. The key is always among them: it tells rows apart. */
+/**
+ * Returns the columns to show: the choice in the address, or else the stored choice, or else all fields.
+ * The primary key is always included, because it tells rows apart.
+ */
 export function columnsOf(space: SpaceDescription, address: Address): readonly FieldDescription[] {
-  const names = (address.columns || recall(space)).split(',');
-  const isKnown = space.fields.some(({ name }) => names.includes(name));
-  return space.fields.filter(({ name, isKey }) => !isKnown || isKey || names.includes(name));
+  const choice = address.columns || readStoredChoice(space);
+  const chosenNames = choice.split(',');
+  const isChosen = (field: FieldDescription) => chosenNames.includes(field.name);
+
+  if (!space.fields.some(isChosen)) return [...space.fields];
+  return space.fields.filter((field) => field.isKey || isChosen(field));
 }
 
 interface Props {
   readonly space: SpaceDescription;
+  /** The fields that are shown now. */
   readonly columns: readonly FieldDescription[];
 }
 
+/** A dropdown with a checkbox for each field. It closes with Escape, and when the focus leaves it. */
 export function ColumnChooser({ space, columns }: Props) {
+  const { fields } = space;
+  const keyFields = fields.filter(({ isKey }) => isKey);
   const details = useRef<HTMLDetailsElement>(null);
   const close = () => details.current?.removeAttribute('open');
-  const { fields } = space;
-  const toggle = (field: FieldDescription) =>
-    choose(
-      space,
-      fields.filter((each) => columns.includes(each) !== (each === field)),
-    );
+
+  function toggleColumn(toggledField: FieldDescription): void {
+    const nextColumns = fields.filter((field) => {
+      const isShown = columns.includes(field);
+      return field === toggledField ? !isShown : isShown;
+    });
+    saveChoice(space, nextColumns);
+  }
+
   return (
     <details
       ref={details}
       class="columns"
       onFocusOut={({ currentTarget, relatedTarget }) => {
-        if (!(relatedTarget instanceof Node && currentTarget.contains(relatedTarget))) close();
+        const staysInside = relatedTarget instanceof Node && currentTarget.contains(relatedTarget);
+        if (!staysInside) close();
       }}
       onKeyDown={({ key, currentTarget }) => {
         if (key !== 'Escape') return;
@@ -61,7 +82,7 @@ export function ColumnChooser({ space, columns }: Props) {
       }}
     >
       <summary>Columns{columns.length < fields.length && ` ${columns.length}/${fields.length}`}</summary>
-      {/* Focusable, so that a click on a label keeps the focus inside. */}
+      {/* The group is focusable, so that a click on a label keeps the focus inside the dropdown. */}
       <div role="group" aria-label="Columns" tabIndex={-1}>
         {fields.map((field) => (
           <label key={field.name}>
@@ -69,24 +90,16 @@ export function ColumnChooser({ space, columns }: Props) {
               type="checkbox"
               checked={columns.includes(field)}
               disabled={field.isKey}
-              onChange={() => toggle(field)}
+              onChange={() => toggleColumn(field)}
             />
             {fieldTitle(field)}
           </label>
         ))}
         <p>
-          <Button kind="small" onPress={() => choose(space, fields)}>
+          <Button kind="small" onPress={() => saveChoice(space, fields)}>
             All
           </Button>{' '}
-          <Button
-            kind="small"
-            onPress={() =>
-              choose(
-                space,
-                fields.filter(({ isKey }) => isKey),
-              )
-            }
-          >
+          <Button kind="small" onPress={() => saveChoice(space, keyFields)}>
             None
           </Button>
         </p>

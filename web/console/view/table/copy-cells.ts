@@ -1,3 +1,4 @@
+import type { FieldDescription } from '../../../spaces.js';
 import type { Row } from '../../graphql/records.js';
 import {
   copiedCell,
@@ -6,42 +7,74 @@ import {
   copiedValuesType,
   ownCopyType,
 } from '../../state/copied-text.js';
-import { stateOf } from './cell-edits.js';
+import { readCellState } from './cell-edits.js';
 import { cellSelector } from './grid-focus.js';
 import type { Grid } from './grid.js';
 
-/** The cells that a marked text touches; otherwise those of the checked rows, or the focused one. None if the browser should copy. */
-function cellsToCopy(table: HTMLElement): readonly HTMLElement[] {
-  const { activeElement } = document;
-  if (activeElement?.closest('dialog, textarea, input:not([type=checkbox])')) return [];
-  const cells = Array.from(table.querySelectorAll<HTMLElement>(cellSelector));
-  const marked = getSelection();
-  if (marked?.isCollapsed === false) {
-    const touched = cells.filter((cell) => marked.containsNode(cell, true));
-    return touched.length > 1 ? touched : [];
-  }
-  const checked = cells.filter(({ parentElement }) => parentElement?.ariaSelected === 'true');
-  return checked.length > 0 ? checked : cells.filter((cell) => cell === activeElement);
+interface TableContent extends Pick<Grid, 'space' | 'columns'> {
+  readonly rows: readonly Row[];
 }
 
-/** Puts only values on the clipboard, with tabs between them. */
-export function copyCells(event: ClipboardEvent, table: HTMLElement, { space, columns, rows }: Copied): void {
-  const cells = cellsToCopy(table);
+/** Handles a `copy` event like a spreadsheet: puts only the values of cells on the clipboard, with tabs between them. */
+export function copyCells(event: ClipboardEvent, table: HTMLElement, content: TableContent): void {
+  const cells = findCellsToCopy(table);
   if (cells.length === 0) return;
-  // A marked text begins and ends within a row. Whole columns keep the values below each other.
-  const fields = columns.filter(({ name }) => cells.some(({ dataset }) => dataset['field'] === name));
-  const ids = new Set(cells.map(({ parentElement }) => parentElement?.dataset['id']));
-  const copiedRows = rows.filter(({ id }) => ids.has(id));
-  const textBy = (format: typeof copiedCell) =>
-    copiedText(
-      copiedRows.map((row) => fields.map((field) => format(stateOf({ space, row, field }).row, field))),
-    );
-  const text = textBy(copiedCell);
-  for (const type of ['text/plain', ownCopyType]) event.clipboardData?.setData(type, text);
-  event.clipboardData?.setData(copiedValuesType, textBy(copiedValue));
+  const copiedContent = cropToCells(content, cells);
+
+  const spreadsheetText = formatContent(copiedContent, copiedCell);
+  event.clipboardData?.setData('text/plain', spreadsheetText);
+  // This type tells the import that the text comes from this console, so its number format is known.
+  event.clipboardData?.setData(ownCopyType, spreadsheetText);
+  // This type has the values without spreadsheet quoting, for pasting into an input.
+  event.clipboardData?.setData(copiedValuesType, formatContent(copiedContent, copiedValue));
   event.preventDefault();
 }
 
-interface Copied extends Pick<Grid, 'space' | 'columns'> {
-  readonly rows: readonly Row[];
+/**
+ * Returns the cells that the text selection touches, or else the cells of the checked rows, or else the focused cell.
+ * Returns no cells if the browser should copy as usual.
+ */
+function findCellsToCopy(table: HTMLElement): readonly HTMLElement[] {
+  const { activeElement } = document;
+  if (activeElement?.closest('dialog, textarea, input:not([type=checkbox])')) return [];
+  const cells = Array.from(table.querySelectorAll<HTMLElement>(cellSelector));
+
+  const textSelection = getSelection();
+  if (textSelection !== null && !textSelection.isCollapsed) {
+    const touchedCells = cells.filter((cell) => textSelection.containsNode(cell, true));
+    // Within a single cell, the user wants only the selected characters.
+    return touchedCells.length > 1 ? touchedCells : [];
+  }
+
+  const checkedCells = cells.filter((cell) => cell.parentElement?.ariaSelected === 'true');
+  if (checkedCells.length > 0) return checkedCells;
+
+  return cells.filter((cell) => cell === activeElement);
+}
+
+/**
+ * Returns the rows and columns that contain any of the cells. A text selection can begin and end in the middle of
+ * a row; a full rectangle keeps the copied values aligned.
+ */
+function cropToCells({ space, columns, rows }: TableContent, cells: readonly HTMLElement[]): TableContent {
+  const fieldNames = new Set(cells.map((cell) => cell.dataset['field']));
+  const rowIds = new Set(cells.map((cell) => cell.parentElement?.dataset['id']));
+  return {
+    space,
+    columns: columns.filter(({ name }) => fieldNames.has(name)),
+    rows: rows.filter(({ id }) => rowIds.has(id)),
+  };
+}
+
+/** Returns one line of tab-separated values for each row. */
+function formatContent(
+  { space, columns, rows }: TableContent,
+  formatCell: (row: Row, field: FieldDescription) => string,
+): string {
+  const formatRow = (row: Row) =>
+    columns.map((field) => {
+      const newestRow = readCellState({ space, row, field }).row;
+      return formatCell(newestRow, field);
+    });
+  return copiedText(rows.map(formatRow));
 }

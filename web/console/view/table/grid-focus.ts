@@ -1,51 +1,77 @@
-/* The focus of the browser is the place in the table. It moves at once, so the next key finds the new cell. */
+/*
+ * Finds and moves the keyboard focus in the editable table. These functions work on the DOM, not on component state:
+ * the focus moves without waiting for a render, so the next key already reaches the new cell.
+ */
 
-export type Step = 'here' | 'up' | 'down' | 'left' | 'right' | 'first' | 'last' | 'pageUp' | 'pageDown';
+export type FocusMove =
+  'sameCell' | 'up' | 'down' | 'left' | 'right' | 'firstColumn' | 'lastColumn' | 'pageUp' | 'pageDown';
 
-/** The cells with a value. */
+const rowOffsets: Partial<Record<FocusMove, number>> = { up: -1, down: 1, pageUp: -10, pageDown: 10 };
+const columnOffsets: Partial<Record<FocusMove, number>> = {
+  left: -1,
+  right: 1,
+  firstColumn: -Infinity,
+  lastColumn: Infinity,
+};
+
+/** Matches the cells that show a field, but not the cells with the checkbox or the actions of a row. */
 export const cellSelector = '[data-field]';
 
-/** The cell that has the focus, or had it last; at first the top left one. */
+/** Returns the cell that has the focus or had it last, initially the top left cell. Null if no cell is shown. */
 export const currentCell = () => document.querySelector<HTMLElement>(`${cellSelector}[tabindex="0"]`);
 
-/** The column of a cell, and the rows of the page from its own on. */
+/** The top left corner of the area that pasted cells overwrite. */
 export interface Corner {
+  /** The name of the field in the corner's column. */
   readonly name: string;
+  /** The ids of the corner's row and of all rows below it on the page. */
   readonly ids: readonly string[];
 }
 
-/** Null unless a cell has the focus. */
+/** Returns the focused cell as the corner for a paste, or null if no cell has the focus. */
 export function focusedCorner(): Corner | null {
-  const name = document.activeElement?.closest<HTMLElement>(cellSelector)?.dataset['field'];
-  const ids = [];
-  for (
-    let row: Element | null | undefined = document.activeElement?.closest('tr');
-    row;
-    row = row.nextElementSibling
-  )
-    ids.push(row.getAttribute('data-id') ?? '');
-  return name === undefined ? null : { name, ids };
+  const cell = document.activeElement?.closest<HTMLElement>(cellSelector);
+  const fieldName = cell?.dataset['field'];
+  if (!cell || fieldName === undefined) return null;
+
+  const rowIds = [];
+  let row: Element | null = cell.closest('tr');
+  while (row !== null) {
+    rowIds.push(row.getAttribute('data-id') ?? '');
+    row = row.nextElementSibling;
+  }
+  return { name: fieldName, ids: rowIds };
 }
 
-const rowSteps: Partial<Record<Step, number>> = { up: -1, down: 1, pageUp: -10, pageDown: 10 };
-const columnSteps: Partial<Record<Step, number>> = { left: -1, right: 1, first: -Infinity, last: Infinity };
-
-const within = <Item>(items: readonly Item[], index: number): Item | undefined =>
-  items[Math.max(0, Math.min(index, items.length - 1))];
-
-const cellsOf = (row: Element | undefined) =>
-  Array.from(row?.querySelectorAll<HTMLElement>(cellSelector) ?? []);
-
-/** Moves the focus from the cell around an element. It stops at the edges, and returns false if it stays in that cell. */
-export function focusNeighbor(from: Element, step: Step): boolean {
-  const [cell, row] = [from.closest<HTMLElement>(cellSelector), from.closest('tr')];
+/**
+ * Focuses a cell relative to the cell that contains `origin`, stopping at the edges of the table.
+ * Returns true if the focus has reached another cell.
+ */
+export function moveCellFocus(origin: Element, move: FocusMove): boolean {
+  const cell = origin.closest<HTMLElement>(cellSelector);
+  const row = origin.closest('tr');
   if (row === null) return false;
+
   const rows = Array.from(row.parentElement?.children ?? []);
-  // From the checkbox or an action of a row, the keys lead to its first cell.
-  const column = cell === null ? 0 : cellsOf(row).indexOf(cell) + (columnSteps[step] ?? 0);
-  const next = within(cellsOf(within(rows, rows.indexOf(row) + (rowSteps[step] ?? 0))), column);
-  next?.focus({ preventScroll: true });
-  // `focus` alone would leave a cell that is partly hidden, and center one that is out of sight.
-  next?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
-  return next !== cell;
+  const rowOffset = rowOffsets[move] ?? 0;
+  const targetRow = getAtClampedIndex(rows, rows.indexOf(row) + rowOffset);
+
+  // From the checkbox or an action of a row, every move leads to the first column.
+  const columnOffset = columnOffsets[move] ?? 0;
+  const targetColumn = cell === null ? 0 : listCells(row).indexOf(cell) + columnOffset;
+  const targetCell = getAtClampedIndex(listCells(targetRow), targetColumn);
+
+  // The scrolling of `focus` would leave a partly hidden cell as it is, and center a cell that is out of sight.
+  targetCell?.focus({ preventScroll: true });
+  targetCell?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  return targetCell !== cell;
+}
+
+function getAtClampedIndex<Item>(items: readonly Item[], index: number): Item | undefined {
+  const clampedIndex = Math.max(0, Math.min(index, items.length - 1));
+  return items[clampedIndex];
+}
+
+function listCells(row: Element | undefined): readonly HTMLElement[] {
+  return Array.from(row?.querySelectorAll<HTMLElement>(cellSelector) ?? []);
 }

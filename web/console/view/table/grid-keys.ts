@@ -2,50 +2,98 @@ import type { Row } from '../../graphql/records.js';
 import { toAddress } from '../../state/address.js';
 import { navigate } from '../navigation.js';
 import { toggleRows } from '../records/use-selection.js';
-import { discardCell, stateOf } from './cell-edits.js';
-import { focusNeighbor, type Step } from './grid-focus.js';
-import type { Grid } from './grid.js';
+import { discardCellEdit, readCellState } from './cell-edits.js';
+import { type FocusMove, moveCellFocus } from './grid-focus.js';
+import type { Grid, GridCell } from './grid.js';
 
-const steps: Readonly<Record<string, Step>> = {
+const movesByKey: Readonly<Record<string, FocusMove>> = {
   ArrowUp: 'up',
   ArrowDown: 'down',
   ArrowLeft: 'left',
   ArrowRight: 'right',
-  Home: 'first',
-  End: 'last',
+  Home: 'firstColumn',
+  End: 'lastColumn',
   PageUp: 'pageUp',
   PageDown: 'pageDown',
 };
 
-/** AltGr, which some systems report as Ctrl and Alt, types characters too. */
-const isTyping = ({ key, ctrlKey, altKey, metaKey }: KeyboardEvent): boolean =>
-  /^(.|Dead|Process|Backspace|Delete)$/u.test(key) && !metaKey && ctrlKey === altKey;
+/** Matches a single character, an accent key (`Dead`), a key of an input method (`Process`), and the keys that erase. */
+const typingKeyPattern = /^(.|Dead|Process|Backspace|Delete)$/u;
 
-/** The keys of a row, while none of its cells is open. */
-export function onRowKey(event: KeyboardEvent, grid: Grid, row: Row): void {
-  const { key, target, shiftKey, altKey, ctrlKey, metaKey } = event;
+/** Gives a table row the keys of a spreadsheet: to move, select and edit. Ignores keys inside an open cell editor. */
+export function handleRowKey(event: KeyboardEvent, grid: Grid, row: Row): void {
+  const { target } = event;
   if (!(target instanceof HTMLElement) || target.closest('.editor') !== null) return;
-  const { space, columns, selection, listed } = grid;
-  const step = steps[key];
-  if (step !== undefined && !altKey) {
+
+  const move = movesByKey[event.key];
+  if (move !== undefined && !event.altKey) {
     event.preventDefault();
-    if (shiftKey && (step === 'up' || step === 'down')) {
-      const next = listed[listed.findIndex(({ id }) => id === row.id) + (step === 'up' ? -1 : 1)];
-      selection.select([...selection.rows, row, next ?? row]);
-    }
-    return void focusNeighbor(target, step);
+    if (event.shiftKey && (move === 'up' || move === 'down')) extendSelection(grid, row, move);
+    moveCellFocus(target, move);
+    return;
   }
-  const field = columns.find(({ name }) => name === target.dataset['field']);
-  if (field === undefined) return;
-  const place = { space, row, field };
-  if (grid.cursor.mode === 'locked' && (key === 'Enter' || isTyping(event))) return event.preventDefault();
-  if (key === ' ') toggleRows(selection, [row]);
-  else if (key === 'a' && (ctrlKey || metaKey)) selection.select(listed);
-  else if (key === 'Escape' && stateOf(place).problem !== null) discardCell(place);
-  else if (key === 'Escape') selection.select([]);
-  else if ((key === 'Enter' || key === 'F2') && field.can.update) grid.edit(place, 'amend');
-  else if (key === 'Enter') navigate({ row: toAddress(row.id) });
-  // The default action of the key then types into the editor.
-  else return isTyping(event) && field.can.update ? grid.edit(place, 'replace') : undefined;
-  event.preventDefault();
+
+  // The other keys apply only to a focused cell, not to a checkbox, link or button.
+  const field = grid.columns.find(({ name }) => name === target.dataset['field']);
+  if (field !== undefined) handleCellKey(event, grid, { space: grid.space, row, field });
+}
+
+/** Adds a row and its neighbor to the selection. */
+function extendSelection({ selectableRows, selection }: Grid, row: Row, direction: 'up' | 'down'): void {
+  const index = selectableRows.findIndex(({ id }) => id === row.id);
+  const neighborIndex = direction === 'up' ? index - 1 : index + 1;
+  const neighbor = selectableRows[neighborIndex] ?? row;
+  selection.select([...selection.rows, row, neighbor]);
+}
+
+function handleCellKey(event: KeyboardEvent, grid: Grid, cell: GridCell): void {
+  // An edit at the edge of the table locks the cell, so that further typing does not overwrite it.
+  const isLocked = grid.cursor.mode === 'locked';
+  if (isLocked && (event.key === 'Enter' || isTyping(event))) {
+    event.preventDefault();
+    return;
+  }
+
+  const wasShortcut = runShortcut(event, grid, cell);
+  if (wasShortcut) {
+    event.preventDefault();
+  } else if (isTyping(event) && cell.field.can.update) {
+    // The default action of the key then types into the editor that this call opens.
+    grid.setCellMode(cell, 'replace');
+  }
+}
+
+/** Runs the command of a key. Returns false if the key has no command in this cell. */
+function runShortcut({ key, ctrlKey, metaKey }: KeyboardEvent, grid: Grid, cell: GridCell): boolean {
+  if (key === ' ') {
+    toggleRows(grid.selection, [cell.row]);
+    return true;
+  }
+  if (key === 'a' && (ctrlKey || metaKey)) {
+    grid.selection.select(grid.selectableRows);
+    return true;
+  }
+  if (key === 'Escape') {
+    const hasFailedEdit = readCellState(cell).problem !== null;
+    if (hasFailedEdit) discardCellEdit(cell);
+    else grid.selection.select([]);
+    return true;
+  }
+  if ((key === 'Enter' || key === 'F2') && cell.field.can.update) {
+    grid.setCellMode(cell, 'amend');
+    return true;
+  }
+  if (key === 'Enter') {
+    // In a read-only cell, Enter opens the page of the row.
+    navigate({ row: toAddress(cell.row.id) });
+    return true;
+  }
+  return false;
+}
+
+/** True if the key would change the text of an input. */
+function isTyping({ key, ctrlKey, altKey, metaKey }: KeyboardEvent): boolean {
+  // Ctrl together with Alt is no shortcut: some systems report AltGr, which types characters, in that way.
+  const hasShortcutModifier = metaKey || ctrlKey !== altKey;
+  return typingKeyPattern.test(key) && !hasShortcutModifier;
 }

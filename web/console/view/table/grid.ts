@@ -1,29 +1,44 @@
 import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
 import type { Row } from '../../graphql/records.js';
 import type { Address } from '../../state/address.js';
-import type { Selection } from '../records/use-selection.js';
-import type { CellPlace } from './write-cell.js';
+import type { RowSelection } from '../records/use-selection.js';
 
-export interface Cursor {
-  readonly id: string;
-  readonly name: string;
-  /**
-   * `amend` and `replace` open the cell, the latter with an empty input. It is `locked` if the focus could not move on after an
-   * edit: a user who types from a list would overwrite it with the next value.
-   */
-  readonly mode: 'amend' | 'replace' | 'locked' | null;
+/** One field of one row of a space (a Tarantool table). */
+export interface GridCell {
+  readonly space: SpaceDescription;
+  readonly row: Row;
+  readonly field: FieldDescription;
 }
 
-/** What the parts of a table share. */
+/**
+ * - `amend`: the editor of the cell is open, and began with the current text.
+ * - `replace`: the editor is open, and began empty.
+ * - `locked`: the cell ignores typing, because the focus could not move on after an edit at the edge of the table.
+ *   A user who types a series of values without looking would otherwise overwrite the cell with the next value.
+ */
+export type CellMode = 'amend' | 'replace' | 'locked';
+
+/** The current cell of the table. */
+export interface GridCursor {
+  readonly rowId: string;
+  readonly fieldName: string;
+  /** Null if the cell is neither being edited nor locked. */
+  readonly mode: CellMode | null;
+}
+
+/** The state and the actions that the head, rows and cells of the editable table share. */
 export interface Grid {
   readonly space: SpaceDescription;
+  /** The parsed URL fragment, with the filter, order and page of the list. */
   readonly address: Address;
   readonly columns: readonly FieldDescription[];
-  /** The rows that can be selected. */
-  readonly listed: readonly Row[];
-  readonly selection: Selection;
-  /** The cell that Tab reaches. Only its row has further stops. */
-  readonly cursor: Cursor;
-  readonly point: (id: string, name: string) => void;
-  readonly edit: (place: CellPlace, mode: Cursor['mode']) => void;
+  /** The rows of the current page. The table may also show rows that have left the page; they cannot be selected. */
+  readonly selectableRows: readonly Row[];
+  readonly selection: RowSelection;
+  /** The only cell that Tab reaches. Checkboxes, links and buttons are tab stops only in the row of this cell. */
+  readonly cursor: GridCursor;
+  /** Moves the cursor to a cell and resets its mode, which closes an open editor. */
+  readonly moveCursor: (rowId: string, fieldName: string) => void;
+  /** Moves the cursor to a cell, opens or locks the cell, and freezes the order of the rows. */
+  readonly setCellMode: (cell: GridCell, mode: CellMode) => void;
 }

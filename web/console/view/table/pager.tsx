@@ -9,65 +9,103 @@ import { Select } from '../select.js';
 
 interface Props {
   readonly space: SpaceDescription;
+  /** The parsed URL fragment. It chooses the page by number or by cursor. */
   readonly address: Address;
   readonly page: Page;
 }
 
-const step = (label: string, place: Place | null) => (
-  <Button kind="small" isDisabled={place === null} onPress={() => place && navigate(place)}>
-    {label}
-  </Button>
-);
-
+/** The pagination of a list: Previous, some page numbers, Next. Renders nothing if the list has only one page. */
 export function Pager({ space, address, page }: Props) {
-  const { current, count, previous, next, numbered } = pagesOf(address, page);
-  if (current === 1 && next === null) return null;
+  const pages = pagesOf(address, page);
+  if (pages.current === 1 && pages.next === null) return null;
+
+  const links = pages.numbered.map(([number, destination]) => ({ number, destination }));
+  const numberButtons = links.map(({ number, destination }, index) => {
+    const previousNumber = links[index - 1]?.number ?? 0;
+    const isAfterGap = number > previousNumber + 1;
+    const isCurrent = number === pages.current;
+    return (
+      <button
+        key={number}
+        type="button"
+        class={isAfterGap ? 'small page after-gap' : 'small page'}
+        aria-label={`Page ${number}`}
+        aria-current={isCurrent ? 'page' : undefined}
+        onClick={() => {
+          if (!isCurrent) navigate(destination);
+        }}
+      >
+        {formatCount(number)}
+      </button>
+    );
+  });
+
   return (
     <nav class="pager" aria-label={`Pages of ${wordsOf(space.many)}`}>
-      {step('Previous', previous)}
-      {numbered.map(([number, place], index) => (
-        <button
-          key={number}
-          type="button"
-          class={number - 1 > (numbered[index - 1]?.[0] ?? 0) ? 'small page after-gap' : 'small page'}
-          aria-label={`Page ${number}`}
-          aria-current={number === current ? 'page' : undefined}
-          onClick={() => number !== current && navigate(place)}
-        >
-          {formatCount(number)}
-        </button>
-      ))}
-      {step('Next', next)}
-      {count !== null && count > numbered.length && <GoToPage count={count} last={numbered.at(-1)?.[1]} />}
+      <NeighborButton label="Previous" destination={pages.previous} />
+      {numberButtons}
+      <NeighborButton label="Next" destination={pages.next} />
+      {pages.count !== null && pages.count > links.length && (
+        <GoToPage pageCount={pages.count} lastPage={links.at(-1)?.destination} />
+      )}
     </nav>
   );
 }
 
-function GoToPage({ count, last }: { count: number; last: Place | undefined }) {
+/** Leads to the previous or the next page. The destination is null if there is no such page. */
+function NeighborButton({ label, destination }: { label: string; destination: Place | null }) {
+  return (
+    <Button
+      kind="small"
+      isDisabled={destination === null}
+      onPress={() => destination && navigate(destination)}
+    >
+      {label}
+    </Button>
+  );
+}
+
+/** An input that opens the typed page on Enter. A number beyond the end opens the last page. */
+function GoToPage({ pageCount, lastPage }: { pageCount: number; lastPage: Place | undefined }) {
+  function openTypedPage(input: HTMLInputElement): void {
+    const digits = input.value.replaceAll(/\D/g, '');
+    const pageNumber = Number(digits);
+    if (pageNumber < 1) return;
+
+    if (pageNumber >= pageCount && lastPage !== undefined) navigate(lastPage);
+    else navigate(atNumber(pageNumber));
+    input.value = '';
+  }
+
   return (
     <input
       aria-label="Go to page"
       placeholder="Go to"
       inputMode="numeric"
-      onKeyDown={({ key, currentTarget: input }) => {
-        const number = Number(input.value.replaceAll(/\D/g, ''));
-        if (key !== 'Enter' || number < 1) return;
-        navigate(number >= count && last !== undefined ? last : atNumber(number));
-        input.value = '';
+      onKeyDown={({ key, currentTarget }) => {
+        if (key === 'Enter') openTypedPage(currentTarget);
       }}
     />
   );
 }
 
-/** The new page has the first row of the former one. */
-export function PageSize({ address }: Pick<Props, 'address'>) {
-  const skipped = hasCursor(address) ? 0 : (numberOf(address) - 1) * sizeOf(address);
+/** Chooses the number of rows on a page. */
+export function PageSizeSelect({ address }: Pick<Props, 'address'>) {
+  const currentSize = sizeOf(address);
+
+  /** Opens the page that contains the current first row. The offset of a cursor is unknown, so it leads to page 1. */
+  function changeSize(size: string): void {
+    const firstRowOffset = hasCursor(address) ? 0 : (numberOf(address) - 1) * currentSize;
+    const pageNumber = Math.floor(firstRowOffset / Number(size)) + 1;
+    navigate({ ...atNumber(pageNumber), size });
+  }
+
   return (
     <Select
       aria-label="Page size"
-      value={String(sizeOf(address))}
+      value={String(currentSize)}
       options={pageSizes.map((size) => [String(size), `${size} rows`])}
-      onInput={(size) => navigate({ ...atNumber(Math.floor(skipped / Number(size)) + 1), size })}
+      onInput={changeSize}
     />
   );
 }

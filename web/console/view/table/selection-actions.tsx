@@ -11,41 +11,48 @@ interface Props extends Pick<Grid, 'space' | 'selection'> {
   readonly onReload: () => void;
 }
 
-/** What can be done with the checked rows. */
+/** The buttons that act on all checked rows of the table: set a field, or remove the rows. */
 export function SelectionActions({ space, selection, live, onReload }: Props) {
   const { rows } = selection;
-  const [isSetting, setIsSetting] = useState(false);
+  const [isDialogOpen, setIsDialogOpen] = useState(false);
   const [status, setStatus] = useState('');
-  const [first, ...others] = space.fields.filter(({ can }) => can.update);
-  function open(): void {
+
+  // The first field is split off because the dialog takes a non-empty list.
+  const [firstField, ...otherFields] = space.fields.filter((field) => field.can.update);
+  const canUpdate = firstField !== undefined;
+
+  function openDialog(): void {
     setStatus('');
-    setIsSetting(true);
+    setIsDialogOpen(true);
   }
+
+  function finishDialog(message: string): void {
+    setIsDialogOpen(false);
+    setStatus(message);
+    onReload();
+  }
+
   return (
     <>
-      {rows.length > 0 && first !== undefined && (
-        <Button kind="small" onPress={open}>
+      {rows.length > 0 && canUpdate && (
+        <Button kind="small" onPress={openDialog}>
           Set a field for {rows.length}
         </Button>
       )}
       {rows.length > 0 && space.can.removeMany && (
-        <Button kind="small danger" onPress={() => selection.setRemoving(rows)}>
+        <Button kind="small danger" onPress={() => selection.setRowsToRemove(rows)}>
           Remove {rows.length} selected
         </Button>
       )}
       <span role="status">{status}</span>
-      {isSetting && first !== undefined && (
+      {isDialogOpen && canUpdate && (
         <SetFieldDialog
           space={space}
-          selected={rows}
-          fields={[first, ...others]}
+          selectedRows={rows}
+          fields={[firstField, ...otherFields]}
           live={live}
-          onCancel={() => setIsSetting(false)}
-          onFinish={(message) => {
-            setIsSetting(false);
-            setStatus(message);
-            onReload();
-          }}
+          onCancel={() => setIsDialogOpen(false)}
+          onFinish={finishDialog}
         />
       )}
     </>

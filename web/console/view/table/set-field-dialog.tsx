@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { wordsOf, type FieldDescription } from '../../../spaces.js';
+import { wordsOf, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
 import { fieldValueOf, type Row, updateManyOperation } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
@@ -8,80 +8,56 @@ import { parseForm } from '../../state/record-form.js';
 import { fieldTitle, formatValue, nameOf } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { PendingNotice } from '../pending-notice.js';
-import { Field } from '../records/field.js';
+import { LabeledInput } from '../records/labeled-input.js';
 import { Select } from '../select.js';
 import { useMutation } from '../use-mutation.js';
-import { saveCell, stateOf } from './cell-edits.js';
+import { readCellState, saveCell } from './cell-edits.js';
 import { currentCell } from './grid-focus.js';
 
 interface Props extends RowDialogProps {
-  /** As the list has them now. */
-  readonly selected: readonly Row[];
-  /** Those that the user may change. */
+  /** The checked rows, with the values that the list has now. */
+  readonly selectedRows: readonly Row[];
+  /** The fields that the user may change. */
   readonly fields: readonly [FieldDescription, ...FieldDescription[]];
   readonly onCancel: () => void;
 }
 
-/** A message names this many rows, or values. */
-const maxNamed = 5;
+/** The maximum number of rows or values that one message lists. */
+const maxListedItems = 5;
 
-const listOf = (texts: readonly string[], separator: string): string =>
-  [...texts.slice(0, maxNamed), ...(texts.length > maxNamed ? ['…'] : [])].join(separator);
+/**
+ * Gives one field the same value in all selected rows, in one transaction. The transaction fails if another user has
+ * changed one of the old values. Rows on several shards have no common transaction, and can be saved one by one.
+ */
+export function SetFieldDialog(props: Props) {
+  const { space, fields, live, onFinish, onCancel } = props;
+  const form = useSetFieldForm(props);
+  const { rows, field, isPending, error } = form;
+  const rowCountText = `${rows.length} ${wordsOf(rows.length === 1 ? space.one : space.many)}`;
+  const oldValues = rows.map((row) => formatValue(row, field));
 
-/** Gives one field the same value in all rows, in one transaction. It fails if another user has changed one of the former values. */
-export function SetFieldDialog({ space, selected, fields, live, onFinish, onCancel }: Props) {
-  const [rows, setRows] = useState(selected);
-  const [field, setField] = useState(
-    () => fields.find(({ name }) => name === currentCell()?.dataset['field']) ?? fields[0],
-  );
-  const [text, setText] = useState('');
-  const [problem, setProblem] = useState<string | null>(null);
-  const { isPending, error, submit } = useMutation(updateManyOperation(space), `${space.many} set`);
-  const counted = `${rows.length} ${wordsOf(rows.length === 1 ? space.one : space.many)}`;
-  const current = rows.map((row) => selected.find(({ id }) => id === row.id) ?? row);
-  // After a conflict the dialog shows the current values, which the next attempt replaces.
-  const shown = error?.code.endsWith('_CHANGED') === true ? current : rows;
-  const isSplit = error?.code === 'SEVERAL_SHARDS';
-
-  async function readInput(): Promise<object | null> {
-    const completed = await completeReference(field, text);
-    const forms = shown.map((row) => {
-      const seen = fieldValueOf(stateOf({ space, row, field }).row, field);
-      return parseForm(space, { row, edits: { [field.name]: { text: completed, seen } } });
-    });
-    const found = forms[0]?.problems[field.name] ?? null;
-    setProblem(found);
-    return found === null ? { [space.many]: forms.map(({ input }) => input) } : null;
-  }
   async function save(): Promise<void> {
-    setRows(shown);
-    const written = await submit(readInput);
-    if (written !== null) onFinish(`${fieldTitle(field)} was set for ${counted}`, written);
+    if (isCrossShardError(error)) {
+      form.saveOneByOne();
+      onCancel();
+    } else if (!isPending) {
+      const written = await form.saveInTransaction();
+      if (written !== null) onFinish(`${fieldTitle(field)} was set for ${rowCountText}`, written);
+    }
   }
-  function saveEach(): void {
-    for (const row of rows) saveCell({ space, row, field }, text, stateOf({ space, row, field }));
-    onCancel();
-  }
-  const close = () => (isPending ? onFinish('Stopped waiting. The change may still be saved.') : onCancel());
 
-  // The field of an error is such as `input.tasks[3].title`. An invalid value is reported for each row.
-  function explain({ code, errors }: ApiError): string {
-    const texts = errors.map((each) => {
-      const row = rows.find((_, index) => each.field?.includes(`[${index}]`));
-      const isOfRow = row !== undefined && code !== 'BAD_USER_INPUT';
-      return `${isOfRow ? `${nameOf(space, row)}: ` : ''}${describeError(each)}`;
-    });
-    return listOf([...new Set(texts)], ' ');
+  function close(): void {
+    if (isPending) onFinish('Stopped waiting. The change may still be saved.');
+    else onCancel();
   }
 
   return (
-    <Dialog title={`Set a field for ${counted}`} onClose={close}>
+    <Dialog title={`Set a field for ${rowCountText}`} onClose={close}>
       <form
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
-          if (isSplit) saveEach();
-          else if (!isPending) void save();
+          void save();
         }}
       >
         <div class="field">
@@ -89,30 +65,24 @@ export function SetFieldDialog({ space, selected, fields, live, onFinish, onCanc
             Field
             <Select
               value={field.name}
-              options={fields.map((each) => [each.name, fieldTitle(each)])}
-              onInput={(name) => {
-                setField(fields.find((each) => each.name === name) ?? field);
-                setText('');
-                setProblem(null);
-              }}
+              options={fields.map((option) => [option.name, fieldTitle(option)])}
+              onInput={form.chooseField}
             />
           </label>
         </div>
-        <Field
+        <LabeledInput
           key={field.name}
           field={field}
-          value={text}
+          value={form.text}
           placeholder={field.isNullable && field.isReadable ? 'no value' : null}
-          problem={problem}
-          onInput={setText}
+          problem={form.textProblem}
+          onInput={form.setText}
         />
-        <p class="muted replaced">
-          Replaces: {listOf([...new Set(shown.map((row) => formatValue(row, field)))], ', ')}
-        </p>
+        <p class="muted replaced">Replaces: {joinFirstDistinct(oldValues, ', ')}</p>
         {error !== null && (
           <p class="problem" role="alert">
             {error.retryable ? '' : 'Nothing was changed. '}
-            {isSplit ? 'These rows are on several shards, which have no common transaction.' : explain(error)}
+            {explainError(error, space, form.snapshotRows)}
           </p>
         )}
         {isPending && <PendingNotice live={live} action="Saving" />}
@@ -121,10 +91,111 @@ export function SetFieldDialog({ space, selected, fields, live, onFinish, onCanc
             {isPending ? 'Stop waiting' : 'Cancel'}
           </button>
           <button type="submit" class="primary" aria-disabled={isPending}>
-            {isSplit ? 'Save one by one' : error?.retryable === true ? 'Try again' : 'Save'}
+            {getSubmitLabel(error)}
           </button>
         </div>
       </form>
     </Dialog>
   );
+}
+
+/** Holds the chosen field, the typed text, and the state of the mutation. */
+function useSetFieldForm({ space, selectedRows, fields }: Props) {
+  // The snapshot ignores live updates of the list, so that a change by another user causes a conflict.
+  const [snapshotRows, setSnapshotRows] = useState(selectedRows);
+  const [field, setField] = useState(() => chooseInitialField(fields));
+  const [text, setText] = useState('');
+  const [textProblem, setTextProblem] = useState<string | null>(null);
+  const { isPending, error, submit } = useMutation(updateManyOperation(space), `${space.many} set`);
+
+  // After a conflict the dialog shows the current values, which the next attempt replaces.
+  const isConflict = error?.code.endsWith('_CHANGED') === true;
+  const findCurrentVersion = (row: Row) => selectedRows.find(({ id }) => id === row.id) ?? row;
+  const rows = isConflict ? snapshotRows.map(findCurrentVersion) : snapshotRows;
+
+  function chooseField(fieldName: string): void {
+    setField(fields.find(({ name }) => name === fieldName) ?? field);
+    setText('');
+    setTextProblem(null);
+  }
+
+  /** Resolves to the input of the mutation. If the text is invalid, shows the problem and resolves to null. */
+  async function validateAndBuildInput(): Promise<object | null> {
+    const completedText = await completeReference(field, text);
+    const updates = rows.map((row) => {
+      const newestRow = readCellState({ space, row, field }).row;
+      const edit = { text: completedText, seen: fieldValueOf(newestRow, field) };
+      return parseForm(space, { row, edits: { [field.name]: edit } });
+    });
+
+    // All rows get the same text, so they all have the same problem.
+    const problem = updates[0]?.problems[field.name] ?? null;
+    setTextProblem(problem);
+    if (problem !== null) return null;
+    return { [space.many]: updates.map(({ input }) => input) };
+  }
+
+  /** Resolves to the payload of the mutation, or to null if saving has failed. */
+  function saveInTransaction() {
+    setSnapshotRows(rows);
+    return submit(validateAndBuildInput);
+  }
+
+  /** Queues one background write for each row, as if the user had typed the text into each cell of the table. */
+  function saveOneByOne(): void {
+    for (const row of snapshotRows) {
+      const cell = { space, row, field };
+      saveCell(cell, text, readCellState(cell));
+    }
+  }
+
+  return {
+    rows,
+    snapshotRows,
+    field,
+    text,
+    textProblem,
+    isPending,
+    error,
+    chooseField,
+    setText,
+    saveInTransaction,
+    saveOneByOne,
+  };
+}
+
+/** Returns the field of the table's current cell if it is among `fields`, and otherwise the first field. */
+function chooseInitialField(fields: Props['fields']): FieldDescription {
+  const currentFieldName = currentCell()?.dataset['field'];
+  return fields.find(({ name }) => name === currentFieldName) ?? fields[0];
+}
+
+const isCrossShardError = (error: ApiError | null): boolean => error?.code === 'SEVERAL_SHARDS';
+
+function getSubmitLabel(error: ApiError | null): string {
+  if (isCrossShardError(error)) return 'Save one by one';
+  return error?.retryable === true ? 'Try again' : 'Save';
+}
+
+/** Returns the message for a failed mutation, with the names of the rows that have caused the failure. */
+function explainError(error: ApiError, space: SpaceDescription, sentRows: readonly Row[]): string {
+  if (isCrossShardError(error)) return 'These rows are on several shards, which have no common transaction.';
+
+  // An invalid value is reported for every row, so naming the rows would only repeat the message.
+  const isInvalidValue = error.code === 'BAD_USER_INPUT';
+  const messages = error.errors.map((detail) => {
+    // `detail.field` is a path with the index of the row, such as `input.tasks[3].title`.
+    const row = sentRows.find((_, index) => detail.field?.includes(`[${index}]`));
+    if (row === undefined || isInvalidValue) return describeError(detail);
+    return `${nameOf(space, row)}: ${describeError(detail)}`;
+  });
+  return joinFirstDistinct(messages, ' ');
+}
+
+/** Joins the first few distinct texts, and appends an ellipsis if there are more. */
+function joinFirstDistinct(texts: readonly string[], separator: string): string {
+  const distinctTexts = [...new Set(texts)];
+  const listedTexts = distinctTexts.slice(0, maxListedItems);
+  if (distinctTexts.length > maxListedItems) listedTexts.push('…');
+  return listedTexts.join(separator);
 }

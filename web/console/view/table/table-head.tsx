@@ -1,47 +1,66 @@
-import { firstPage } from '../../state/address.js';
+import type { FieldDescription } from '../../../spaces.js';
+import { type Address, firstPage } from '../../state/address.js';
 import { fieldTitle } from '../../state/values.js';
 import { navigate } from '../navigation.js';
-import { classOf } from './cell.js';
+import { getColumnClass } from './cell.js';
 import type { Grid } from './grid.js';
-import { Checkbox } from './table-row.js';
+import { SelectionCheckbox } from './table-row.js';
 
-export function TableHead({ grid: { address, columns, listed, selection } }: { readonly grid: Grid }) {
-  const { order: orderedBy, direction } = address;
-  const orderBy = (order: string) =>
-    navigate({
-      ...firstPage,
-      order,
-      direction: order === orderedBy && direction === 'ASC' ? 'DESC' : 'ASC',
-      ...(order !== orderedBy && { thenBy: '' }),
-    });
+type SortState = 'none' | 'ascending' | 'descending';
+
+const sortArrows: Record<SortState, string> = { none: '', ascending: '↑', descending: '↓' };
+
+/** The header row of the editable table. A click on a title sorts the list by changing the address (the URL fragment). */
+export function TableHead({ grid }: { readonly grid: Grid }) {
+  const { address, columns, selectableRows, selection } = grid;
   return (
     <thead>
       <tr>
         <th scope="col" class="select">
-          <Checkbox label="Select all on this page" rows={listed} selection={selection} />
+          <SelectionCheckbox label="Select all on this page" rows={selectableRows} selection={selection} />
         </th>
-        {columns.map((field) => {
-          const { name, order } = field;
-          const sort = order !== orderedBy ? 'none' : direction === 'ASC' ? 'ascending' : 'descending';
-          return (
-            <th key={name} scope="col" class={classOf(field)} aria-sort={sort}>
-              {order === null ? (
-                fieldTitle(field)
-              ) : (
-                <button type="button" class="order" onClick={() => orderBy(order)}>
-                  {fieldTitle(field)}
-                  <span aria-hidden="true" class="mark">
-                    {sort === 'none' ? '' : sort === 'ascending' ? '↑' : '↓'}
-                  </span>
-                </button>
-              )}
-            </th>
-          );
-        })}
+        {columns.map((field) => (
+          <ColumnHeader key={field.name} field={field} address={address} />
+        ))}
         <th scope="col" class="actions">
           <span class="visually-hidden">Actions</span>
         </th>
       </tr>
     </thead>
   );
+}
+
+function ColumnHeader({ field, address }: { field: FieldDescription; address: Address }) {
+  // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
+  const { order } = field;
+  const sortState = getSortState(field, address);
+  return (
+    <th scope="col" class={getColumnClass(field)} aria-sort={sortState}>
+      {order === null ? (
+        fieldTitle(field)
+      ) : (
+        <button type="button" class="order" onClick={() => sortBy(order, address)}>
+          {fieldTitle(field)}
+          <span aria-hidden="true" class="mark">
+            {sortArrows[sortState]}
+          </span>
+        </button>
+      )}
+    </th>
+  );
+}
+
+function getSortState(field: FieldDescription, address: Address): SortState {
+  if (field.order !== address.order) return 'none';
+  return address.direction === 'ASC' ? 'ascending' : 'descending';
+}
+
+/** Reverses the direction if the list already has this order. Otherwise sorts ascending, and drops the second order. */
+function sortBy(order: string, address: Address): void {
+  if (order === address.order) {
+    const direction = address.direction === 'ASC' ? 'DESC' : 'ASC';
+    navigate({ ...firstPage, order, direction });
+  } else {
+    navigate({ ...firstPage, order, direction: 'ASC', thenBy: '' });
+  }
 }

@@ -1,91 +1,105 @@
 import { useMemo } from 'preact/hooks';
-import { titleOf } from '../../../spaces.js';
 import type { Row } from '../../graphql/records.js';
 import { formatAddress, toAddress } from '../../state/address.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
 import { nameOf } from '../../state/values.js';
 import { navigate } from '../navigation.js';
-import { type Selection, toggleRows } from '../records/use-selection.js';
-import { stateOf } from './cell-edits.js';
-import { Cell, pageOfRow } from './cell.js';
-import { onRowKey } from './grid-keys.js';
+import { includesRow, type RowSelection, toggleRows } from '../records/use-selection.js';
+import { readCellState } from './cell-edits.js';
+import { buildRowPageLink, Cell } from './cell.js';
+import { handleRowKey } from './grid-keys.js';
 import type { Grid } from './grid.js';
 
+/**
+ * A row of the editable table: a checkbox, the cells, and the actions. `mark` is `new`, `changed` or `gone` for
+ * a few seconds after a live update of the row.
+ */
 export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid }) {
   const { space, selection, cursor } = grid;
-  const cells = useCells(grid, row);
-  const name = nameOf(space, row);
-  const hiddenName = <span class="visually-hidden"> {name}</span>;
-  const tabIndex = cursor.id === row.id ? 0 : -1;
-  const point = () => grid.point(row.id, cursor.name);
-  const isListed = grid.listed.some(({ id }) => id === row.id);
-  const actions = (['edit', 'remove'] as const).filter(
-    (each) => space.can[each === 'edit' ? 'update' : each],
-  );
+  const cells = useMemoizedCells(grid, row);
+
+  const rowName = nameOf(space, row);
+  const nameForScreenReaders = <span class="visually-hidden"> {rowName}</span>;
+  // A row that no longer belongs to the page can stay visible, but cannot be selected.
+  const hasLeftPage = !includesRow(grid.selectableRows, row);
+  const tabIndex = cursor.rowId === row.id ? 0 : -1;
+
+  const moveCursorToRow = () => grid.moveCursor(row.id, cursor.fieldName);
+  const openEditDialog = () => navigate({ edit: toAddress(row.id) });
+  const openRemoveDialog = () => navigate({ remove: toAddress(row.id) });
+
   return (
     <tr
-      class={isListed ? undefined : 'left'}
-      aria-selected={selection.rows.some(({ id }) => id === row.id)}
+      class={hasLeftPage ? 'left' : undefined}
+      aria-selected={includesRow(selection.rows, row)}
       data-id={row.id}
       data-mark={mark}
-      onKeyDown={(event) => onRowKey(event, grid, row)}
+      onKeyDown={(event) => handleRowKey(event, grid, row)}
     >
-      <td class="select" onFocusIn={point}>
-        <Checkbox
-          label={`Select ${name}`}
-          rows={isListed ? [row] : []}
+      <td class="select" onFocusIn={moveCursorToRow}>
+        <SelectionCheckbox
+          label={`Select ${rowName}`}
+          rows={hasLeftPage ? [] : [row]}
           selection={selection}
           tabIndex={tabIndex}
         />
       </td>
       {cells}
-      <td class="actions" onFocusIn={point}>
+      <td class="actions" onFocusIn={moveCursorToRow}>
         {mark !== undefined && <span class="row-mark">{mark}</span>}
-        <a href={pageOfRow(grid, row)} tabIndex={tabIndex}>
-          Open{hiddenName}
+        <a href={buildRowPageLink(grid, row)} tabIndex={tabIndex}>
+          Open{nameForScreenReaders}
         </a>
-        {actions.map((action) => (
-          <button
-            key={action}
-            type="button"
-            tabIndex={tabIndex}
-            onClick={() => navigate({ [action]: toAddress(row.id) })}
-          >
-            {titleOf(action)}
-            {hiddenName}
+        {space.can.update && (
+          <button key="edit" type="button" tabIndex={tabIndex} onClick={openEditDialog}>
+            Edit{nameForScreenReaders}
           </button>
-        ))}
+        )}
+        {space.can.remove && (
+          <button key="remove" type="button" tabIndex={tabIndex} onClick={openRemoveDialog}>
+            Remove{nameForScreenReaders}
+          </button>
+        )}
       </td>
     </tr>
   );
 }
 
-/** A page can have thousands of cells. A key or a reply renders only those of its row. */
-function useCells(grid: Grid, row: Row) {
+/**
+ * Returns the cells of a row, and reuses them until something that they show changes. A page can have thousands of
+ * cells, so a key press or a finished write must render only the cells of the affected row.
+ */
+function useMemoizedCells(grid: Grid, row: Row) {
   const { space, address, columns, cursor } = grid;
-  const states = columns.flatMap((field) => [field, ...Object.values(stateOf({ space, row, field }))]);
+  const cursorInRow = cursor.rowId === row.id ? `${cursor.fieldName} ${cursor.mode}` : null;
+  const cellDependencies = columns.flatMap((field) => {
+    const state = readCellState({ space, row, field });
+    return [field, state.row, state.edit, state.problem];
+  });
+
   return useMemo(
     () => columns.map((field) => <Cell key={field.name} grid={grid} row={row} field={field} />),
-    [row, formatAddress(address), cursor.id === row.id && `${cursor.name} ${cursor.mode}`, ...states],
+    [row, formatAddress(address), cursorInRow, ...cellDependencies],
   );
 }
 
 interface CheckboxProps {
   readonly label: string;
   readonly rows: readonly Row[];
-  readonly selection: Selection;
+  readonly selection: RowSelection;
   readonly tabIndex?: number;
 }
 
-export function Checkbox({ label, rows, selection, tabIndex = 0 }: CheckboxProps) {
-  const { length } = rows.filter((row) => selection.rows.some(({ id }) => id === row.id));
+/** A checkbox that selects or deselects all of `rows`. It is indeterminate while only some are selected. */
+export function SelectionCheckbox({ label, rows, selection, tabIndex = 0 }: CheckboxProps) {
+  const selectedCount = rows.filter((row) => includesRow(selection.rows, row)).length;
   return (
     <input
       type="checkbox"
       aria-label={label}
       tabIndex={tabIndex}
-      checked={length > 0 && length === rows.length}
-      indeterminate={length > 0 && length < rows.length}
+      checked={selectedCount > 0 && selectedCount === rows.length}
+      indeterminate={selectedCount > 0 && selectedCount < rows.length}
       onChange={() => toggleRows(selection, rows)}
     />
   );

@@ -7,67 +7,88 @@ import type { MarkedRow } from '../../state/marked-rows.js';
 import { beginningOf } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
-import { discardCell, savableIn, unsavedIn, useCellEdits } from './cell-edits.js';
+import { discardCellEdit, retryCellEdit, useCellEdits } from './cell-edits.js';
 import type { Grid } from './grid.js';
+import { listRetryableEdits, listStalledEdits, listUnsavedEdits, type UnsavedEdit } from './unsaved-edits.js';
+
+/*
+ * Notices about table cells whose edits are not saved. Cells are saved in the background, so when a write fails, the
+ * user may already be further down, on another page, or in another space (a Tarantool table).
+ * An edit is stalled if it waits for the user: its write has failed, or was never sent.
+ */
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
+  /** The rows that the table shows. */
   readonly rows: readonly MarkedRow[];
   readonly live: LiveState;
 }
 
-const find = (selector: string) => document.querySelector<HTMLElement>(selector);
-const focusFirst = () => (find('[data-state=failed]') ?? find('.unsaved a'))?.focus();
-
-/** Counts the cells that are not stored, since the user may have typed on for a screen or more. */
+/** Shows how many edits of a space are stalled or being saved, and offers to send the stalled edits again. */
 export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows' | 'live'>) {
-  const savable = savableIn(
-    space,
-    rows.map(({ row }) => row),
-  );
+  const visibleRows = rows.map(({ row }) => row);
+  const retryableEdits = listRetryableEdits(space, visibleRows);
+  const stalledCount = listStalledEdits(space).length;
+  const savingCount = listUnsavedEdits(space).length - stalledCount;
+
+  // A write whose response was lost leaves an edit behind, although the row already has its value.
   useLayoutEffect(() => {
-    for (const { place, isStored } of savable) if (isStored) discardCell(place);
+    for (const { cell, isAlreadyStored } of retryableEdits) {
+      if (isAlreadyStored) discardCellEdit(cell);
+    }
   });
+
   function saveAll(): void {
-    // The button disappears.
-    focusFirst();
-    for (const cell of savable) cell.save();
+    // The pressed button is about to disappear, so the focus must move.
+    focusFirstStalledEdit();
+    for (const { cell, edit } of retryableEdits) retryCellEdit(cell, edit);
   }
-  const unsaved = unsavedIn(space);
-  const { length } = unsaved.filter(({ problem }) => problem !== null);
+
   return (
     <>
-      {length > 0 && (
-        <Button kind="small danger" onPress={focusFirst}>
-          {counted(length, 'cell')} not saved
+      {stalledCount > 0 && (
+        <Button kind="small danger" onPress={focusFirstStalledEdit}>
+          {counted(stalledCount, 'cell')} not saved
         </Button>
       )}
-      {savable.length > 0 && (
+      {retryableEdits.length > 0 && (
         <Button kind="small" onPress={saveAll}>
           Save all
         </Button>
       )}
-      {unsaved.length > length && (
-        <PendingNotice live={live} action={`Saving ${counted(unsaved.length - length, 'cell')}`} />
-      )}
+      {savingCount > 0 && <PendingNotice live={live} action={`Saving ${counted(savingCount, 'cell')}`} />}
     </>
   );
 }
 
-/** The errors of cells that the table does not have: on another page, or in a hidden column. */
+/** Focuses the first failed cell of the table, or else the first link of `UnsavedElsewhere`. */
+function focusFirstStalledEdit(): void {
+  const failedCell = document.querySelector<HTMLElement>('[data-state=failed]');
+  const target = failedCell ?? document.querySelector<HTMLElement>('.unsaved a');
+  target?.focus();
+}
+
+/** Lists the stalled edits whose cells the table does not show: they are on another page, or in a hidden column. */
 export function UnsavedElsewhere({ space, address, columns, rows }: Omit<Props, 'live'>) {
-  const elsewhere = unsavedIn(space).filter(
-    ({ id, name, problem }) =>
-      problem !== null &&
-      !(rows.some(({ row }) => row.id === id) && columns.some((each) => each.name === name)),
-  );
+  function isOutOfSight({ rowId, fieldName }: UnsavedEdit): boolean {
+    const isRowVisible = rows.some(({ row }) => row.id === rowId);
+    const isColumnVisible = columns.some(({ name }) => name === fieldName);
+    return !isRowVisible || !isColumnVisible;
+  }
+
+  /** Returns the link to a table with only this row and this column. */
+  function buildLinkToCell(rowId: string, fieldName: string): string {
+    return formatAddress({ ...inSpace(address, space.many), id: toAddress(rowId), columns: fieldName });
+  }
+
+  const hiddenEdits = listStalledEdits(space).filter(isOutOfSight);
   return (
     <>
-      {elsewhere.map(({ id, name, text, problem, discard }) => (
-        <p key={`${name} ${id}`} class="problem unsaved" role="alert">
-          <a href={formatAddress({ ...inSpace(address, space.many), id: toAddress(id), columns: name })}>
-            {titleOf(name)} of {wordsOf(space.one)} {id}
+      {hiddenEdits.map(({ rowId, fieldName, edit, problem, discard }) => (
+        <p key={`${fieldName} ${rowId}`} class="problem unsaved" role="alert">
+          <a href={buildLinkToCell(rowId, fieldName)}>
+            {titleOf(fieldName)} of {wordsOf(space.one)} {rowId}
           </a>
-          , “{beginningOf(text)}”: {problem}
+          , “{beginningOf(edit.text)}”: {problem}
           <Button kind="small" onPress={discard}>
             Discard
           </Button>
@@ -77,20 +98,25 @@ export function UnsavedElsewhere({ space, address, columns, rows }: Omit<Props, 
   );
 }
 
-/** Leads back to the refused cells of each space whose table is not shown. A refusal can arrive after the user has left. */
-export function UnsavedSpaces({
-  spaces,
-  address,
-}: Pick<Props, 'address'> & { readonly spaces: readonly SpaceDescription[] }) {
+interface UnsavedSpacesProps extends Pick<Props, 'address'> {
+  readonly spaces: readonly SpaceDescription[];
+}
+
+/** Links to each space that has stalled edits, unless the table of that space is open. */
+export function UnsavedSpaces({ spaces, address }: UnsavedSpacesProps) {
+  // Renders again when a write ends.
   useCellEdits();
-  const isTable = address.view === 'data' && address.row === '' && address.groups === '';
+  const isAnyTableOpen = address.view === 'data' && address.row === '' && address.groups === '';
+
   return (
     <>
       {spaces.map((space) => {
-        const { length } = unsavedIn(space).filter(({ problem }) => problem !== null);
-        return length === 0 || (isTable && space.many === address.space) ? null : (
+        const stalledCount = listStalledEdits(space).length;
+        const isTableOpen = isAnyTableOpen && space.many === address.space;
+        if (stalledCount === 0 || isTableOpen) return null;
+        return (
           <p key={space.many} class="problem" role="alert">
-            {counted(length, 'cell')} not saved in{' '}
+            {counted(stalledCount, 'cell')} not saved in{' '}
             <a href={formatAddress(inSpace(address, space.many))}>{titleOf(space.many)}</a>
           </p>
         );

@@ -3,21 +3,30 @@ import { holdRows, type MarkedRow } from '../../state/marked-rows.js';
 import type { RecordsState } from '../records/use-records.js';
 
 export interface HeldRows {
+  /** The rows to show, in the order in which to show them. */
   readonly rows: readonly MarkedRow[];
-  /** True if the list has other rows by now, or another order. */
+  /** True if the live list has other rows by now, or another order. */
   readonly isOutdated: boolean;
-  readonly hold: () => void;
+  /** Holds the rows in their current positions. Their values are still updated. */
+  readonly holdOrder: () => void;
 }
 
-/** After `hold`, rows keep their places until the list is read again: a corrected price must not move its row away from the user. */
-export function useHeldRows({ key, rows: current }: RecordsState): HeldRows {
-  const shown = useRef({ key, rows: current, isHeld: false });
-  const isHeld = shown.current.isHeld && shown.current.key === key;
-  const rows = isHeld ? holdRows(shown.current.rows, current) : current;
-  shown.current = { key, rows, isHeld };
-  return {
-    rows,
-    isOutdated: rows.some(({ row }, index) => row.id !== current[index]?.row.id),
-    hold: () => (shown.current.isHeld = true),
-  };
+/**
+ * Lets a table hold its rows in place while the user edits: in a list sorted by price, a corrected price must not move
+ * its row away. The hold ends when `records.key` changes, which means that the user has reloaded or opened another list.
+ */
+export function useHeldRows(records: RecordsState): HeldRows {
+  const { key, rows: liveRows } = records;
+  const lastRender = useRef({ key, rows: liveRows, isHeld: false });
+
+  const isHeld = lastRender.current.isHeld && lastRender.current.key === key;
+  const rows = isHeld ? holdRows(lastRender.current.rows, liveRows) : liveRows;
+  lastRender.current = { key, rows, isHeld };
+
+  function holdOrder(): void {
+    lastRender.current.isHeld = true;
+  }
+
+  const isOutdated = rows.some(({ row }, index) => row.id !== liveRows[index]?.row.id);
+  return { rows, isOutdated, holdOrder };
 }

@@ -1,4 +1,4 @@
-import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
+import type { FieldDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
 import { mutate, newIdempotencyKey } from '../../api/mutate.js';
 import { query } from '../../api/query.js';
@@ -6,56 +6,72 @@ import { fieldValueOf, type Row, rowOperation, writeOperation } from '../../grap
 import { ApiError } from '../../graphql/response.js';
 import { type Edit, parseForm, problemsOf } from '../../state/record-form.js';
 import { formatValue, parseValue, relatedLabel } from '../../state/values.js';
+import type { GridCell } from './grid.js';
 
-export interface CellPlace {
-  readonly space: SpaceDescription;
-  readonly row: Row;
-  readonly field: FieldDescription;
-}
+/** How the write of a cell has ended. `storedRow` is the row as the database has it now; `problem` is a message for the user. */
+export type CellWriteOutcome =
+  | { readonly kind: 'saved'; readonly storedRow: Row }
+  | { readonly kind: 'conflict'; readonly storedRow: Row; readonly problem: string }
+  | { readonly kind: 'failed'; readonly problem: string };
 
-interface Outcome {
-  /** As it is stored now: after the write, or after a conflict. Otherwise null. */
-  readonly row: Row | null;
-  /** Null if the text is stored. */
-  readonly problem: string | null;
-}
-
-/** True if the row has the value that a write of this text stores. */
-export function hasText(row: Row, field: FieldDescription, text: string): boolean {
-  const [value, trimmed] = [fieldValueOf(row, field), text.trim()];
-  if (value === null) return trimmed === '' && field.isReadable && !field.hasReadRule;
-  return (
-    [text, trimmed].some((each) => parseValue(each, field) === value) || trimmed === relatedLabel(row, field)
-  );
-}
-
-/** Changes one field, if it still has the value that the user saw. Rejects only with the signal's reason. */
-export async function writeCell(place: CellPlace, edit: Edit, signal: AbortSignal): Promise<Outcome> {
+/**
+ * Sends the text that was typed into a table cell to the gateway. The outcome is a conflict if the field no longer
+ * has the value that the user saw. Rejects only with the signal's reason.
+ */
+export async function writeCell(cell: GridCell, edit: Edit, signal: AbortSignal): Promise<CellWriteOutcome> {
   try {
-    return await update(place, { ...edit, text: await completeReference(place.field, edit.text) }, signal);
+    // In a reference field, the user may have typed the label of a row in place of its id.
+    const text = await completeReference(cell.field, edit.text);
+    return await sendUpdate(cell, { ...edit, text }, signal);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return { row: null, problem: Object.values(problemsOf([place.field], error)).join(' ') };
+    const messages = Object.values(problemsOf([cell.field], error));
+    return { kind: 'failed', problem: messages.join(' ') };
   }
 }
 
-async function update({ space, row, field }: CellPlace, edit: Edit, signal: AbortSignal): Promise<Outcome> {
+/** Validates the edit and sends the mutation. Rejects with an ApiError unless the error is a conflict on an existing row. */
+async function sendUpdate(
+  { space, row, field }: GridCell,
+  edit: Edit,
+  signal: AbortSignal,
+): Promise<CellWriteOutcome> {
   const { input, problems } = parseForm(space, { row, edits: { [field.name]: edit } });
   const problem = problems[field.name];
-  if (problem !== undefined) return { row: null, problem };
+  if (problem !== undefined) return { kind: 'failed', problem };
+
   try {
-    const keyed = { ...input, idempotencyKey: newIdempotencyKey() };
-    return { row: (await mutate(writeOperation('update', space), keyed, signal)).row, problem: null };
+    const inputWithKey = { ...input, idempotencyKey: newIdempotencyKey() };
+    const payload = await mutate(writeOperation('update', space), inputWithKey, signal);
+    return { kind: 'saved', storedRow: payload.row };
   } catch (error) {
-    if (!(error instanceof ApiError) || !error.code.endsWith('_CHANGED')) throw error;
-    const { row: current } = await query(rowOperation(space), { id: row.id }, signal);
-    if (current === null) throw error;
-    // An earlier attempt, whose response was lost, can have stored it.
+    const isConflict = error instanceof ApiError && error.code.endsWith('_CHANGED');
+    if (!isConflict) throw error;
+
+    const { row: storedRow } = await query(rowOperation(space), { id: row.id }, signal);
+    if (storedRow === null) throw error;
+
+    // An earlier attempt, whose response was lost, may have stored the same text.
+    if (storesText(storedRow, field, edit.text)) return { kind: 'saved', storedRow };
     return {
-      row: current,
-      problem: hasText(current, field, edit.text)
-        ? null
-        : `Changed in the meantime to: ${formatValue(current, field)}`,
+      kind: 'conflict',
+      storedRow,
+      problem: `Changed in the meantime to: ${formatValue(storedRow, field)}`,
     };
   }
+}
+
+/** True if the row already has the value that a write of this text would store. */
+export function storesText(row: Row, field: FieldDescription, text: string): boolean {
+  const value = fieldValueOf(row, field);
+  const trimmedText = text.trim();
+
+  if (value === null) {
+    // A value that is hidden from the user is read as null too.
+    const isCertainlyNull = field.isReadable && !field.hasReadRule;
+    return isCertainlyNull && trimmedText === '';
+  }
+
+  const isSameValue = parseValue(text, field) === value || parseValue(trimmedText, field) === value;
+  return isSameValue || trimmedText === relatedLabel(row, field);
 }

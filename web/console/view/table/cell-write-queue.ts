@@ -1,0 +1,51 @@
+import { onTokenChange } from '../../../token-store.js';
+
+/** Runs the writes of table cells one after another, so that the user can go on typing without waiting for them. */
+export class CellWriteQueue {
+  /** Resolves when all queued writes have ended. */
+  #lastWrite = Promise.resolve();
+  /** The newest unfinished write of each cell, by cell key. */
+  readonly #lastWriteByCell = new Map<string, Promise<void>>();
+  readonly #onWriteEnded: () => void;
+
+  constructor(onWriteEnded: () => void) {
+    this.#onWriteEnded = onWriteEnded;
+  }
+
+  /** True if a write of the cell is queued or in flight. */
+  isPending(cellKey: string): boolean {
+    return this.#lastWriteByCell.has(cellKey);
+  }
+
+  /**
+   * Runs `write` after all earlier writes. Its signal aborts when the access token changes, so that nothing is sent
+   * in the name of the next user.
+   */
+  add(cellKey: string, write: (signal: AbortSignal) => Promise<void>): void {
+    const controller = new AbortController();
+    const { signal } = controller;
+    const stopWatchingToken = onTokenChange(() => controller.abort());
+    warnBeforeUnloadUntil(signal);
+
+    const thisWrite = this.#lastWrite
+      .then(() => write(signal))
+      .catch((error: unknown) => {
+        if (!signal.aborted) reportError(error);
+      })
+      .finally(() => {
+        const isLastForCell = this.#lastWriteByCell.get(cellKey) === thisWrite;
+        if (isLastForCell) this.#lastWriteByCell.delete(cellKey);
+        controller.abort();
+        stopWatchingToken();
+        this.#onWriteEnded();
+      });
+
+    this.#lastWrite = thisWrite;
+    this.#lastWriteByCell.set(cellKey, thisWrite);
+  }
+}
+
+/** Makes the browser ask for confirmation before it leaves the page, until the signal aborts. */
+function warnBeforeUnloadUntil(signal: AbortSignal): void {
+  addEventListener('beforeunload', (event) => event.preventDefault(), { signal });
+}
