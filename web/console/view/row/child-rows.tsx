@@ -1,92 +1,90 @@
 import { isSerialId, titleOf, wordsOf, type FieldDescription } from '../../../spaces.js';
-import { fieldValueOf, type Row } from '../../graphql/records.js';
+import type { Row } from '../../graphql/records.js';
 import type { ChildList, Children } from '../../graphql/row-queries.js';
-import { type Address, formatAddress, inSpace, toAddress } from '../../state/address.js';
+import { type Address, formatAddress, inSpace } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { ListRequest } from '../../state/list-request.js';
-import { fieldTitle, formatValue, inputText, isNumber, nameOf, referenceText } from '../../state/values.js';
-
-const linkToRow = (address: Address, many: string, id: string): string =>
-  formatAddress({ ...inSpace(address, many), row: toAddress(id) });
-
-interface ValueProps {
-  readonly row: Row;
-  readonly field: FieldDescription;
-  readonly address: Address;
-  readonly length: 'beginning' | 'whole';
-}
-
-/** A value as text; a reference as a link to its row. */
-export function RowValue({ row, field, address, length }: ValueProps) {
-  const [value, text] = [fieldValueOf(row, field), formatValue(row, field)];
-  if (value === null) return <span class="muted">{text}</span>;
-  if (field.relation !== null)
-    return <a href={linkToRow(address, field.relation.many, String(value))}>{text}</a>;
-  return <>{length === 'whole' && text.endsWith('…') ? inputText(row, field) : text}</>;
-}
-
-const alignmentOf = (field: FieldDescription) => (isNumber(field) ? 'number' : undefined);
+import { fieldTitle, isNumber, nameOf, referenceText } from '../../state/values.js';
+import { buildRelatedRowLink, RowValue } from './row-value.js';
 
 interface Props extends ListRequest {
   readonly parent: Row;
+  /** The relation: the space (Tarantool table) of the children, and their field that refers to the parent. */
   readonly list: ChildList;
-  /** Null if the cluster has refused to read them with their parent. */
-  readonly found: Children | null;
+  /** The first children. Null if the cluster has refused to read them together with their parent. */
+  readonly preview: Children | null;
 }
 
-/** The first rows that refer to the parent, their count, and links to their list. */
-export function ChildRows({
-  space: parentSpace,
-  address,
-  parent,
-  list: { name, space, reference },
-  found,
-}: Props) {
-  const text = parentSpace.fields.some(isSerialId)
-    ? referenceText(parent.id, nameOf(parentSpace, parent))
-    : parent.id;
-  const listed = { ...inSpace(address, space.many), filter: [{ path: reference, operator: 'eq', text }] };
-  const columns = space.fields.filter((field) => field.name !== 'id' && field.isReadable);
+/** Previews the children of a row, which are the rows that refer to it, with their count and links to their full list. */
+export function ChildRows(props: Props) {
+  const { address, list, preview } = props;
+  const listAddress = buildChildListAddress(props);
+  const listLink = formatAddress(listAddress);
+  const addLink = formatAddress({ ...listAddress, edit: 'new' });
+
   return (
-    <section aria-label={titleOf(name)}>
+    <section aria-label={titleOf(list.name)}>
       <header>
         <h4>
-          <a href={formatAddress(listed)}>{titleOf(name)}</a>{' '}
-          {found?.totalCount !== undefined && <span class="muted">{formatCount(found.totalCount)}</span>}
+          <a href={listLink}>{titleOf(list.name)}</a>{' '}
+          {preview?.totalCount !== undefined && <span class="muted">{formatCount(preview.totalCount)}</span>}
         </h4>
-        {space.can.add && <a href={formatAddress({ ...listed, edit: 'new' })}>Add {wordsOf(space.one)}</a>}
+        {list.space.can.add && <a href={addLink}>Add {wordsOf(list.space.one)}</a>}
       </header>
-      {found !== null && found.nodes.length > 0 && (
-        <div class="scroll" tabIndex={0} role="group" aria-label={`First ${wordsOf(name)}`}>
-          <table>
-            <thead>
-              <tr>
-                <th scope="col">Id</th>
-                {columns.map((field) => (
-                  <th key={field.name} scope="col" class={alignmentOf(field)}>
-                    {fieldTitle(field)}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {found.nodes.map((row) => (
-                <tr key={row.id}>
-                  <th scope="row">
-                    <a href={linkToRow(address, space.many, row.id)}>{row.id}</a>
-                  </th>
-                  {columns.map((field) => (
-                    <td key={field.name} class={alignmentOf(field)}>
-                      <RowValue row={row} field={field} address={address} length="beginning" />
-                    </td>
-                  ))}
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
+      {preview !== null && preview.nodes.length > 0 && (
+        <ChildTable list={list} rows={preview.nodes} address={address} />
       )}
-      {found?.pageInfo.hasNextPage === true && <a href={formatAddress(listed)}>Show all {wordsOf(name)}</a>}
+      {preview?.pageInfo.hasNextPage === true && <a href={listLink}>Show all {wordsOf(list.name)}</a>}
     </section>
+  );
+}
+
+/** Returns the address (the parsed URL fragment) of the children's list, filtered by the parent. */
+function buildChildListAddress({ space: parentSpace, address, parent, list }: Props): Address {
+  // The input of a filter shows a generated id together with a label, as in `12 · Research`.
+  const hasGeneratedId = parentSpace.fields.some(isSerialId);
+  const text = hasGeneratedId ? referenceText(parent.id, nameOf(parentSpace, parent)) : parent.id;
+
+  const refersToParent = { path: list.reference, operator: 'eq', text };
+  return { ...inSpace(address, list.space.many), filter: [refersToParent] };
+}
+
+interface ChildTableProps extends Pick<Props, 'list' | 'address'> {
+  readonly rows: readonly Row[];
+}
+
+const getAlignmentClass = (field: FieldDescription) => (isNumber(field) ? 'number' : undefined);
+
+function ChildTable({ list, rows, address }: ChildTableProps) {
+  const columns = list.space.fields.filter((field) => field.name !== 'id' && field.isReadable);
+  return (
+    <div class="scroll" tabIndex={0} role="group" aria-label={`First ${wordsOf(list.name)}`}>
+      <table>
+        <thead>
+          <tr>
+            <th scope="col">Id</th>
+            {columns.map((field) => (
+              <th key={field.name} scope="col" class={getAlignmentClass(field)}>
+                {fieldTitle(field)}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr key={row.id}>
+              <th scope="row">
+                <a href={buildRelatedRowLink(address, list.space.many, row.id)}>{row.id}</a>
+              </th>
+              {columns.map((field) => (
+                <td key={field.name} class={getAlignmentClass(field)}>
+                  <RowValue row={row} field={field} address={address} length="beginning" />
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
   );
 }

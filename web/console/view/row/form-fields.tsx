@@ -11,85 +11,118 @@ import {
   withText,
 } from '../../state/record-form.js';
 import { Button } from '../button.js';
-import { Field } from '../records/field.js';
+import { LabeledInput } from '../records/labeled-input.js';
 
-interface FieldsProps extends Part {
+/*
+ * The inputs of the dialog that adds or edits a row. The dialog can also add children: new rows that refer to that row,
+ * such as the lines of an order. The names of a child's inputs begin with a prefix, such as `lines[2].`.
+ */
+
+interface FormFieldsProps extends Part {
+  /** The error messages of the whole dialog, by input name. */
   readonly problems: FormProblems;
   readonly onEdit: (edits: Edits) => void;
 }
 
-/** The inputs of one row. */
-export function FormFields({ prefix, space, form, problems, onEdit }: FieldsProps) {
-  const { row } = form;
+/** The inputs of one row: the main row, or a child. */
+export function FormFields({ prefix, space, form, problems, onEdit }: FormFieldsProps) {
+  const editableFields = inputsOf(space, form.row);
   return (
     <div class="fields">
-      {inputsOf(space, row).map((field) => {
-        const { name } = field;
-        return (
-          <Field
-            key={name}
-            field={field}
-            prefix={prefix}
-            value={textOf(form, field)}
-            placeholder={placeholderOf(form, field)}
-            problem={problems[prefix + name] ?? null}
-            onInput={(text) => onEdit(withText(form, { field, text }))}
-          />
-        );
-      })}
+      {editableFields.map((field) => (
+        <LabeledInput
+          key={field.name}
+          field={field}
+          prefix={prefix}
+          value={textOf(form, field)}
+          placeholder={placeholderOf(form, field)}
+          problem={problems[prefix + field.name] ?? null}
+          onInput={(text) => onEdit(withText(form, { field, text }))}
+        />
+      ))}
     </div>
   );
 }
 
-interface ChildrenProps {
+interface NewChildrenProps {
   readonly list: ChildList;
-  readonly parts: readonly Part[];
+  readonly childForms: readonly Part[];
   readonly problems: FormProblems;
-  readonly onEdit: (children: readonly Edits[]) => void;
+  /** Called with the edits of all children of the list. */
+  readonly onEdit: (childEdits: readonly Edits[]) => void;
 }
 
-/** The new children of one list. The focus goes into a child that is added, and to the button after a removal. */
-export function NewChildren({ list: { name, space }, parts, problems, onEdit }: ChildrenProps) {
-  const all = parts.map(({ form }) => form.edits);
-  const element = useRef<HTMLFieldSetElement>(null);
-  const nextFocus = useRef<string | null>(null);
+const addButtonSelector = ':scope > button';
+const lastChildInputSelector = '.new-child:last-of-type :is(input, select, textarea)';
+
+/** The forms for the new children of one relation, with buttons that add and remove a child. */
+export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenProps) {
+  const childEdits = childForms.map(({ form }) => form.edits);
+  const fieldset = useRef<HTMLFieldSetElement>(null);
+
+  // The focus moves only after the render that adds or removes the child.
+  const selectorToFocus = useRef<string | null>(null);
   useLayoutEffect(() => {
-    if (nextFocus.current !== null) element.current?.querySelector<HTMLElement>(nextFocus.current)?.focus();
-    nextFocus.current = null;
-  }, [all.length]);
-  function change(children: readonly Edits[], focus: string): void {
-    nextFocus.current = focus;
-    onEdit(children);
+    if (selectorToFocus.current === null) return;
+    fieldset.current?.querySelector<HTMLElement>(selectorToFocus.current)?.focus();
+    selectorToFocus.current = null;
+  }, [childEdits.length]);
+
+  function addEmptyChild(): void {
+    selectorToFocus.current = lastChildInputSelector;
+    onEdit([...childEdits, {}]);
   }
+
+  function removeChild(index: number): void {
+    selectorToFocus.current = addButtonSelector;
+    onEdit(childEdits.toSpliced(index, 1));
+  }
+
   return (
-    <fieldset ref={element} class="new-children">
-      <legend>New {wordsOf(name)}</legend>
-      {parts.map((part, at) => {
-        const problem = problems[part.prefix.slice(0, -1)];
-        return (
-          <div key={at} class="new-child" role="group" aria-label={`${titleOf(space.one)} ${at + 1}`}>
-            <FormFields {...part} problems={problems} onEdit={(edits) => onEdit(all.with(at, edits))} />
-            <Button kind="dismiss" onPress={() => change(all.toSpliced(at, 1), ':scope > button')}>
-              <span class="visually-hidden">
-                Remove {wordsOf(space.one)} {at + 1}
-              </span>
-            </Button>
-            {problem !== undefined && (
-              <p class="field-problem" role="alert">
-                {problem}
-              </p>
-            )}
-          </div>
-        );
-      })}
-      <Button
-        kind="small"
-        isDisabled={all.length >= maxNewChildren}
-        onPress={() => change([...all, {}], '.new-child:last-of-type :is(input, select, textarea)')}
-      >
-        Add {all.length === 0 ? '' : 'another '}
-        {wordsOf(space.one)}
+    <fieldset ref={fieldset} class="new-children">
+      <legend>New {wordsOf(list.name)}</legend>
+      {childForms.map((childForm, index) => (
+        <NewChild
+          key={index}
+          {...childForm}
+          number={index + 1}
+          problems={problems}
+          onEdit={(edits) => onEdit(childEdits.with(index, edits))}
+          onRemove={() => removeChild(index)}
+        />
+      ))}
+      <Button kind="small" isDisabled={childEdits.length >= maxNewChildren} onPress={addEmptyChild}>
+        Add {childEdits.length === 0 ? '' : 'another '}
+        {wordsOf(list.space.one)}
       </Button>
     </fieldset>
+  );
+}
+
+interface NewChildProps extends FormFieldsProps {
+  /** The position of the child in its list, from 1. */
+  readonly number: number;
+  readonly onRemove: () => void;
+}
+
+function NewChild({ number, onRemove, ...fieldsProps }: NewChildProps) {
+  const { prefix, space, problems } = fieldsProps;
+  // An error of the child as a whole is listed under the prefix without its final dot: `lines[2]`.
+  const childProblem = problems[prefix.slice(0, -1)];
+
+  return (
+    <div class="new-child" role="group" aria-label={`${titleOf(space.one)} ${number}`}>
+      <FormFields {...fieldsProps} />
+      <Button kind="dismiss" onPress={onRemove}>
+        <span class="visually-hidden">
+          Remove {wordsOf(space.one)} {number}
+        </span>
+      </Button>
+      {childProblem !== undefined && (
+        <p class="field-problem" role="alert">
+          {childProblem}
+        </p>
+      )}
+    </div>
   );
 }

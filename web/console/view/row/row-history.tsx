@@ -9,66 +9,60 @@ import type { ListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
 import { fieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
-import { RowValue } from './child-rows.js';
+import { RowValue } from './row-value.js';
 
 interface Props extends ListRequest {
-  /** Another one reads the history again. */
-  readonly version: string;
+  /** A string that changes whenever the row changes. A new value reloads the history from its first page. */
+  readonly rowVersion: string;
 }
 
-const verbs = { ADDED: 'Added', UPDATED: 'Changed', REMOVED: 'Removed' };
+const verbsByKind = { ADDED: 'Added', UPDATED: 'Changed', REMOVED: 'Removed' };
 
-const Time = ({ at }: { readonly at: string }) => (
-  <time dateTime={at} title={at}>
-    {formatTime(at, new Date().toISOString())}
-  </time>
-);
-
-/** The changes of the row `address.row`, the newest first; also of a removed one. */
+/** Lists the past changes of the row whose id is in the URL (`address.row`), newest first. The row may have been removed. */
 export function RowHistory(props: Props) {
-  const [history, showOlder] = useHistory(props);
+  const { history, error, loadOlder } = useHistory(props);
   return (
     <section aria-label="History" class="row-history">
       <h4>History</h4>
-      {history instanceof ApiError ? (
-        <p class="muted">{describeError(history)}</p>
-      ) : (
-        history && (
-          <>
-            <ol>
-              {history.nodes.map((change, place) => (
-                <Change key={place} {...props} change={change} />
-              ))}
-            </ol>
-            {history.nextCursor !== null && <Button onPress={showOlder}>Show older changes</Button>}
-            <p class="muted">
-              {history.nodes.length === 0 && history.nextCursor === null && 'No changes. '}
-              The log reaches back to <Time at={history.reachesBackTo} />.
-            </p>
-          </>
-        )
+      {error !== null && <p class="muted">{describeError(error)}</p>}
+      {history !== null && (
+        <>
+          <ol>
+            {history.nodes.map((change, index) => (
+              <ChangeEntry key={index} {...props} change={change} />
+            ))}
+          </ol>
+          {history.nextCursor !== null && <Button onPress={loadOlder}>Show older changes</Button>}
+          <p class="muted">
+            {history.nodes.length === 0 && history.nextCursor === null && 'No changes. '}
+            The log reaches back to <Time at={history.reachesBackTo} />.
+          </p>
+        </>
       )}
     </section>
   );
 }
 
-function Change({ space, address, change }: ListRequest & { readonly change: PastChange }) {
+/** Shows the time and the author of a change, and the old and new value of each changed field. */
+function ChangeEntry({ space, address, change }: ListRequest & { readonly change: PastChange }) {
+  // `before` is null if the row was added, and `after` is null if it was removed.
   const { kind, at, subject, operation, transaction, before, after } = change;
-  const fields = space.fields.filter(
-    (field) =>
-      field.name !== 'id' &&
-      (before && fieldValueOf(before, field)) !== (after && fieldValueOf(after, field)),
-  );
+  const changedFields = space.fields.filter((field) => {
+    const oldValue = before === null ? null : fieldValueOf(before, field);
+    const newValue = after === null ? null : fieldValueOf(after, field);
+    return field.name !== 'id' && oldValue !== newValue;
+  });
+
   return (
     <li>
       <p>
-        <Time at={at} /> {verbs[kind]} by <strong>{subject ?? 'a direct write'}</strong>{' '}
+        <Time at={at} /> {verbsByKind[kind]} by <strong>{subject ?? 'a direct write'}</strong>{' '}
         <span class="muted">
           {operation} · transaction {transaction}
         </span>
       </p>
       <ul>
-        {fields.map((field) => (
+        {changedFields.map((field) => (
           <li key={field.name}>
             <span class="muted">{fieldTitle(field)}</span>{' '}
             {before && <RowValue row={before} field={field} address={address} length="whole" />}
@@ -81,22 +75,50 @@ function Change({ space, address, change }: ListRequest & { readonly change: Pas
   );
 }
 
-/** Null while it loads. The function adds the next page. */
-function useHistory({ space, address, version }: Props) {
-  const [history, setHistory] = useState<History | ApiError | null>(null);
-  const [extended, setExtended] = useState<{ version: string; history: History } | null>(null);
-  const newer = extended?.version === version ? extended.history : null;
+function Time({ at }: { readonly at: string }) {
+  const now = new Date().toISOString();
+  return (
+    <time dateTime={at} title={at}>
+      {formatTime(at, now)}
+    </time>
+  );
+}
+
+/** The user's request to append the next page to the history that is loaded so far. */
+interface NextPageRequest {
+  readonly rowVersion: string;
+  readonly history: History;
+}
+
+/** Loads the history page by page. Both `history` and `error` are null until the first response arrives. */
+function useHistory({ space, address, rowVersion }: Props) {
+  const [result, setResult] = useState<History | ApiError | null>(null);
+  const history = result instanceof ApiError ? null : result;
+  const error = result instanceof ApiError ? result : null;
+
+  const [nextPageRequest, setNextPageRequest] = useState<NextPageRequest | null>(null);
+  // Null loads the first page: the user has not asked for more, or the row has changed since.
+  const historyToExtend = nextPageRequest?.rowVersion === rowVersion ? nextPageRequest.history : null;
+
   useEffect(() => {
-    const replaced = new AbortController();
-    if (newer === null) setExtended(null);
-    const variables = { id: fromAddress(address.row), after: newer?.nextCursor ?? null };
-    query(historyOperation(space), variables, replaced.signal).then(
-      ({ page }) => setHistory({ ...page, nodes: [...(newer?.nodes ?? []), ...page.nodes] }),
-      (error: unknown) => error instanceof ApiError && setHistory(error),
+    // An outdated request must not apply again if the row changes back to that version.
+    if (historyToExtend === null) setNextPageRequest(null);
+
+    const controller = new AbortController();
+    const loadedChanges = historyToExtend?.nodes ?? [];
+    const variables = { id: fromAddress(address.row), after: historyToExtend?.nextCursor ?? null };
+    query(historyOperation(space), variables, controller.signal).then(
+      ({ page }) => setResult({ ...page, nodes: [...loadedChanges, ...page.nodes] }),
+      (reason: unknown) => {
+        if (reason instanceof ApiError) setResult(reason);
+      },
     );
-    return () => replaced.abort();
-  }, [space, version, newer]);
-  const showOlder = () =>
-    setExtended(history === null || history instanceof ApiError ? null : { version, history });
-  return [history, showOlder] as const;
+    return () => controller.abort();
+  }, [space, rowVersion, historyToExtend]);
+
+  function loadOlder(): void {
+    setNextPageRequest(history === null ? null : { rowVersion, history });
+  }
+
+  return { history, error, loadOlder };
 }

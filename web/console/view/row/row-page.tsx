@@ -2,6 +2,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { wordsOf } from '../../../spaces.js';
 import { follow } from '../../api/follow-page.js';
 import { readFamily } from '../../api/read-family.js';
+import type { Row } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import type { Family } from '../../graphql/row-queries.js';
 import { formatAddress, fromAddress } from '../../state/address.js';
@@ -13,107 +14,142 @@ import { fieldTitle, nameOf } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
-import { ChildRows, RowValue } from './child-rows.js';
+import { ChildRows } from './child-rows.js';
 import { RowHistory } from './row-history.js';
+import { RowValue } from './row-value.js';
 import '../../style/row.css';
 
 interface Props extends ListRequest {
   readonly live: LiveState;
 }
 
-/** The row `address.row` with its children, in place of the list. */
-export const RowPage = (props: Props) => (
-  <PageOfRow key={`${props.space.many} ${props.address.row}`} {...props} />
-);
+/**
+ * The page of the row whose id is in the URL (`address.row`): its values, its children and its history.
+ * Children are the rows that refer to the row. A row together with its first children is a family.
+ */
+export function RowPage(props: Props) {
+  // The key resets all state when the user opens another row.
+  return <RowPageContent key={`${props.space.many} ${props.address.row}`} {...props} />;
+}
 
-function PageOfRow({ live, ...request }: Props) {
-  const { spaces, space, address } = request;
-  const { family, interruption } = useFamily(request);
-  const loaded = family instanceof ApiError ? null : family;
-  const row = loaded?.row ?? null;
-  // The link that has led here is gone, and its focus with it.
-  const heading = useRef<HTMLHeadingElement>(null);
-  useLayoutEffect(() => {
-    if (document.activeElement === document.body) heading.current?.focus();
-  }, []);
-  const one = wordsOf(space.one);
+function RowPageContent({ live, ...request }: Props) {
+  const { spaces, space } = request;
+  const { isLoading, family, error, interruption } = useFamily(request);
+  const row = family?.row ?? null;
+
   return (
-    <article class="row-page" aria-labelledby="row-title" aria-busy={family === null}>
-      <header>
-        <h3 id="row-title" ref={heading} tabIndex={-1}>
-          {row === null ? `${one} ${fromAddress(address.row)}` : nameOf(space, row)}
-        </h3>
-        <a href={formatAddress({ ...address, row: '' })}>Back to {wordsOf(space.many)}</a>
-        {row !== null && space.can.update && (
-          <Button onPress={() => navigate({ edit: address.row })}>Edit</Button>
-        )}
-        {row !== null && space.can.remove && (
-          <Button kind="danger" onPress={() => navigate({ remove: address.row })}>
-            Remove
-          </Button>
-        )}
-      </header>
-      {family === null && <PendingNotice live={live} action="Loading" />}
-      {family instanceof ApiError && (
+    <article class="row-page" aria-labelledby="row-title" aria-busy={isLoading}>
+      <RowHeader {...request} row={row} />
+      {isLoading && <PendingNotice live={live} action="Loading" />}
+      {error !== null && (
         <p class="problem" role="alert">
-          {describeError(family)}
+          {describeError(error)}
         </p>
       )}
-      {loaded?.row === null && (
+      {family !== null && family.row === null && (
         <p class="notice" role="status">
-          This {one} does not exist.
+          This {wordsOf(space.one)} does not exist.
         </p>
       )}
       {row !== null && (
         <>
           {interruption !== null && <p class="muted">Not live: {interruption}</p>}
-          <dl>
-            {space.fields.map((field) => (
-              <div key={field.name} class={field.isMultiline || field.input === 'json' ? 'long' : undefined}>
-                <dt>{fieldTitle(field)}</dt>
-                <dd>
-                  <RowValue row={row} field={field} address={address} length="whole" />
-                </dd>
-              </div>
-            ))}
-          </dl>
+          <FieldValues {...request} row={row} />
           {childListsOf(space, spaces).map((list) => (
             <ChildRows
               key={list.name}
               {...request}
               parent={row}
               list={list}
-              found={loaded?.children?.[list.name] ?? null}
+              preview={family?.children?.[list.name] ?? null}
             />
           ))}
         </>
       )}
-      {loaded !== null && space.history !== undefined && (
-        <RowHistory {...request} version={JSON.stringify(row)} />
+      {family !== null && space.history !== undefined && (
+        <RowHistory {...request} rowVersion={JSON.stringify(row)} />
       )}
     </article>
   );
 }
 
-/** Null while it loads. A failed update keeps what the user is reading. */
+/** The title and the actions of the page. `row` is null if it is not loaded, or does not exist. */
+function RowHeader({ space, address, row }: ListRequest & { readonly row: Row | null }) {
+  const heading = useRef<HTMLHeadingElement>(null);
+  useLayoutEffect(() => {
+    // The link that has opened this page was removed while it had the focus.
+    const isFocusLost = document.activeElement === document.body;
+    if (isFocusLost) heading.current?.focus();
+  }, []);
+
+  return (
+    <header>
+      <h3 id="row-title" ref={heading} tabIndex={-1}>
+        {row === null ? `${wordsOf(space.one)} ${fromAddress(address.row)}` : nameOf(space, row)}
+      </h3>
+      <a href={formatAddress({ ...address, row: '' })}>Back to {wordsOf(space.many)}</a>
+      {row !== null && space.can.update && (
+        <Button onPress={() => navigate({ edit: address.row })}>Edit</Button>
+      )}
+      {row !== null && space.can.remove && (
+        <Button kind="danger" onPress={() => navigate({ remove: address.row })}>
+          Remove
+        </Button>
+      )}
+    </header>
+  );
+}
+
+function FieldValues({ space, address, row }: ListRequest & { readonly row: Row }) {
+  return (
+    <dl>
+      {space.fields.map((field) => (
+        <div key={field.name} class={field.isMultiline || field.input === 'json' ? 'long' : undefined}>
+          <dt>{fieldTitle(field)}</dt>
+          <dd>
+            <RowValue row={row} field={field} address={address} length="whole" />
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+/** Loads the family and keeps it up to date. `interruption` says why live updates have stopped, and is null while they work. */
 function useFamily(request: ListRequest) {
   const { space, address } = request;
-  const [family, setFamily] = useState<Family | ApiError | null>(null);
-  const [interruption, onInterruption] = useState<string | null>(null);
-  // A dialog can have changed a row that is only polled.
-  const isInDialog = address.edit !== '' || address.remove !== '';
-  // `follow` ends in a hidden tab.
-  const [isHidden, setIsHidden] = useState(document.hidden);
+  const [result, setResult] = useState<Family | ApiError | null>(null);
+  const [interruption, setInterruption] = useState<string | null>(null);
+
+  // The effect restarts when a dialog closes: if the row is only polled, a change from the dialog would appear late.
+  const isDialogOpen = address.edit !== '' || address.remove !== '';
+  // Live updates end in a hidden tab, so the effect also restarts when the tab is shown again.
+  const [isTabHidden, setIsTabHidden] = useState(document.hidden);
+
   useEffect(() => {
-    const replaced = new AbortController();
-    const { signal } = replaced;
-    const onRead = (next: Family | ApiError) =>
-      setFamily((last) =>
-        next instanceof ApiError && last !== null && !(last instanceof ApiError) ? last : next,
-      );
-    document.addEventListener('visibilitychange', () => setIsHidden(document.hidden), { signal });
-    void follow(address, () => readFamily(request, signal), { signal, onRead, onInterruption });
-    return () => replaced.abort();
-  }, [space, address.read, address.node, isInDialog, isHidden]);
-  return { family, interruption };
+    const controller = new AbortController();
+    const { signal } = controller;
+    document.addEventListener('visibilitychange', () => setIsTabHidden(document.hidden), { signal });
+
+    const onRead = (next: Family | ApiError) => setResult((previous) => chooseResultToShow(previous, next));
+    void follow(address, () => readFamily(request, signal), {
+      signal,
+      onRead,
+      onInterruption: setInterruption,
+    });
+    return () => controller.abort();
+  }, [space, address.read, address.node, isDialogOpen, isTabHidden]);
+
+  return {
+    isLoading: result === null,
+    family: result instanceof ApiError ? null : result,
+    error: result instanceof ApiError ? result : null,
+    interruption,
+  };
+}
+
+/** Returns the next result, except that an error never replaces data that the user is reading. */
+function chooseResultToShow(previous: Family | ApiError | null, next: Family | ApiError): Family | ApiError {
+  const hasData = previous !== null && !(previous instanceof ApiError);
+  return next instanceof ApiError && hasData ? previous : next;
 }

@@ -1,134 +1,123 @@
 import { useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
-import { completeReference } from '../../api/find-rows.js';
 import { knownSpaces } from '../../api/known-spaces.js';
 import { inputErrorOf } from '../../api/mutate.js';
 import { type Row, writeOperation } from '../../graphql/records.js';
-import { ApiError } from '../../graphql/response.js';
 import { type Address, toAddress } from '../../state/address.js';
 import {
   type ChildEdits,
   childListsOf,
   type FamilyForm,
   parseFamily,
-  type Part,
-  partsOfList,
-  placesOf,
   withoutBlanks,
 } from '../../state/child-forms.js';
 import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
-import { describeError } from '../../state/messages.js';
-import { type Edits, filledBy, type FormProblems, inputsOf, problemsOf } from '../../state/record-form.js';
+import { type Edits, filledBy, inputsOf } from '../../state/record-form.js';
 import { readDraft, writeDraft } from '../drafts.js';
 import { useMutation } from '../use-mutation.js';
+import { completeFormReferences } from './complete-references.js';
+import { assignErrorToInputs, useFormProblems } from './use-form-problems.js';
 
-interface Typed {
+/** What the user has typed into the form. */
+interface FormContent {
+  /** The edits of the main row. */
   readonly edits: Edits;
+  /** The edits of its new children. */
   readonly children: ChildEdits;
 }
 
-/** What the user has typed for a row and its new children, the problems with it, and the mutation that saves it. */
+export type RecordFormState = ReturnType<typeof useRecordForm>;
+
+/**
+ * Holds the state of the form that edits a row, or adds a row if `row` is null. The form can also add children: new
+ * rows that refer to the main row. The main row and its children are a family, which one mutation saves.
+ */
 export function useRecordForm(space: SpaceDescription, row: Row | null, address: Address) {
   const kind = row === null ? 'add' : 'update';
   const draftName = `${space.many} edit ${row === null ? 'new' : toAddress(row.id)}`;
-  const read = (): Typed => ({
-    edits: readDraft(draftName).edits,
-    children: readDraft(draftName).children ?? {},
-  });
-  const [typed, setTyped] = useState(read);
-  /** Replace the error of the last mutation. */
-  const [ownProblems, setOwnProblems] = useState<FormProblems | null>(null);
-  /** The texts of the last attempt. A problem is shown until its text changes. */
-  const [tried, setTried] = useState<ReadonlyMap<string, string> | null>(null);
+  const draft = useFormDraft(draftName);
   const operation = writeOperation(kind, space);
   const { isPending, error, submit } = useMutation(operation, draftName);
-  const lists = childListsOf(space, knownSpaces(), kind);
-  const filter = address.filter.filter(
-    (each) => problemOfCondition(filterFieldsOf(space, knownSpaces()), each) === null,
-  );
-  const familyOf = ({ edits, children }: Typed): FamilyForm => ({
+
+  const childLists = childListsOf(space, knownSpaces(), kind);
+  const prefilledTexts = prefillFromFilter(space, address);
+  const buildFamily = ({ edits, children }: FormContent): FamilyForm => ({
     space,
-    form: { row, edits, filled: filledBy({ ...address, filter }) },
-    lists,
+    form: { row, edits, filled: prefilledTexts },
+    lists: childLists,
     children,
   });
-  const family = familyOf(typed);
+  const family = buildFamily(draft.content);
+  const feedback = useFormProblems(family, error);
 
-  function edit(changes: Partial<Typed>): void {
-    writeDraft(draftName, changes);
-    setTyped(read());
-  }
+  /** Resolves to the input of the mutation. If the form is invalid, shows its problems and resolves to null. */
+  async function validateAndBuildInput(): Promise<object | null> {
+    draft.update({ children: withoutBlanks(draft.readLatest().children) });
+    const typedContent = draft.readLatest();
 
-  async function readInput(): Promise<object | null> {
-    edit({ children: withoutBlanks(read().children) });
-    const given = read();
-    const { unclear, ...completed } = await completeAll(familyOf(given));
-    // The form shows what is sent, and a retry sends it again. Texts that were typed meanwhile stay.
-    if (JSON.stringify(read()) === JSON.stringify(given)) edit(completed);
-    const sent = familyOf(completed);
-    setTried(textsOf(sent));
-    const { input, problems, isRefused } = parseFamily(sent);
-    if (Object.keys({ ...problems, ...unclear }).length === 0) return input;
-    const refusal = isRefused ? await inputErrorOf(operation, input) : null;
-    setOwnProblems({ ...(refusal && problemsOf(placesOf(sent), refusal)), ...problems, ...unclear });
+    // Looks up the ids of references that were typed as labels.
+    const { ambiguities, ...completedContent } = await completeFormReferences(buildFamily(typedContent));
+    // The form should show what is sent, so that a retry sends the same. But newer typing must not be lost.
+    const hasTypedMeanwhile = JSON.stringify(draft.readLatest()) !== JSON.stringify(typedContent);
+    if (!hasTypedMeanwhile) draft.update(completedContent);
+
+    const submittedFamily = buildFamily(completedContent);
+    feedback.rememberSubmittedTexts(submittedFamily);
+    const parsed = parseFamily(submittedFamily);
+    const localProblems = { ...parsed.problems, ...ambiguities };
+    if (Object.keys(localProblems).length === 0) return parsed.input;
+
+    // An input that the gateway is certain to refuse is safe to send. The response has the problems of the other fields.
+    const refusal = parsed.isRefused ? await inputErrorOf(operation, parsed.input) : null;
+    const gatewayProblems = assignErrorToInputs(submittedFamily, refusal);
+    feedback.setValidationProblems({ ...gatewayProblems, ...localProblems });
     return null;
   }
 
-  const texts = textsOf(family);
-  const found = Object.entries(ownProblems ?? (error === null ? {} : problemsOf(placesOf(family), error)));
+  /** Resolves to the payload of the mutation, or to null if saving has failed. */
+  function save() {
+    feedback.resetForNewAttempt();
+    return submit(validateAndBuildInput);
+  }
+
+  const nonBlankChildren = withoutBlanks(draft.content.children);
   return {
     family,
-    edited: inputsOf(space, row).filter(({ name }) => Object.hasOwn(typed.edits, name)),
-    editedLists: lists.filter(({ name }) => (withoutBlanks(typed.children)[name] ?? []).length > 0),
-    problems: Object.fromEntries(
-      found.filter(([place]) => tried === null || tried.get(place) === texts.get(place)),
-    ),
-    /** A new value for each failed attempt. */
-    failure: ownProblems ?? error,
+    draft,
+    editedFields: inputsOf(space, row).filter(({ name }) => Object.hasOwn(draft.content.edits, name)),
+    editedLists: childLists.filter(({ name }) => (nonBlankChildren[name] ?? []).length > 0),
+    problems: feedback.visibleProblems,
+    lastFailure: feedback.lastFailure,
+    clearProblems: feedback.hideAll,
     error,
     isPending,
-    edit,
-    currentEdits: () => read().edits,
-    clearProblems: () => setOwnProblems({}),
-    discard: () => writeDraft(draftName, null),
-    /** Resolves to null if it fails. */
-    save() {
-      setOwnProblems(null);
-      setTried(null);
-      return submit(readInput);
-    },
+    save,
   };
 }
 
-/** What was typed, by the places of the problems. */
-function textsOf(family: FamilyForm): ReadonlyMap<string, string> {
-  const parts = [{ ...family, prefix: '' }, ...family.lists.flatMap((list) => partsOfList(family, list))];
-  return new Map(
-    parts.flatMap(({ prefix, form }) =>
-      Object.entries(form.edits).map(([name, { text }]) => [prefix + name, text]),
-    ),
-  );
+/** Keeps the content of the form as a draft in the storage of the browser tab, so that it survives a reload. */
+function useFormDraft(draftName: string) {
+  /** Returns the stored content. After an `await` or an update, it can be newer than the `content` of this render. */
+  function readLatest(): FormContent {
+    const { edits, children } = readDraft(draftName);
+    return { edits, children: children ?? {} };
+  }
+
+  const [content, setContent] = useState(readLatest);
+
+  function update(changes: Partial<FormContent>): void {
+    writeDraft(draftName, changes);
+    setContent(readLatest());
+  }
+
+  return { content, readLatest, update, discard: () => writeDraft(draftName, null) };
 }
 
-/** Completes the references that were typed. `unclear` has the problems of those that stand for several rows. */
-async function completeAll(family: FamilyForm): Promise<Typed & { readonly unclear: FormProblems }> {
-  const unclear: Record<string, string> = {};
-  async function complete({ prefix, space, form }: Part): Promise<Edits> {
-    const edits = { ...form.edits };
-    for (const field of space.fields) {
-      const edit = edits[field.name];
-      try {
-        if (edit !== undefined)
-          edits[field.name] = { ...edit, text: await completeReference(field, edit.text) };
-      } catch (error) {
-        if (!(error instanceof ApiError) || error.code !== 'BAD_USER_INPUT') throw error;
-        unclear[prefix + field.name] = describeError(error);
-      }
-    }
-    return edits;
-  }
-  const children: Record<string, readonly Edits[]> = {};
-  for (const list of family.lists)
-    children[list.name] = await Promise.all(partsOfList(family, list).map(complete));
-  return { edits: await complete({ ...family, prefix: '' }), children, unclear };
+/** Returns the initial texts of a new row, by field name: the values that the filter of the open list requires. */
+function prefillFromFilter(space: SpaceDescription, address: Address): ReadonlyMap<string, string> {
+  const validConditions = address.filter.filter((condition) => {
+    const filterFields = filterFieldsOf(space, knownSpaces());
+    return problemOfCondition(filterFields, condition) === null;
+  });
+  return filledBy({ ...address, filter: validConditions });
 }

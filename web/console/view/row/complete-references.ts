@@ -1,0 +1,51 @@
+import { completeReference } from '../../api/find-rows.js';
+import { ApiError } from '../../graphql/response.js';
+import { type ChildEdits, type FamilyForm, type Part, partsOfList } from '../../state/child-forms.js';
+import { describeError } from '../../state/messages.js';
+import type { Edits, FormProblems } from '../../state/record-form.js';
+
+interface CompletedForm {
+  /** The edits of the main row. */
+  readonly edits: Edits;
+  /** The edits of the new child rows. */
+  readonly children: ChildEdits;
+  /** An error message for each reference whose text matches several rows, by input name. */
+  readonly ambiguities: FormProblems;
+}
+
+/**
+ * Looks up the references that the user has typed into the form of a row and of its new child rows. A text that
+ * identifies one row, such as `Research`, becomes a reference with the id: `12 · Research`. All other texts stay.
+ * Rejects if a lookup fails.
+ */
+export async function completeFormReferences(family: FamilyForm): Promise<CompletedForm> {
+  const ambiguities: Record<string, string> = {};
+
+  /** Resolves to the completed edits of one row, and adds its ambiguous references to `ambiguities`. */
+  async function completeRow({ prefix, space, form }: Part): Promise<Edits> {
+    const completedEdits = { ...form.edits };
+    for (const field of space.fields) {
+      const edit = completedEdits[field.name];
+      if (edit === undefined) continue;
+
+      try {
+        const text = await completeReference(field, edit.text);
+        completedEdits[field.name] = { ...edit, text };
+      } catch (error) {
+        const isAmbiguous = error instanceof ApiError && error.code === 'BAD_USER_INPUT';
+        if (!isAmbiguous) throw error;
+        ambiguities[prefix + field.name] = describeError(error);
+      }
+    }
+    return completedEdits;
+  }
+
+  const children: Record<string, readonly Edits[]> = {};
+  for (const list of family.lists) {
+    const childForms = partsOfList(family, list);
+    children[list.name] = await Promise.all(childForms.map(completeRow));
+  }
+
+  const edits = await completeRow({ prefix: '', space: family.space, form: family.form });
+  return { edits, children, ambiguities };
+}
