@@ -6,54 +6,72 @@ interface Props extends Omit<ValueInputProps, 'field' | 'type'> {
   readonly options: Options;
 }
 
-/** The value of the option whose label is the typed text, or else begins with it, in any case. Null if there is no such option. */
-function findTypedOption(typed: string, options: Options): string | null {
-  const lowerCase = typed.toLowerCase();
-  const option =
-    options.find(([, label]) => label === typed) ??
-    options.find(([, label]) => label.toLowerCase() === lowerCase) ??
-    options.find(([, label]) => label.toLowerCase().startsWith(lowerCase));
-  return option?.[0] ?? null;
-}
-
 /**
- * A select that keeps a typed text if no option begins with it, so that the text is refused. A browser would keep the option that
- * the first letters have matched.
+ * A select with its own type-ahead. If no option matches the typed text, that text becomes the value, so that the
+ * validation rejects it. A browser would silently keep the option that the first letters have matched.
  */
 export function ChoiceInput({ options, placeholder, onInput, ...attributes }: Props) {
-  const typed = useRef('');
+  const typedText = useRef('');
   const valueBeforeTyping = useRef(attributes.value);
 
-  function type(text: string): void {
-    if (typed.current === '') valueBeforeTyping.current = attributes.value;
-    typed.current = text;
-    onInput(text === '' ? valueBeforeTyping.current : (findTypedOption(text, options) ?? text));
+  /** Selects the option that matches the text. Erasing the whole text restores the value from before the typing. */
+  function setTypedText(text: string): void {
+    if (typedText.current === '') valueBeforeTyping.current = attributes.value;
+    typedText.current = text;
+
+    if (text === '') onInput(valueBeforeTyping.current);
+    else onInput(findTypedOption(text, options) ?? text);
   }
 
-  function onKeyPress(event: KeyboardEvent): void {
-    const isCharacter = /^.$/u.test(event.key) && !event.metaKey && event.ctrlKey === event.altKey;
-    const opensList = event.key === ' ' && typed.current === '';
-    if (!isCharacter || opensList) return;
+  function forgetTypedText(): void {
+    typedText.current = '';
+  }
+
+  function appendCharacter(event: KeyboardEvent): void {
+    const opensList = event.key === ' ' && typedText.current === '';
+    if (!isCharacterKey(event) || opensList) return;
     event.preventDefault();
-    type(typed.current + event.key);
+    setTypedText(typedText.current + event.key);
   }
 
-  function onKeyDown(event: KeyboardEvent): void {
-    if (event.key === 'Backspace' && typed.current !== '') type(typed.current.replace(/.$/u, ''));
+  function eraseOnBackspace(event: KeyboardEvent): void {
+    if (event.key !== 'Backspace' || typedText.current === '') return;
+    const withoutLastCharacter = typedText.current.replace(/.$/u, '');
+    setTypedText(withoutLastCharacter);
   }
 
-  const none = placeholder === undefined ? '' : `(${placeholder})`;
+  const emptyOptionLabel = placeholder === undefined ? '' : `(${placeholder})`;
   return (
     <Select
       {...attributes}
-      options={[['', none], ...options]}
-      onKeyPress={onKeyPress}
-      onKeyDown={onKeyDown}
-      onBlur={() => (typed.current = '')}
+      options={[['', emptyOptionLabel], ...options]}
+      onKeyPress={appendCharacter}
+      onKeyDown={eraseOnBackspace}
+      onBlur={forgetTypedText}
       onInput={(value) => {
-        typed.current = '';
+        forgetTypedText();
         onInput(value);
       }}
     />
   );
+}
+
+/** Returns the value of the option whose label is the text, or else begins with it, ignoring case. Null if no label matches. */
+function findTypedOption(text: string, options: Options): string | null {
+  const lowerCaseText = text.toLowerCase();
+  const option =
+    options.find(([, label]) => label === text) ??
+    options.find(([, label]) => label.toLowerCase() === lowerCaseText) ??
+    options.find(([, label]) => label.toLowerCase().startsWith(lowerCaseText));
+  if (option === undefined) return null;
+
+  const [value] = option;
+  return value;
+}
+
+function isCharacterKey({ key, metaKey, ctrlKey, altKey }: KeyboardEvent): boolean {
+  const isSingleCharacter = /^.$/u.test(key);
+  // Ctrl together with Alt is no shortcut: some systems report AltGr, which types characters, in that way.
+  const hasShortcutModifier = metaKey || ctrlKey !== altKey;
+  return isSingleCharacter && !hasShortcutModifier;
 }

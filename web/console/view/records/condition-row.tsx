@@ -13,38 +13,58 @@ import { Select } from '../select.js';
 import { ValueInput } from './value-input.js';
 
 interface Props {
+  /** The fields by which the list can be filtered. */
   readonly fields: readonly FilterField[];
   readonly condition: Condition;
-  /** Its place in the filter of the address. */
+  /** The position of the condition in the filter. */
   readonly index: number;
 }
 
-const currentFilter = () => parseAddress(location.hash).filter;
-
-const replace = (index: number, conditions: readonly Condition[], entry: 'new' | 'same' = 'same') =>
-  navigate({ ...newList, filter: currentFilter().toSpliced(index, 1, ...conditions) }, entry);
-
-/** The field, operator and value of a condition. */
+/**
+ * The inputs for one condition of a list's filter: field, operator and value. The filter is kept in the URL fragment,
+ * so each change is a navigation.
+ */
 export function ConditionRow({ fields, condition, index }: Props) {
+  // Null if the URL names a field or an operator that is not available.
   const resolved = resolveCondition(fields, condition);
+  // Only the operators "is empty" and "is not empty" define `isNull`, and they take no value.
+  const takesValue = resolved !== null && resolved.operator.isNull === undefined;
   const problem = problemOfCondition(fields, condition);
   const problemId = `filter-${index}-problem`;
+
+  function changeField(path: string): void {
+    const chosenFields = fields.filter((field) => field.path === path);
+    replaceCondition(index, chosenFields.map(newCondition));
+  }
+
+  function changeText(text: string): void {
+    const historyEntry = entryOfTyping(condition.text, text);
+    replaceCondition(index, [{ ...condition, text }], historyEntry);
+  }
+
+  const changeOperator = (operator: string) => replaceCondition(index, [{ ...condition, operator }]);
+  const removeCondition = () => replaceCondition(index, [], 'new');
+
   return (
     <div class="condition" role="group" aria-label={`Filter ${index + 1}`}>
       <Select
         aria-label="Field"
         value={condition.path}
         options={fields.map(({ path, title }) => [path, title])}
-        onInput={(chosen) => replace(index, fields.filter(({ path }) => path === chosen).map(newCondition))}
+        onInput={changeField}
       />
       <Select
         aria-label="Operator"
         value={condition.operator}
         options={resolved?.operators.map(({ name, label }) => [name, label]) ?? []}
-        onInput={(operator) => replace(index, [{ ...condition, operator }])}
+        onInput={changeOperator}
       />
-      {resolved !== null && resolved.operator.isNull === undefined && (
-        <div key={condition.path} class="operand" onChange={() => void complete(index, resolved.field)}>
+      {takesValue && (
+        <div
+          key={condition.path}
+          class="operand"
+          onChange={() => void completeTypedReference(index, resolved.field)}
+        >
           <ValueInput
             name={`filter-${index}`}
             field={resolved.field}
@@ -53,11 +73,11 @@ export function ConditionRow({ fields, condition, index }: Props) {
             aria-label={`${resolved.title} ${resolved.operator.label}`}
             aria-invalid={problem !== null}
             aria-describedby={problem === null ? undefined : problemId}
-            onInput={(text) => replace(index, [{ ...condition, text }], entryOfTyping(condition.text, text))}
+            onInput={changeText}
           />
         </div>
       )}
-      <Button kind="dismiss" onPress={() => replace(index, [], 'new')}>
+      <Button kind="dismiss" onPress={removeCondition}>
         <span class="visually-hidden">Remove filter {index + 1}</span>
       </Button>
       {problem !== null && (
@@ -69,11 +89,26 @@ export function ConditionRow({ fields, condition, index }: Props) {
   );
 }
 
-/** Applies a reference that was typed by its label. If the lookup fails, the text stays. */
-async function complete(index: number, field: FieldDescription): Promise<void> {
-  const typed = currentFilter()[index];
-  if (typed === undefined) return;
-  const text = await completeReference(field, typed.text).catch(() => typed.text);
-  const isUnchanged = JSON.stringify(currentFilter()[index]) === JSON.stringify(typed);
-  if (text !== typed.text && isUnchanged) replace(index, [{ ...typed, text }]);
+const readFilterFromUrl = () => parseAddress(location.hash).filter;
+
+/** Replaces one condition in the URL, and returns to the first page. A `new` history entry lets Back undo the change. */
+function replaceCondition(
+  index: number,
+  replacements: readonly Condition[],
+  historyEntry: 'new' | 'same' = 'same',
+): void {
+  const filter = readFilterFromUrl().toSpliced(index, 1, ...replacements);
+  navigate({ ...newList, filter }, historyEntry);
+}
+
+/** If the user has typed the label of a related row, replaces it with a reference to that row. If the lookup fails, the text stays. */
+async function completeTypedReference(index: number, field: FieldDescription): Promise<void> {
+  const condition = readFilterFromUrl()[index];
+  if (condition === undefined) return;
+
+  const completedText = await completeReference(field, condition.text).catch(() => condition.text);
+
+  const wasEditedMeanwhile = JSON.stringify(readFilterFromUrl()[index]) !== JSON.stringify(condition);
+  if (wasEditedMeanwhile || completedText === condition.text) return;
+  replaceCondition(index, [{ ...condition, text: completedText }]);
 }

@@ -4,17 +4,19 @@ import { describeMarks } from '../../state/marked-rows.js';
 import { describeLeaderless } from '../../state/messages.js';
 import type { RecordsState } from './use-records.js';
 
-/** Screen readers hear of changes at most this often. */
+/** The minimum time between two announcements to screen readers. */
 const announcementIntervalMs = 10_000;
 
-/** Says whether the rows follow their changes, and announces those. */
+/** Shows whether a list receives live updates, and tells screen readers how many rows are new, changed or gone. */
 export function FeedStatus({ live, records }: { live: LiveState; records: RecordsState }) {
-  const reason = interruptionOf(live) ?? records.interruption;
-  const announcement = useAnnouncement(describeMarks(records.rows));
+  const interruption = describeClusterOutage(live) ?? records.interruption;
+  const statusText = interruption === null ? 'Live' : `Not live: ${interruption}`;
+  const announcement = useThrottledAnnouncement(describeMarks(records.rows));
+
   return (
     <>
-      <span class={reason === null ? 'feed' : 'feed interrupted'} role="status" data-testid="feed">
-        {records.page !== null && (reason === null ? 'Live' : `Not live: ${reason}`)}
+      <span class={interruption === null ? 'feed' : 'feed interrupted'} role="status" data-testid="feed">
+        {records.page !== null && statusText}
       </span>
       <span class="visually-hidden" role="status" data-testid="marks">
         {announcement}
@@ -23,21 +25,27 @@ export function FeedStatus({ live, records }: { live: LiveState; records: Record
   );
 }
 
-/** A subscription to changes does not report these: it waits. */
-function interruptionOf({ link, snapshot }: LiveState): string | null {
+/**
+ * Describes a lost connection or a missing leader; returns null if there is neither. The subscription of the list
+ * does not report these outages: it only waits.
+ */
+function describeClusterOutage({ link, snapshot }: LiveState): string | null {
   if (link === 'lost') return 'no connection';
   return describeLeaderless(snapshot);
 }
 
-/** Holds a text for the interval, and skips those that come and go meanwhile. */
-function useAnnouncement(text: string): string {
-  const [held, setHeld] = useState('');
+/** Returns the text to announce, or ''. An announcement stays for the interval; texts that come and go meanwhile are skipped. */
+function useThrottledAnnouncement(latestText: string): string {
+  const [announcement, setAnnouncement] = useState('');
+
   useEffect(() => {
-    if (held === '') setHeld(text);
-  }, [held, text]);
+    if (announcement === '') setAnnouncement(latestText);
+  }, [announcement, latestText]);
+
   useEffect(() => {
-    const timer = setTimeout(() => setHeld(''), announcementIntervalMs);
+    const timer = setTimeout(() => setAnnouncement(''), announcementIntervalMs);
     return () => clearTimeout(timer);
-  }, [held]);
-  return held;
+  }, [announcement]);
+
+  return announcement;
 }

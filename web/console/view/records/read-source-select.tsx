@@ -5,38 +5,49 @@ import { navigate } from '../navigation.js';
 import { Select } from '../select.js';
 
 interface Props {
+  /** The parsed URL fragment. `read` is a consistency level, which applies unless `node` names a node. */
   readonly address: Address;
   readonly nodes: readonly NodeState[];
-  /** Lists of a sharded space cannot be linearizable. */
+  /** True if the rows are spread over shards. Such a list cannot be read linearizably. */
   readonly isSharded: boolean;
+  /** The name of the node that has served the current page; null if unknown. */
   readonly answeredBy: string | null;
 }
 
-const consistencies = [
-  ['LEADER', 'Leader', 'Includes every acknowledged write'],
-  ['LINEARIZABLE', 'Linearizable', 'Includes every acknowledged write; a quorum confirms the leader first'],
-  ['REPLICA', 'Replica', 'Reads from a healthy follower; includes your own writes'],
-] as const;
+interface SourceOption {
+  readonly value: string;
+  readonly label: string;
+  readonly tooltip: string;
+}
 
+const consistencyOptions: readonly SourceOption[] = [
+  { value: 'LEADER', label: 'Leader', tooltip: 'Includes every acknowledged write' },
+  {
+    value: 'LINEARIZABLE',
+    label: 'Linearizable',
+    tooltip: 'Includes every acknowledged write; a quorum confirms the leader first',
+  },
+  { value: 'REPLICA', label: 'Replica', tooltip: 'Reads from a healthy follower; includes your own writes' },
+];
+
+/** Chooses where a list is read from, by consistency level or by node, and shows which node has answered. */
 export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Props) {
-  const offered = [
-    ...consistencies.filter(([value]) => !isSharded || value !== 'LINEARIZABLE'),
-    ...nodes.map(({ name }) => [name, name, `Reads from ${name}, regardless of its role`] as const),
-  ];
-  const chosen = address.node || address.read;
+  const supportedConsistencies = consistencyOptions.filter(
+    ({ value }) => !isSharded || value !== 'LINEARIZABLE',
+  );
+  const options = [...supportedConsistencies, ...nodes.map(buildNodeOption)];
+  const chosenValue = address.node || address.read;
+  const chosenOption = options.find(({ value }) => value === chosenValue);
   const answeringNode = nodes.find(({ name }) => name === answeredBy);
+
   return (
-    <div class="source" title={offered.find(([value]) => value === chosen)?.[2]}>
+    <div class="source" title={chosenOption?.tooltip}>
       <span aria-hidden="true">Read from</span>
       <Select
         aria-label="Read from"
-        value={chosen}
-        options={offered.map(([value, label]) => [value, label])}
-        onInput={(value) =>
-          navigate(
-            consistencies.some(([each]) => each === value) ? { read: value, node: '' } : { node: value },
-          )
-        }
+        value={chosenValue}
+        options={options.map(({ value, label }) => [value, label])}
+        onInput={switchToSource}
       />
       <p class="answered" role="status" data-testid="answered-by">
         {answeredBy !== null && (
@@ -48,4 +59,13 @@ export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Prop
       </p>
     </div>
   );
+}
+
+function buildNodeOption({ name }: NodeState): SourceOption {
+  return { value: name, label: name, tooltip: `Reads from ${name}, regardless of its role` };
+}
+
+function switchToSource(value: string): void {
+  const isConsistency = consistencyOptions.some((option) => option.value === value);
+  navigate(isConsistency ? { read: value, node: '' } : { node: value });
 }

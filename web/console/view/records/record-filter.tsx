@@ -9,31 +9,39 @@ import { entryOfTyping, navigate } from '../navigation.js';
 import { Select } from '../select.js';
 import { ConditionRow } from './condition-row.js';
 
-interface List {
+interface ListProps {
+  /** The space (a Tarantool table) whose rows are listed. */
   readonly space: SpaceDescription;
+  /** The parsed URL fragment. It holds the whole state of this form, so each change is a navigation. */
   readonly address: Address;
 }
 
-interface Props extends List {
+interface Props extends ListProps {
+  /** All spaces that the user may read, for conditions on related rows. */
   readonly spaces: readonly SpaceDescription[];
   readonly onReload: () => void;
 }
 
-/** The search, the conditions and the second order of a list. */
+/** The form above a list: the search box, the conditions of the filter, and the second sort order. */
 export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
   const { filter } = address;
   const fields = filterFieldsOf(space, spaces);
-  const usual = fields.find(({ path }) => path === space.label) ?? fields[0];
+  const defaultField = fields.find(({ path }) => path === space.label) ?? fields[0];
+
+  // A condition gets the focus if the user has added it with the button, but not after Back or a link.
   const form = useRef<HTMLFormElement>(null);
-  const isAdding = useRef(false);
+  const shouldFocusLastCondition = useRef(false);
   useLayoutEffect(() => {
-    if (isAdding.current) form.current?.querySelector<HTMLElement>('.condition:last-child select')?.focus();
-    isAdding.current = false;
+    if (!shouldFocusLastCondition.current) return;
+    form.current?.querySelector<HTMLElement>('.condition:last-child select')?.focus();
+    shouldFocusLastCondition.current = false;
   }, [filter.length]);
-  function add(condition: Condition): void {
-    isAdding.current = true;
+
+  function addCondition(condition: Condition): void {
+    shouldFocusLastCondition.current = true;
     navigate({ filter: [...filter, condition] });
   }
+
   return (
     <form
       ref={form}
@@ -48,9 +56,11 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
     >
       <div class="tools">
         <SearchBox space={space} address={address} />
-        {usual !== undefined && <Button onPress={() => add(newCondition(usual))}>Add filter</Button>}
+        {defaultField !== undefined && (
+          <Button onPress={() => addCondition(newCondition(defaultField))}>Add filter</Button>
+        )}
         <button type="submit">Refresh</button>
-        <SecondOrder space={space} address={address} />
+        <SecondOrderSelect space={space} address={address} />
       </div>
       {filter.length > 1 && (
         <Select
@@ -70,39 +80,51 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
   );
 }
 
-function SearchBox({ space, address: { search } }: List) {
-  const [{ fields, exact = [] }] = searchesOf(space);
-  const place =
-    space.search?.isDeclared === true
-      ? [...fields, ...exact].map(fieldTitle).join(', ').toLowerCase()
-      : wordsOf(space.many);
+function SearchBox({ space, address }: ListProps) {
+  function changeSearch(search: string): void {
+    const historyEntry = entryOfTyping(address.search, search);
+    navigate({ ...newList, search }, historyEntry);
+  }
+
   return (
     <input
       type="search"
       name="search"
       aria-label="Search"
-      placeholder={`Search ${place}`}
+      placeholder={`Search ${describeSearchTarget(space)}`}
       maxLength={200}
       autocomplete="off"
-      value={search}
-      onInput={({ currentTarget: { value } }) =>
-        navigate({ ...newList, search: value }, entryOfTyping(search, value))
-      }
+      value={address.search}
+      onInput={({ currentTarget }) => changeSearch(currentTarget.value)}
     />
   );
 }
 
-/** Ids have no ties, so their order needs no second one. */
-function SecondOrder({ space, address }: List) {
-  const options = space.fields.flatMap((field) =>
-    field.order === null || ['ID', address.order].includes(field.order)
-      ? []
-      : ([
-          [field.order, `Then by ${fieldTitle(field)}`],
-          [`${field.order}-DESC`, `Then by ${fieldTitle(field)}, descending`],
-        ] as const),
-  );
-  if (address.order === 'ID' || options.length === 0) return null;
+/** Names the searched fields if the space declares a full-text search, and otherwise the space itself. */
+function describeSearchTarget(space: SpaceDescription): string {
+  if (space.search?.isDeclared !== true) return wordsOf(space.many);
+
+  const [preferredSearch] = searchesOf(space);
+  const exactMatchFields = preferredSearch.exact ?? [];
+  const searchedFields = [...preferredSearch.fields, ...exactMatchFields];
+  return searchedFields.map(fieldTitle).join(', ').toLowerCase();
+}
+
+/** Chooses how rows are sorted that are equal in the first order. */
+function SecondOrderSelect({ space, address }: ListProps) {
+  // Ids are unique, so an order by id has no ties.
+  if (address.order === 'ID') return null;
+
+  const options: [value: string, label: string][] = [];
+  for (const field of space.fields) {
+    // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
+    const { order } = field;
+    if (order === null || order === 'ID' || order === address.order) continue;
+    options.push([order, `Then by ${fieldTitle(field)}`]);
+    options.push([`${order}-DESC`, `Then by ${fieldTitle(field)}, descending`]);
+  }
+  if (options.length === 0) return null;
+
   return (
     <Select
       aria-label="Second order"

@@ -1,7 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { titleOf } from '../../../spaces.js';
+import type { Row } from '../../graphql/records.js';
 import { copyCells } from '../table/copy-cells.js';
-import type { Cursor, Grid } from '../table/grid.js';
+import type { Grid, GridCursor } from '../table/grid.js';
 import { TableHead } from '../table/table-head.js';
 import { TableRow } from '../table/table-row.js';
 import type { HeldRows } from '../table/use-held-rows.js';
@@ -9,23 +10,25 @@ import type { RecordsState } from './use-records.js';
 
 interface Props extends Pick<Grid, 'space' | 'address' | 'columns' | 'selection'> {
   readonly records: RecordsState;
+  /** The rows to show. Their order is held once the user edits a cell, so that live updates do not move them. */
   readonly held: HeldRows;
 }
 
-/** The rows of a page, with the keys of a spreadsheet. */
-export function RecordTable({ records: { page, isLoading }, held: { rows, hold }, ...list }: Props) {
-  const { space, address, columns } = list;
-  const [chosen, setCursor] = useState<Cursor | null>(null);
-  const id = (rows.find(({ row }) => row.id === chosen?.id) ?? rows[0])?.row.id ?? '';
-  const name = (columns.find((field) => field.name === chosen?.name) ?? columns[0])?.name ?? '';
+/** Shows one page of rows as a table that is edited like a spreadsheet. Owns the cursor, which is the current cell. */
+export function RecordTable({ space, address, columns, selection, records, held }: Props) {
+  const rows = held.rows.map(({ row }) => row);
+  const [chosenCursor, setChosenCursor] = useState<GridCursor | null>(null);
   const grid: Grid = {
-    ...list,
-    listed: page?.nodes ?? [],
-    cursor: { id, name, mode: id === chosen?.id && name === chosen.name ? chosen.mode : null },
-    point: (rowId, field) => setCursor({ id: rowId, name: field, mode: null }),
-    edit: ({ row, field }, mode) => {
-      hold();
-      setCursor({ id: row.id, name: field.name, mode });
+    space,
+    address,
+    columns,
+    selection,
+    selectableRows: records.page?.nodes ?? [],
+    cursor: resolveCursor(chosenCursor, rows, columns),
+    moveCursor: (rowId, fieldName) => setChosenCursor({ rowId, fieldName, mode: null }),
+    setCellMode: ({ row, field }, mode) => {
+      held.holdOrder();
+      setChosenCursor({ rowId: row.id, fieldName: field.name, mode });
     },
   };
 
@@ -33,31 +36,62 @@ export function RecordTable({ records: { page, isLoading }, held: { rows, hold }
   useLayoutEffect(() => {
     const element = scroller.current;
     if (element === null) return undefined;
-    // The table ends with the window: see records.css.
-    element.style.setProperty('--top', `${element.getBoundingClientRect().top + scrollY}px`);
-    element.style.setProperty('--columns', String(columns.length));
-    const copy = (event: ClipboardEvent) =>
-      copyCells(event, element, { space, columns, rows: rows.map(({ row }) => row) });
-    document.addEventListener('copy', copy);
-    return () => document.removeEventListener('copy', copy);
+    setLayoutVariables(element, columns.length);
+
+    const onCopy = (event: ClipboardEvent) => copyCells(event, element, { space, columns, rows });
+    document.addEventListener('copy', onCopy);
+    return () => document.removeEventListener('copy', onCopy);
   });
+
+  // Another page or another order starts at the first row.
   useLayoutEffect(
     () => scroller.current?.scrollTo({ top: 0 }),
     [address.page, address.after, address.before, address.order, address.direction],
   );
 
   return (
-    // Its cells scroll it: it needs no stop of its own.
+    // The container is no tab stop: keyboard users scroll it by moving between cells.
     <div ref={scroller} class="scroll rows" tabIndex={-1}>
-      <table class="records" role="grid" aria-multiselectable aria-busy={isLoading} data-testid={space.many}>
+      <table
+        class="records"
+        role="grid"
+        aria-multiselectable
+        aria-busy={records.isLoading}
+        data-testid={space.many}
+      >
         <caption class="visually-hidden">{titleOf(space.many)}</caption>
         <TableHead grid={grid} />
         <tbody>
-          {rows.map((each) => (
-            <TableRow key={each.row.id} {...each} grid={grid} />
+          {held.rows.map((markedRow) => (
+            <TableRow key={markedRow.row.id} {...markedRow} grid={grid} />
           ))}
         </tbody>
       </table>
     </div>
   );
+}
+
+/**
+ * Returns the cursor that the user has chosen, if its cell is still shown. A missing row is replaced by the first row,
+ * and a missing column by the first column. `chosen` is null until the user focuses a cell.
+ */
+function resolveCursor(
+  chosen: GridCursor | null,
+  rows: readonly Row[],
+  columns: Grid['columns'],
+): GridCursor {
+  const row = rows.find(({ id }) => id === chosen?.rowId) ?? rows[0];
+  const column = columns.find(({ name }) => name === chosen?.fieldName) ?? columns[0];
+  const rowId = row?.id ?? '';
+  const fieldName = column?.name ?? '';
+
+  const isChosenCell = chosen !== null && chosen.rowId === rowId && chosen.fieldName === fieldName;
+  return { rowId, fieldName, mode: isChosenCell ? chosen.mode : null };
+}
+
+/** Sets the variables with which table.css fits the height of the table and the width of its columns to the window. */
+function setLayoutVariables(scroller: HTMLElement, columnCount: number): void {
+  const topInDocument = scroller.getBoundingClientRect().top + scrollY;
+  scroller.style.setProperty('--top', `${topInDocument}px`);
+  scroller.style.setProperty('--columns', String(columnCount));
 }

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
 import type { Written } from '../../graphql/records.js';
 import { type Address, formatAddress, newList, toAddress, ungrouped } from '../../state/address.js';
@@ -12,170 +12,191 @@ import { closeDialog, navigate } from '../navigation.js';
 import { Tabs } from '../tabs.js';
 import { FeedStatus } from './feed-status.js';
 import { RecordList } from './record-list.js';
-import { useRecords } from './use-records.js';
+import { type RecordsState, useRecords } from './use-records.js';
+import { useRestartCount } from './use-restart-count.js';
 import { useSelection } from './use-selection.js';
 
-const OpenRow = lazy(async () => (await import('./open-row.js')).OpenRow);
+const RowDialogLoader = lazy(async () => (await import('./row-dialog-loader.js')).RowDialogLoader);
 const RemoveDialog = lazy(async () => (await import('./remove-dialog.js')).RemoveDialog);
 const RowPage = lazy(async () => (await import('../row/row-page.js')).RowPage);
 const GroupsPanel = lazy(async () => (await import('../overview/groups-panel.js')).GroupsPanel);
 
 interface Props {
+  /** All spaces that the user may read. */
   readonly spaces: readonly SpaceDescription[];
   readonly space: SpaceDescription;
+  /** The parsed URL fragment, which chooses the view and the open dialog. A part that is not set is ''. */
   readonly address: Address;
   readonly live: LiveState;
-  /** What has just happened. */
+  /** The message about the user's last action, such as "Ada was added". */
   readonly status: ComponentChildren;
   readonly setStatus: (message: ComponentChildren) => void;
 }
 
-/** The rows of one space. */
-export function RecordsPanel({ spaces, space, address, live, status, setStatus }: Props) {
-  const [reloads, setReloads] = useState(0);
-  const reload = () => setReloads((before) => before + 1);
-  const isList = address.row === '';
-  const isGrouped = isList && address.groups !== '';
-  const listed = isGrouped ? { ...address, ...ungrouped } : address;
-  const records = useRecords({ spaces, space, address: listed, revision: reloads }, useRestarts(live));
+/** Shows the data of one space (a Tarantool table) as a list, as groups or as a single row, and the dialogs that change rows. */
+export function RecordsPanel(props: Props) {
+  const { spaces, space, address, live, setStatus } = props;
+  const [reloadCount, setReloadCount] = useState(0);
+  const reload = () => setReloadCount((count) => count + 1);
+  const restartCount = useRestartCount(live);
+  const listRequest = { spaces, space, address: removeGrouping(address), revision: reloadCount };
+  const records = useRecords(listRequest, restartCount);
   const selection = useSelection(address, records.page?.nodes ?? []);
-  const isRemoving = selection.removing.length > 0;
-  const close = isRemoving ? () => selection.setRemoving([]) : closeDialog;
 
-  function finish(message: string, written?: Written): void {
-    // A new row is often on another page.
-    const row = address.edit === 'new' && written?.row && toAddress(written.row.id);
-    setStatus(row ? <a href={formatAddress({ ...address, edit: '', row })}>{message}</a> : message);
+  // The dialog for one row is part of the URL. The dialog that removes the checked rows is local state.
+  const isRowDialogOpen = namesPermittedDialog(address, space);
+  const isRemovingSelection = selection.rowsToRemove.length > 0;
+  const closeSelectionDialog = () => selection.setRowsToRemove([]);
+
+  function finishDialog(message: string, written?: Written): void {
+    setStatus(linkMessageToAddedRow(message, address, written));
     selection.select([]);
     reload();
-    close();
+    if (isRemovingSelection) closeSelectionDialog();
+    else closeDialog();
   }
 
-  const isOpen = canOpen(space, address);
-  // Screen readers announce the next status only if it is a change.
+  // Opening a dialog clears the status, because screen readers would not announce the same message twice.
   useLayoutEffect(() => {
-    if (isOpen || isRemoving) setStatus('');
-  }, [isOpen, isRemoving]);
+    if (isRowDialogOpen || isRemovingSelection) setStatus('');
+  }, [isRowDialogOpen, isRemovingSelection]);
+
+  function renderView() {
+    const view = chooseView(address);
+    const viewProps = { spaces, space, address, live };
+    if (view === 'row') return <RowPage {...viewProps} />;
+    if (view === 'groups') {
+      return (
+        <GroupsPanel
+          key={space.many}
+          {...viewProps}
+          records={records}
+          revision={reloadCount}
+          onReload={reload}
+        />
+      );
+    }
+    return <RecordList {...viewProps} records={records} selection={selection} onReload={reload} />;
+  }
 
   return (
     <>
-      <div class="title-row">
-        <h2 id="records-title" tabIndex={-1}>
-          {titleOf(space.many)}
-        </h2>
-        <span
-          class="muted count"
-          role="status"
-          aria-live={records.isUpdate ? 'off' : 'polite'}
-          data-testid="count"
-        >
-          {isList && records.page?.totalCount !== undefined && countOf(space, records.page.totalCount)}
-        </span>
-        {isList && !isGrouped && <FeedStatus live={live} records={records} />}
-        <p class="muted success" role="status">
-          {status}
-        </p>
-        {space.isReadOnly && <span class="muted">Read-only</span>}
-        {isList && (
-          <Tabs
-            label="Show"
-            tabs={[
-              { name: 'Rows', to: listed, isCurrent: !isGrouped },
-              {
-                name: 'Groups',
-                to: { ...address, ...newList, groups: address.groups || '*' },
-                isCurrent: isGrouped,
-              },
-            ]}
-          />
-        )}
-        {isList && (
-          <FileActions
-            spaces={spaces}
-            space={space}
-            address={address}
-            onFinish={(message) => {
-              setStatus(message);
-              reload();
-            }}
-          />
-        )}
-        {space.can.add && (
-          <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
-            Add {wordsOf(space.one)}
-          </Button>
-        )}
-      </div>
-      {!isList ? (
-        <RowPage spaces={spaces} space={space} address={address} live={live} />
-      ) : isGrouped ? (
-        <GroupsPanel
-          key={space.many}
-          spaces={spaces}
-          space={space}
-          address={address}
-          records={records}
-          live={live}
-          revision={reloads}
-          onReload={reload}
-        />
-      ) : (
-        <RecordList
-          spaces={spaces}
-          selection={selection}
-          space={space}
-          address={address}
-          records={records}
-          live={live}
-          onReload={reload}
-        />
-      )}
-      {isRemoving && (
+      <TitleRow {...props} records={records} onReload={reload} />
+      {renderView()}
+      {isRemovingSelection && (
         <RemoveDialog
           space={space}
-          rows={selection.removing}
+          rows={selection.rowsToRemove}
           live={live}
-          onFinish={finish}
-          onCancel={close}
+          onFinish={finishDialog}
+          onCancel={closeSelectionDialog}
         />
       )}
-      {isOpen && (
-        <OpenRow
+      {isRowDialogOpen && (
+        <RowDialogLoader
           key={`${space.many} ${address.edit} ${address.remove}`}
           space={space}
           address={address}
           records={records}
           live={live}
-          onFinish={finish}
+          onFinish={finishDialog}
         />
       )}
     </>
   );
 }
 
-/** True if the address names a dialog that the user can submit. */
-function canOpen({ can }: SpaceDescription, { edit, remove }: Address): boolean {
-  if (edit === '') return remove !== '' && can.remove;
-  return edit === 'new' ? can.add : can.update;
+interface TitleRowProps extends Props {
+  readonly records: RecordsState;
+  readonly onReload: () => void;
 }
 
-/** Counts elections and reconnects, after which another node can answer, and each time that the tab is hidden or shown. */
-function useRestarts({ link, snapshot }: LiveState): number {
-  const [restarts, setRestarts] = useState(0);
-  const restart = () => setRestarts((before) => before + 1);
-  useEffect(() => {
-    document.addEventListener('visibilitychange', restart);
-    return () => document.removeEventListener('visibilitychange', restart);
-  }, []);
-  const leaders =
-    link === 'live' ? snapshot?.topologies.flatMap(({ leader }) => leader?.name ?? []).join() : '';
-  const isFirst = useRef(true);
-  useEffect(() => {
-    if (leaders !== '' && !isFirst.current) restart();
-    if (link !== 'connecting') isFirst.current = false;
-  }, [leaders, link]);
-  return restarts;
+/** The heading of the panel, with the number of rows, the status, and the actions for the whole space. */
+function TitleRow({ spaces, space, address, live, records, status, setStatus, onReload }: TitleRowProps) {
+  const view = chooseView(address);
+  const showsManyRows = view !== 'row';
+  const totalCount = records.page?.totalCount;
+
+  function finishFileAction(message: string): void {
+    setStatus(message);
+    onReload();
+  }
+
+  return (
+    <div class="title-row">
+      <h2 id="records-title" tabIndex={-1}>
+        {titleOf(space.many)}
+      </h2>
+      <span
+        class="muted count"
+        role="status"
+        aria-live={records.isUpdate ? 'off' : 'polite'}
+        data-testid="count"
+      >
+        {showsManyRows && totalCount !== undefined && formatRowCount(space, totalCount)}
+      </span>
+      {view === 'list' && <FeedStatus live={live} records={records} />}
+      <p class="muted success" role="status">
+        {status}
+      </p>
+      {space.isReadOnly && <span class="muted">Read-only</span>}
+      {showsManyRows && <ViewTabs address={address} />}
+      {showsManyRows && (
+        <FileActions spaces={spaces} space={space} address={address} onFinish={finishFileAction} />
+      )}
+      {space.can.add && (
+        <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
+          Add {wordsOf(space.one)}
+        </Button>
+      )}
+    </div>
+  );
 }
 
-const countOf = ({ one, many }: SpaceDescription, count: number): string =>
-  `${formatCount(count)} ${wordsOf(count === 1 ? one : many)}`;
+function ViewTabs({ address }: Pick<Props, 'address'>) {
+  const view = chooseView(address);
+  // `*` groups by the default field.
+  const groupsAddress = { ...address, ...newList, groups: address.groups || '*' };
+  return (
+    <Tabs
+      label="Show"
+      tabs={[
+        { name: 'Rows', to: removeGrouping(address), isCurrent: view === 'list' },
+        { name: 'Groups', to: groupsAddress, isCurrent: view === 'groups' },
+      ]}
+    />
+  );
+}
+
+function chooseView(address: Address): 'row' | 'groups' | 'list' {
+  if (address.row !== '') return 'row';
+  return address.groups === '' ? 'list' : 'groups';
+}
+
+/** For an address of groups, returns the address of the list with the same filter. Returns any other address as it is. */
+function removeGrouping(address: Address): Address {
+  return chooseView(address) === 'groups' ? { ...address, ...ungrouped } : address;
+}
+
+/** True if the address asks to add, edit or remove a row, and the user has the permission for that. */
+function namesPermittedDialog(address: Address, space: SpaceDescription): boolean {
+  if (address.edit === 'new') return space.can.add;
+  if (address.edit !== '') return space.can.update;
+  return address.remove !== '' && space.can.remove;
+}
+
+/** Makes the message a link if the dialog has added a row, because a new row is often on another page of the list. */
+function linkMessageToAddedRow(
+  message: string,
+  address: Address,
+  written: Written | undefined,
+): ComponentChildren {
+  if (address.edit !== 'new' || !written?.row) return message;
+  const link = formatAddress({ ...address, edit: '', row: toAddress(written.row.id) });
+  return <a href={link}>{message}</a>;
+}
+
+function formatRowCount(space: SpaceDescription, count: number): string {
+  const noun = wordsOf(count === 1 ? space.one : space.many);
+  return `${formatCount(count)} ${noun}`;
+}

@@ -1,66 +1,36 @@
-import type { ComponentChildren } from 'preact';
-import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { findRows, type Lookup } from '../../api/find-rows.js';
+import type { Lookup } from '../../api/find-rows.js';
 import type { Row } from '../../graphql/records.js';
 import { maxSuggestions } from '../../graphql/row-queries.js';
-import { detailsOf, type Found, isChosen, meantRows, textOfChoice } from '../../state/references.js';
+import { detailsOf, isChosen, meantRows, textOfChoice } from '../../state/references.js';
 import { labelOf, nameOf } from '../../state/values.js';
+import { SuggestionPopup } from './suggestion-popup.js';
+import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
 import type { ValueInputProps } from './value-input-props.js';
 
-/** Sends one query per word, not one per letter. */
-export const typingPauseMs = 250;
-
 interface Props extends ValueInputProps {
-  /** That `field` refers to. */
+  /** The space (a Tarantool table) that `field` refers to. */
   readonly space: SpaceDescription;
 }
 
-/** A combobox for a reference. It suggests rows by their ids and words, and shows which row its text stands for. */
+/**
+ * A combobox for a reference (a foreign key). It suggests the rows whose id or words match the text, and shows which
+ * row the text stands for. Choosing a row sets the text to its id; a generated id also gets a label: `12 · Research`.
+ */
 export function ReferencePicker({ field, space, value, onInput, ...attributes }: Props) {
   const listId = useId();
   const input = useRef<HTMLInputElement>(null);
-  const [isOpen, setIsOpen] = useState(false);
-  const [activeId, setActiveId] = useState<string | null>(null);
   const lookup = { field, space, text: value };
-  // The label in a text that was typed can be that of another id.
-  const [typed, setTyped] = useState<string | null>(null);
-  const isUnclear = value !== '' && (value === typed || !isChosen(field, value));
-  const found = useFound(isOpen || isUnclear ? lookup : null);
-  const isFound = typeof found === 'object';
-  const rows = isFound ? [found.withId ?? [], found.others].flat() : [];
-  const active = isOpen ? rows.findIndex(({ id }) => id === activeId) : -1;
+  const picker = usePickerState(lookup, onInput);
+  const { isOpen, result, activeIndex } = picker;
 
-  function show(isShown: boolean): void {
-    setIsOpen(isShown);
-    setActiveId(null);
-  }
-  // The message of a refused text says to choose from the list.
+  // The error message for an ambiguous text tells the user to choose from the list, so the list must be open.
   const isInvalid = attributes['aria-invalid'];
-  function offer(): void {
-    if (isInvalid && document.activeElement === input.current) show(true);
+  function openIfInvalid(): void {
+    if (isInvalid && document.activeElement === input.current) picker.open();
   }
-  useLayoutEffect(offer, [isInvalid]);
-  function choose(row: Row): void {
-    show(false);
-    onInput(textOfChoice(field, space, row));
-  }
-  function onKeyDown(event: KeyboardEvent): void {
-    const [{ key }, row] = [event, rows[active]];
-    if (event.isComposing) return;
-    if (key === 'Tab') {
-      const taken = row ?? (isOpen && isUnclear && rows.length === 1 ? rows[0] : undefined);
-      return taken && choose(taken);
-    }
-    if (key === 'ArrowDown' || key === 'ArrowUp') {
-      const next = key === 'ArrowDown' ? (active + 1) % rows.length : Math.max(active, 0) - 1;
-      setIsOpen(true);
-      setActiveId(rows.at(next)?.id ?? null);
-    } else if (key === 'Escape' && isOpen) show(false);
-    else if (key === 'Enter' && row !== undefined) choose(row);
-    else return key === 'Enter' ? show(false) : undefined;
-    event.preventDefault();
-  }
+  useLayoutEffect(openIfInvalid, [isInvalid]);
 
   return (
     <>
@@ -74,115 +44,163 @@ export function ReferencePicker({ field, space, value, onInput, ...attributes }:
         aria-autocomplete="list"
         aria-expanded={isOpen}
         aria-controls={listId}
-        aria-activedescendant={active < 0 ? undefined : `${listId}-${active}`}
-        onClick={() => show(true)}
-        onFocus={offer}
-        onBlur={() => show(false)}
-        onKeyDown={onKeyDown}
-        onInput={({ currentTarget }) => {
-          show(true);
-          setTyped(currentTarget.value);
-          onInput(currentTarget.value);
-        }}
+        aria-activedescendant={activeIndex < 0 ? undefined : `${listId}-${activeIndex}`}
+        onClick={picker.open}
+        onFocus={openIfInvalid}
+        onBlur={picker.close}
+        onKeyDown={(event) => handlePickerKey(event, picker)}
+        onInput={({ currentTarget }) => picker.typeText(currentTarget.value)}
       />
       <span class="chosen-row" aria-live="polite">
-        {isFound && describeChoice(lookup, found)}
+        {describeMatchedRow(lookup, result)}
       </span>
-      {isOpen && found !== 'pending' && (
-        <Popup anchor={input.current}>
-          <div id={listId} role="listbox" aria-label="Suggestions">
-            {rows.map((row, at) => (
-              <div
-                key={row.id}
-                id={`${listId}-${at}`}
-                ref={(element) => void (at === active && element?.scrollIntoView({ block: 'nearest' }))}
-                role="option"
-                aria-selected={at === active}
-                onClick={() => choose(row)}
-              >
-                <span>{[row.id, labelOf(space, row) ?? []].flat().join(' · ')}</span>{' '}
-                <small>{detailsOf(space, row, value)}</small>
-              </div>
-            ))}
-          </div>
-          {found === 'failed' && <p>The search has failed.</p>}
-          {isFound && rows.length === 0 && <p>No {wordsOf(space.one)} was found.</p>}
-          {rows.length >= maxSuggestions && <p>Type more to find others.</p>}
-        </Popup>
+      {isOpen && result !== 'pending' && (
+        <SuggestionPopup anchor={input.current}>
+          <SuggestionList id={listId} lookup={lookup} picker={picker} />
+        </SuggestionPopup>
       )}
     </>
   );
 }
 
-/** Empty if the input itself shows the row, or stands for none. */
-function describeChoice(lookup: Lookup, found: Found): string {
+type PickerState = ReturnType<typeof usePickerState>;
+
+/** Loads the suggestions, and tracks whether their list is open and which row is active (highlighted by the arrow keys). */
+function usePickerState(lookup: Lookup, onInput: (text: string) => void) {
   const { field, space, text } = lookup;
-  const [row, ...others] = meantRows(lookup, found);
-  if (row === undefined || others.length > 0) return '';
-  if (field.input === 'id' && text === textOfChoice(field, space, row)) return '';
-  return `${row.id} · ${nameOf(space, row)}`;
+  const [isOpen, setIsOpen] = useState(false);
+  const [activeRowId, setActiveRowId] = useState<string | null>(null);
+  const [lastTypedText, setLastTypedText] = useState<string | null>(null);
+
+  // A typed text is looked up even if it has the form `12 · Research`: its label may belong to another id.
+  const isChosenRow = isChosen(field, text) && text !== lastTypedText;
+  const isUnverifiedText = text !== '' && !isChosenRow;
+  const result = useRowLookup(isOpen || isUnverifiedText ? lookup : null);
+  const suggestions = listSuggestions(result);
+  // The index is -1 if no row is active.
+  const activeIndex = isOpen ? suggestions.findIndex(({ id }) => id === activeRowId) : -1;
+
+  function open(): void {
+    setIsOpen(true);
+    setActiveRowId(null);
+  }
+
+  function close(): void {
+    setIsOpen(false);
+    setActiveRowId(null);
+  }
+
+  /** Activates the next or the previous suggestion, wrapping around at both ends. */
+  function moveActiveRow(direction: 'down' | 'up'): void {
+    const nextRow = suggestions[activeIndex + 1] ?? suggestions[0];
+    const previousRow = suggestions[activeIndex - 1] ?? suggestions.at(-1);
+    const row = direction === 'down' ? nextRow : previousRow;
+    setIsOpen(true);
+    setActiveRowId(row?.id ?? null);
+  }
+
+  function typeText(typedText: string): void {
+    open();
+    setLastTypedText(typedText);
+    onInput(typedText);
+  }
+
+  function choose(row: Row): void {
+    close();
+    onInput(textOfChoice(field, space, row));
+  }
+
+  return {
+    isOpen,
+    isUnverifiedText,
+    result,
+    suggestions,
+    activeIndex,
+    open,
+    close,
+    moveActiveRow,
+    typeText,
+    choose,
+  };
 }
 
-/** The rows for this text, never those of an earlier one. Null asks for none. */
-function useFound(lookup: Lookup | null): Found | 'failed' | 'pending' {
-  const [last, setLast] = useState<{ text: string; found: Found | 'failed' } | null>(null);
-  useEffect(() => {
-    if (lookup === null) return undefined;
-    const { text } = lookup;
-    const replaced = new AbortController();
-    const find = () =>
-      findRows(lookup, replaced.signal).then(
-        (found) => setLast({ text, found }),
-        () => replaced.signal.aborted || setLast({ text, found: 'failed' }),
-      );
-    const timer = setTimeout(() => void find(), text === '' ? 0 : typingPauseMs);
-    return () => {
-      clearTimeout(timer);
-      replaced.abort();
-    };
-  }, [lookup?.text, lookup?.space]);
-  return last !== null && last.text === lookup?.text ? last.found : 'pending';
+/** A key whose default action is not prevented here also acts on the dialog or the table cell around the picker. */
+function handlePickerKey(event: KeyboardEvent, picker: PickerState): void {
+  if (event.isComposing) return;
+  const { key } = event;
+  const activeRow = picker.suggestions[picker.activeIndex];
+
+  if (key === 'Tab') {
+    const row = activeRow ?? findOnlyCompletion(picker);
+    if (row !== undefined) picker.choose(row);
+  } else if (key === 'ArrowDown' || key === 'ArrowUp') {
+    picker.moveActiveRow(key === 'ArrowDown' ? 'down' : 'up');
+    event.preventDefault();
+  } else if (key === 'Escape' && picker.isOpen) {
+    picker.close();
+    event.preventDefault();
+  } else if (key === 'Enter' && activeRow !== undefined) {
+    picker.choose(activeRow);
+    event.preventDefault();
+  } else if (key === 'Enter') {
+    picker.close();
+  }
 }
 
-/** Lies in the top layer, so that no dialog or table clips it; below the anchor and its error, or above if there is more room. */
-function Popup({ anchor, children }: { anchor: HTMLElement | null; children: ComponentChildren }) {
-  const element = useRef<HTMLDivElement>(null);
-  useLayoutEffect(() => {
-    const popup = element.current;
-    if (popup === null || anchor === null) return undefined;
-    const place = (): void => {
-      const { left, top, width } = anchor.getBoundingClientRect();
-      const { bottom } = (
-        anchor.parentElement?.querySelector('.field-problem') ?? anchor
-      ).getBoundingClientRect();
-      const { clientWidth, clientHeight } = document.documentElement;
-      const [below, ownWidth] = [clientHeight - bottom, Math.min(Math.max(width, 320), clientWidth - 16)];
-      const isAbove = below < 240 && top > below;
-      Object.assign(popup.style, {
-        width: `${ownWidth}px`,
-        maxHeight: `${Math.min(360, (isAbove ? top : below) - 12)}px`,
-        left: `${Math.max(8, Math.min(left, clientWidth - ownWidth - 8))}px`,
-        top: isAbove ? 'auto' : `${bottom + 4}px`,
-        bottom: isAbove ? `${clientHeight - top + 4}px` : 'auto',
-      });
-    };
-    const closed = new AbortController();
-    for (const type of ['scroll', 'resize'])
-      addEventListener(type, place, { capture: true, signal: closed.signal });
-    place();
-    popup.showPopover();
-    return () => closed.abort();
-  }, []);
+/** Returns the suggestion for a typed text, if the open list has exactly one. */
+function findOnlyCompletion({ isOpen, isUnverifiedText, suggestions }: PickerState): Row | undefined {
+  if (!isOpen || !isUnverifiedText) return undefined;
+  return suggestions.length === 1 ? suggestions[0] : undefined;
+}
+
+function SuggestionList({ id, lookup, picker }: { id: string; lookup: Lookup; picker: PickerState }) {
+  const { space, text } = lookup;
+  const { suggestions, activeIndex } = picker;
+  const hasFailed = picker.result === 'failed';
+
   return (
-    // The input keeps the focus.
-    <div
-      ref={element}
-      class="suggestions"
-      popover="manual"
-      tabIndex={-1}
-      onMouseDown={(event) => event.preventDefault()}
-    >
-      {children}
-    </div>
+    <>
+      <div id={id} role="listbox" aria-label="Suggestions">
+        {suggestions.map((row, index) => (
+          <div
+            key={row.id}
+            id={`${id}-${index}`}
+            ref={(element) => {
+              if (index === activeIndex) element?.scrollIntoView({ block: 'nearest' });
+            }}
+            role="option"
+            aria-selected={index === activeIndex}
+            onClick={() => picker.choose(row)}
+          >
+            <span>{formatSuggestion(space, row)}</span> <small>{detailsOf(space, row, text)}</small>
+          </div>
+        ))}
+      </div>
+      {hasFailed && <p>The search has failed.</p>}
+      {!hasFailed && suggestions.length === 0 && <p>No {wordsOf(space.one)} was found.</p>}
+      {suggestions.length >= maxSuggestions && <p>Type more to find others.</p>}
+    </>
   );
+}
+
+/** Returns the rows that were found. A row whose id is the text comes first. */
+function listSuggestions(result: RowLookupResult): readonly Row[] {
+  if (result === 'pending' || result === 'failed') return [];
+  return result.withId === undefined ? result.others : [result.withId, ...result.others];
+}
+
+function formatSuggestion(space: SpaceDescription, row: Row): string {
+  const label = labelOf(space, row);
+  return label === null ? row.id : `${row.id} · ${label}`;
+}
+
+/** Names the row that the text identifies. Returns '' if there is not exactly one such row, and null without a result. */
+function describeMatchedRow(lookup: Lookup, result: RowLookupResult): string | null {
+  if (result === 'pending' || result === 'failed') return null;
+  const { field, space, text } = lookup;
+  const [row, ...otherRows] = meantRows(lookup, result);
+  if (row === undefined || otherRows.length > 0) return '';
+
+  const isAlreadyNamedInInput = field.input === 'id' && text === textOfChoice(field, space, row);
+  return isAlreadyNamedInInput ? '' : `${row.id} · ${nameOf(space, row)}`;
 }

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { wordsOf, type SpaceDescription } from '../../../spaces.js';
 import { removeManyOperation, type Row, writeOperation, type Written } from '../../graphql/records.js';
+import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
 import { formatValue, nameOf } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
@@ -12,75 +13,26 @@ interface Props extends RowDialogProps {
   readonly onCancel: () => void;
 }
 
-/** The mutation and the texts for one row, or for several. */
-function removalOf(space: SpaceDescription, rows: readonly Row[]) {
-  const [row] = rows;
-  if (row === undefined || rows.length > 1) {
-    return {
-      operation: removeManyOperation(space),
-      input: { [space.many]: rows.map(({ id }) => ({ id })) },
-      name: `${rows.length} ${wordsOf(space.many)}`,
-      details: rows.map((each) => nameOf(space, each)),
-    };
-  }
-  const texts = space.fields.flatMap((field) => (field.type === 'String' ? formatValue(row, field) : []));
-  return {
-    operation: writeOperation('remove', space),
-    input: { id: row.id },
-    name: nameOf(space, row),
-    details: [`${wordsOf(space.one)} ${row.id}`, ...texts],
-  };
-}
-
-/** Removes all of the rows, or none. Rows of several shards have no common transaction: those are removed one by one. */
-function useRemoval({ space, rows, onFinish }: Props) {
-  const { operation, input, name, details } = removalOf(space, rows);
-  const { isPending, error, submit } = useMutation<Written>(
-    operation,
-    `${space.many} remove ${rows.map(({ id }) => id).join()}`,
-  );
-  /** The number of rows that were removed one by one. */
-  const [removed, setRemoved] = useState<number | null>(null);
-
-  async function removeFrom(index: number): Promise<Written | null> {
-    setRemoved(index);
-    const written = await submit(async () => ({ [space.many]: [{ id: rows[index]?.id }] }));
-    return written === null || index === rows.length - 1 ? written : removeFrom(index + 1);
-  }
-  async function remove(from = removed): Promise<void> {
-    const written = await (from === null ? submit(async () => input) : removeFrom(from));
-    if (written !== null) onFinish(`${name} ${rows.length > 1 ? 'were' : 'was'} removed`, written);
-  }
-  useLayoutEffect(() => {
-    if (error?.code === 'SEVERAL_SHARDS' && removed === null) void remove(0);
-  }, [error]);
-
-  // The field is such as `input.tasks[3].id`.
-  const refusals = (error?.errors ?? []).map((each) => {
-    const row = rows.find((_, at) => (removed === null ? each.field?.includes(`[${at}]`) : at === removed));
-    return { row, text: describeError(each) };
-  });
-  const outcome = removed === null ? 'Nothing was removed.' : `Removed ${removed} of ${name}.`;
-  return { name, details, isPending, error, refusals, outcome, remove };
-}
-
+/** Asks for confirmation and removes one or more rows. Also says what happens to the rows that refer to them. */
 export function RemoveDialog(props: Props) {
   const { space, live, onFinish, onCancel } = props;
-  const { name, details, isPending, error, refusals, outcome, remove } = useRemoval(props);
-  const [removed, cleared] = [space.dependents.removed, space.dependents.cleared].map((lists) =>
-    lists.map(wordsOf).join(', '),
-  );
-  const close = () => (isPending ? onFinish(`Stopped waiting. ${name} may still be removed.`) : onCancel());
+  const { name, details, isPending, error, explainError, remove } = useRemoval(props);
+  const removedDependents = space.dependents.removed.map(wordsOf).join(', ');
+  const clearedDependents = space.dependents.cleared.map(wordsOf).join(', ');
+
+  function close(): void {
+    if (isPending) onFinish(`Stopped waiting. ${name} may still be removed.`);
+    else onCancel();
+  }
 
   return (
     <Dialog title={`Remove ${name}?`} onClose={close}>
       <p>This deletes {details.join(', ')}.</p>
-      {removed !== '' && <p>It also deletes the related {removed}.</p>}
-      {cleared !== '' && <p>Related {cleared} lose their reference.</p>}
+      {removedDependents !== '' && <p>It also deletes the related {removedDependents}.</p>}
+      {clearedDependents !== '' && <p>Related {clearedDependents} lose their reference.</p>}
       {error !== null && (
         <p class="problem" role="alert">
-          {refusals.some(({ row }) => row !== undefined) && `${outcome} `}
-          {refusals.map(({ row, text }) => (row ? `${nameOf(space, row)}: ${text}` : text)).join(' ')}
+          {explainError(error)}
         </p>
       )}
       {isPending && <PendingNotice live={live} action="Removing" />}
@@ -92,11 +44,94 @@ export function RemoveDialog(props: Props) {
           type="button"
           class="primary danger"
           aria-disabled={isPending}
-          onClick={() => !isPending && void remove()}
+          onClick={() => {
+            if (!isPending) void remove();
+          }}
         >
           {error?.retryable === true ? 'Try again' : 'Remove'}
         </button>
       </div>
     </Dialog>
   );
+}
+
+/**
+ * Removes the rows in one transaction. If the gateway refuses because they are on several shards, removes them one
+ * by one. A retry then continues with the row that has failed.
+ */
+function useRemoval({ space, rows, onFinish }: Props) {
+  const { operation, input, name, details } = planRemoval(space, rows);
+  const draftName = `${space.many} remove ${rows.map(({ id }) => id).join()}`;
+  // `submit` resolves to null if the mutation fails, and sets `error`.
+  const { isPending, error, submit } = useMutation<Written>(operation, draftName);
+  // The number of rows that were removed one by one. Null as long as one transaction is tried.
+  const [removedCount, setRemovedCount] = useState<number | null>(null);
+
+  function reportSuccess(written: Written): void {
+    onFinish(`${name} ${rows.length > 1 ? 'were' : 'was'} removed`, written);
+  }
+
+  async function removeInTransaction(): Promise<void> {
+    const written = await submit(async () => input);
+    if (written !== null) reportSuccess(written);
+  }
+
+  async function removeOneByOne(startIndex: number): Promise<void> {
+    for (let index = startIndex; index < rows.length; index++) {
+      setRemovedCount(index);
+      const singleRowInput = { [space.many]: [{ id: rows[index]?.id }] };
+      const written = await submit(async () => singleRowInput);
+      if (written === null) return;
+      if (index === rows.length - 1) reportSuccess(written);
+    }
+  }
+
+  const remove = () => (removedCount === null ? removeInTransaction() : removeOneByOne(removedCount));
+
+  useLayoutEffect(() => {
+    if (error?.code === 'SEVERAL_SHARDS' && removedCount === null) void removeOneByOne(0);
+  }, [error]);
+
+  /** Returns the row that has caused an error. `inputPath` has the index of the row, as in `input.tasks[3].id`. */
+  function findFailedRow(inputPath: string | null): Row | undefined {
+    if (removedCount !== null) return rows[removedCount];
+    return rows.find((_, index) => inputPath?.includes(`[${index}]`));
+  }
+
+  /** Returns the message for a failure. If particular rows have caused it, names them and says how far the removal got. */
+  function explainError({ errors }: ApiError): string {
+    const failures = errors.map((detail) => ({
+      row: findFailedRow(detail.field),
+      text: describeError(detail),
+    }));
+    const messages = failures.map(({ row, text }) => (row ? `${nameOf(space, row)}: ${text}` : text));
+    if (failures.every(({ row }) => row === undefined)) return messages.join(' ');
+
+    const progress = removedCount === null ? 'Nothing was removed.' : `Removed ${removedCount} of ${name}.`;
+    return `${progress} ${messages.join(' ')}`;
+  }
+
+  return { name, details, isPending, error, explainError, remove };
+}
+
+/** Returns the mutation and its input, a short `name` for the rows, and the `details` by which the user recognizes them. */
+function planRemoval(space: SpaceDescription, rows: readonly Row[]) {
+  const onlyRow = rows.length === 1 ? rows[0] : undefined;
+  if (onlyRow === undefined) {
+    return {
+      operation: removeManyOperation(space),
+      input: { [space.many]: rows.map(({ id }) => ({ id })) },
+      name: `${rows.length} ${wordsOf(space.many)}`,
+      details: rows.map((row) => nameOf(space, row)),
+    };
+  }
+
+  const stringFields = space.fields.filter((field) => field.type === 'String');
+  const stringValues = stringFields.map((field) => formatValue(onlyRow, field));
+  return {
+    operation: writeOperation('remove', space),
+    input: { id: onlyRow.id },
+    name: nameOf(space, onlyRow),
+    details: [`${wordsOf(space.one)} ${onlyRow.id}`, ...stringValues],
+  };
 }

@@ -6,83 +6,131 @@ import { typedIn } from '../../state/address.js';
 import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
 import { listKeyOf, type ListRequest } from '../../state/list-request.js';
 import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.js';
-import { typingPauseMs } from './reference-picker.js';
+import { typingPauseMs } from './use-row-lookup.js';
+
+/*
+ * Loads one page of a space (a Tarantool table) and keeps it up to date. The address, which is the parsed URL fragment,
+ * has the filter, the order and the page number. A row that a live update affects gets a mark for a few seconds:
+ * `new`, `changed` or `gone`.
+ */
 
 export interface RecordsState {
-  /** Kept while the next page of the same space loads. Null if the first read fails, and for an invalid filter. */
+  /** The last loaded page; it stays while another page of the same space loads. Null if nothing could be loaded yet. */
   readonly page: Page | null;
-  /** Those of the page, and those that have just left it. */
+  /** The rows of the page with their marks, and the rows that are marked as `gone`. */
   readonly rows: readonly MarkedRow[];
-  /** Of the rows: changes when those of another address, or of a reload, have arrived. */
+  /** Changes when the rows of another address or of a reload have arrived, but not with a live update. */
   readonly key: string;
   readonly isLoading: boolean;
-  /** True if the page was read again without an action of the user. */
+  /** True if the page comes from a live update, not from an action of the user. */
   readonly isUpdate: boolean;
   readonly error: ApiError | null;
-  /** Why the page does not follow changes. */
+  /** Why live updates have stopped; null while they work. */
   readonly interruption: string | null;
 }
 
-interface Request extends ListRequest {
+interface PageRequest extends ListRequest {
   /** A new value reloads the page. */
   readonly revision: number;
 }
 
-type Loaded = Omit<RecordsState, 'key' | 'isLoading' | 'interruption'> & { readonly request: Request | null };
+interface LoadedPage extends Omit<RecordsState, 'key' | 'isLoading' | 'interruption'> {
+  /** The request that has led to this result; null before the first result. */
+  readonly request: PageRequest | null;
+}
 
-const nothing: Loaded = { request: null, page: null, rows: [], isUpdate: false, error: null };
+const nothingLoaded: LoadedPage = { request: null, page: null, rows: [], isUpdate: false, error: null };
 
-const keyOf = ({ address, revision }: Request): string => `${listKeyOf(address)} ${revision}`;
+const buildRequestKey = ({ address, revision }: PageRequest): string => `${listKeyOf(address)} ${revision}`;
 
-/** Loads the rows of an address, and keeps them current. A new value of `restarts` connects again, and keeps the rows. */
-export function useRecords(request: Request, restarts: number): RecordsState {
-  const { spaces, space, address } = request;
-  const [last, setLast] = useLoaded();
-  const [interruption, onInterruption] = useState<string | null>(null);
-  useEffect(() => onInterruption(null), [space]);
+/** Returns the current state of the requested page. A new `restartCount` subscribes again, while the rows stay visible. */
+export function useRecords(request: PageRequest, restartCount: number): RecordsState {
+  const { space } = request;
+  const requestKey = buildRequestKey(request);
+  const { loaded, setLoaded } = useLoadedPage();
+  const [interruption, setInterruption] = useState<string | null>(null);
+
+  useEffect(() => setInterruption(null), [space]);
+
   useEffect(() => {
-    const replaced = new AbortController();
-    const onRead = (result: Page | ApiError) => setLast((before) => withRead(before, request, result));
-    function start(): void {
-      const fields = filterFieldsOf(space, spaces);
-      if (address.filter.some((each) => problemOfCondition(fields, each) !== null))
-        setLast({ ...nothing, request });
-      else void followPage(request, { signal: replaced.signal, onRead, onInterruption });
+    const controller = new AbortController();
+    const onRead = (result: Page | ApiError) =>
+      setLoaded((previous) => applyResult(previous, request, result));
+
+    function startLoading(): void {
+      if (hasInvalidFilter(request)) setLoaded({ ...nothingLoaded, request });
+      else void followPage(request, { signal: controller.signal, onRead, onInterruption: setInterruption });
     }
-    const isTyping = last.request?.space === space && typedIn(last.request.address) !== typedIn(address);
-    const timer = setTimeout(start, isTyping ? typingPauseMs : 0);
+
+    const delayMs = isCausedByTyping(request, loaded.request) ? typingPauseMs : 0;
+    const timer = setTimeout(startLoading, delayMs);
     return () => {
       clearTimeout(timer);
-      replaced.abort();
+      controller.abort();
     };
-  }, [keyOf(request), space, restarts]);
-  if (last.request?.space !== space) return { ...nothing, key: '', isLoading: true, interruption };
-  const key = keyOf(last.request);
-  const isLoading = key !== keyOf(request);
-  return { ...last, key, isLoading, interruption, error: isLoading ? null : last.error };
+  }, [requestKey, space, restartCount]);
+
+  // The rows of another space do not fit the columns, so they cannot stay visible during the load.
+  if (loaded.request?.space !== space) return { ...nothingLoaded, key: '', isLoading: true, interruption };
+
+  const loadedKey = buildRequestKey(loaded.request);
+  const isLoading = loadedKey !== requestKey;
+  const error = isLoading ? null : loaded.error;
+  return { ...loaded, key: loadedKey, isLoading, interruption, error };
 }
 
-/** A state whose marks expire. */
-function useLoaded() {
-  const [loaded, setLoaded] = useState(nothing);
-  const expiresAt = Math.min(...loaded.rows.map(({ markedUntil = Infinity }) => markedUntil));
+/** Holds the loaded page, and removes the marks of its rows when they expire. */
+function useLoadedPage() {
+  const [loaded, setLoaded] = useState(nothingLoaded);
+  const expiryTimes = loaded.rows.map((row) => row.markedUntil ?? Infinity);
+  const nextExpiryAt = Math.min(...expiryTimes);
+
   useEffect(() => {
-    if (expiresAt === Infinity) return undefined;
-    const expire = () => setLoaded((before) => ({ ...before, rows: expireMarks(before.rows, expiresAt) }));
-    const timer = setTimeout(expire, expiresAt - performance.now());
+    if (nextExpiryAt === Infinity) return undefined;
+    const removeExpiredMarks = () =>
+      setLoaded((previous) => ({ ...previous, rows: expireMarks(previous.rows, nextExpiryAt) }));
+    const timer = setTimeout(removeExpiredMarks, nextExpiryAt - performance.now());
     return () => clearTimeout(timer);
-  }, [expiresAt]);
-  return [loaded, setLoaded] as const;
+  }, [nextExpiryAt]);
+
+  return { loaded, setLoaded };
 }
 
-/** A failed update keeps the rows that the user is reading. */
-function withRead(last: Loaded, request: Request, result: Page | ApiError): Loaded {
-  const isSame = last.request?.space === request.space && keyOf(last.request) === keyOf(request);
-  const before = isSame ? last.page : null;
-  if (result instanceof ApiError) return before === null ? { ...nothing, request, error: result } : last;
-  if (before === null)
-    return { ...nothing, request, page: result, rows: result.nodes.map((row) => ({ row })) };
-  if (JSON.stringify(result) === JSON.stringify(before)) return last;
-  const update = { before, after: result, isBackward: request.address.before !== '', now: performance.now() };
-  return { ...last, page: result, rows: markRows(last.rows, update), isUpdate: true };
+function hasInvalidFilter({ spaces, space, address }: PageRequest): boolean {
+  const fields = filterFieldsOf(space, spaces);
+  return address.filter.some((condition) => problemOfCondition(fields, condition) !== null);
+}
+
+/** True if the request is for the same space as the previous request, but has another search text or filter. */
+function isCausedByTyping(request: PageRequest, previousRequest: PageRequest | null): boolean {
+  if (previousRequest?.space !== request.space) return false;
+  return typedIn(previousRequest.address) !== typedIn(request.address);
+}
+
+/** Returns the state after a result has arrived: the first result of a request, or a live update. */
+function applyResult(previous: LoadedPage, request: PageRequest, result: Page | ApiError): LoadedPage {
+  const isSameRequest =
+    previous.request?.space === request.space &&
+    buildRequestKey(previous.request) === buildRequestKey(request);
+  if (!isSameRequest || previous.page === null) return buildFirstState(request, result);
+
+  // A failed update keeps the rows that the user is reading.
+  if (result instanceof ApiError) return previous;
+  if (JSON.stringify(result) === JSON.stringify(previous.page)) return previous;
+
+  // With a `before` cursor the end of the page is fixed, so rows move in and out at its start.
+  const isBackward = request.address.before !== '';
+  const rows = markRows(previous.rows, {
+    before: previous.page,
+    after: result,
+    isBackward,
+    now: performance.now(),
+  });
+  return { ...previous, page: result, rows, isUpdate: true };
+}
+
+function buildFirstState(request: PageRequest, result: Page | ApiError): LoadedPage {
+  if (result instanceof ApiError) return { ...nothingLoaded, request, error: result };
+  const unmarkedRows = result.nodes.map((row) => ({ row }));
+  return { ...nothingLoaded, request, page: result, rows: unmarkedRows };
 }

@@ -2,29 +2,40 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Row } from '../../graphql/records.js';
 import { type Address, formatAddress } from '../../state/address.js';
 
-export interface Selection {
-  /** Only rows of the page: a user never removes rows that are out of sight. */
+/** The rows of a table whose checkboxes are checked. */
+export interface RowSelection {
+  /** The checked rows that are still on the page. An action must never affect rows that are out of sight. */
   readonly rows: readonly Row[];
+  /** Replaces the selection. */
   readonly select: (rows: readonly Row[]) => void;
-  /** The rows that the open dialog would remove. They stay the same while the list changes. */
-  readonly removing: readonly Row[];
-  readonly setRemoving: (rows: readonly Row[]) => void;
+  /** The rows in the removal dialog; empty while it is closed. Live updates of the list do not change these rows. */
+  readonly rowsToRemove: readonly Row[];
+  readonly setRowsToRemove: (rows: readonly Row[]) => void;
 }
 
-/** Checks the rows; unchecks them if all are checked. */
-export function toggleRows(selection: Selection, rows: readonly Row[]): void {
-  const others = selection.rows.filter(({ id }) => !rows.some((row) => row.id === id));
-  selection.select(selection.rows.length - others.length === rows.length ? others : [...others, ...rows]);
-}
+/** Holds the selection. Any change of the address (the parsed URL fragment) clears it, except a change of the columns. */
+export function useSelection(address: Address, pageRows: readonly Row[]): RowSelection {
+  const [checkedRows, setCheckedRows] = useState<readonly Row[]>([]);
+  const [rowsToRemove, setRowsToRemove] = useState<readonly Row[]>([]);
 
-/** The checked rows of a page. Another address has none, unless only the columns differ. */
-export function useSelection(address: Address, listed: readonly Row[]): Selection {
-  const [checked, select] = useState<readonly Row[]>([]);
-  const [removing, setRemoving] = useState<readonly Row[]>([]);
+  const addressWithoutColumns = formatAddress({ ...address, columns: '' });
   useLayoutEffect(() => {
-    select([]);
-    setRemoving([]);
-  }, [formatAddress({ ...address, columns: '' })]);
-  const rows = listed.filter((row) => checked.some(({ id }) => id === row.id));
-  return { rows, select, removing, setRemoving };
+    setCheckedRows([]);
+    setRowsToRemove([]);
+  }, [addressWithoutColumns]);
+
+  const rows = pageRows.filter((row) => includesRow(checkedRows, row));
+  return { rows, select: setCheckedRows, rowsToRemove, setRowsToRemove };
+}
+
+/** Checks the rows, or unchecks them if all of them are checked. */
+export function toggleRows(selection: RowSelection, rows: readonly Row[]): void {
+  const areAllChecked = rows.every((row) => includesRow(selection.rows, row));
+  const otherCheckedRows = selection.rows.filter((row) => !includesRow(rows, row));
+  selection.select(areAllChecked ? otherCheckedRows : [...otherCheckedRows, ...rows]);
+}
+
+/** True if `rows` has a row with the same id. */
+export function includesRow(rows: readonly Row[], row: Row): boolean {
+  return rows.some(({ id }) => id === row.id);
 }

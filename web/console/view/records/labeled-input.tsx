@@ -4,17 +4,18 @@ import { ValueInput } from './value-input.js';
 
 interface Props {
   readonly field: FieldDescription;
-  /** Of its name, if the form has the field more than once. */
+  /** A prefix that makes the name of the input unique if the form has the field more than once, such as `lines[2].`. */
   readonly prefix?: string;
   readonly value: string;
-  /** Null if the field is required. */
+  /** Says what an empty input means, such as "optional". Null if the field is required. */
   readonly placeholder: string | null;
+  /** The error message; null if the input has no error. */
   readonly problem: string | null;
   readonly onInput: (value: string) => void;
 }
 
-/** A labelled input with its error message. */
-export function Field({ field, prefix = '', value, placeholder, problem, onInput }: Props) {
+/** The input for one field of a form, with its label and its error message. */
+export function LabeledInput({ field, prefix = '', value, placeholder, problem, onInput }: Props) {
   const name = prefix + field.name;
   const problemId = `${name}-problem`;
   return (

@@ -1,0 +1,55 @@
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { ValueInputProps } from './value-input-props.js';
+
+interface Props extends Omit<ValueInputProps, 'field' | 'type'> {
+  /** True for a date with a time of day. */
+  readonly hasTime: boolean;
+}
+
+/** The text that is reported for a partly typed date, so that it fails validation. The browser reports '', as for no date. */
+const incompleteDate = 'incomplete';
+
+/** The browser's date input. Its value is assigned only when it differs, because an assignment erases a partly typed date. */
+export function DateInput({ value, onInput, hasTime, ...attributes }: Props) {
+  const input = useRef<HTMLInputElement>(null);
+  // The browser shows a time with more precision as empty. `value` keeps all digits until the user edits it.
+  const displayText = truncateToMilliseconds(value);
+  // `displayText` in the browser's spelling, which omits zero seconds. Any other text is an edit by the user.
+  const uneditedText = useRef('');
+
+  function readInputText(): string {
+    if (input.current === null) return '';
+    return input.current.validity.badInput ? incompleteDate : input.current.value;
+  }
+
+  useLayoutEffect(() => {
+    const isIncomplete = displayText === incompleteDate;
+    if (input.current !== null && readInputText() !== displayText) {
+      input.current.value = isIncomplete ? '' : displayText;
+    }
+    uneditedText.current = isIncomplete ? incompleteDate : readInputText();
+  }, [displayText]);
+
+  function reportIfEdited(): void {
+    const text = readInputText();
+    if (text !== uneditedText.current) onInput(text);
+  }
+
+  // Browsers send no `input` event for a new date until it is complete, so `keyup` and `blur` are watched too.
+  return (
+    <input
+      {...attributes}
+      ref={input}
+      type={hasTime ? 'datetime-local' : 'date'}
+      step={1}
+      onInput={reportIfEdited}
+      onKeyUp={reportIfEdited}
+      onBlur={reportIfEdited}
+    />
+  );
+}
+
+/** Keeps three digits of the fraction of a second: `10:00:00.123456` becomes `10:00:00.123`. */
+function truncateToMilliseconds(time: string): string {
+  return time.replace(/(\.\d{3})\d+$/, '$1');
+}

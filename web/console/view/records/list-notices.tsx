@@ -1,0 +1,150 @@
+import { wordsOf, type FieldDescription } from '../../../spaces.js';
+import type { Page } from '../../graphql/records.js';
+import type { ApiError } from '../../graphql/response.js';
+import { allRows, fromAddress, inSpace, newList } from '../../state/address.js';
+import { relatedLabelsOf } from '../../state/conditions.js';
+import type { ListRequest } from '../../state/list-request.js';
+import { describeError } from '../../state/messages.js';
+import { isFar } from '../../state/pages.js';
+import { searchesOf } from '../../state/search.js';
+import { fieldTitle } from '../../state/values.js';
+import { Button } from '../button.js';
+import { navigate } from '../navigation.js';
+
+/*
+ * Messages that explain why the list of a space (a Tarantool table) has fewer rows than the user may expect.
+ * `address` is the parsed URL fragment, with the search text, the filter and the page number.
+ */
+
+interface ErrorNoticeProps extends ListRequest {
+  readonly error: ApiError;
+  readonly onReload: () => void;
+}
+
+interface PageNoticeProps extends ListRequest {
+  readonly page: Page;
+}
+
+/** Says why the list could not be loaded. If a retry is unlikely to help, also offers the first page without a filter. */
+export function ListErrorNotice({ space, address, error, onReload }: ErrorNoticeProps) {
+  const isOffsetTooLarge = error.code === 'LIMIT_EXCEEDED' && isFar(address);
+  const message = isOffsetTooLarge
+    ? 'This list cannot skip so many rows. Go on with Next, reverse the order, or narrow the filter.'
+    : describeError(error);
+
+  return (
+    <p class="problem" role="alert">
+      {message}{' '}
+      <Button kind="small" onPress={onReload}>
+        Try again
+      </Button>
+      {!error.retryable && (
+        <Button kind="small" onPress={() => navigate(inSpace(address, space.many))}>
+          Reset list
+        </Button>
+      )}
+    </p>
+  );
+}
+
+/**
+ * Appears if the gateway has refused the preferred search as too expensive, and a narrower search was used.
+ * A full-text search then omits its `exact` fields, which it would compare with the whole text. A substring search
+ * becomes a prefix search.
+ */
+export function FallbackSearchNotice({ space, page }: PageNoticeProps) {
+  const usedSearch = page.search;
+  if (!usedSearch) return null;
+
+  const [preferredSearch] = searchesOf(space);
+  const exactFields = preferredSearch.exact;
+  const isPreferred =
+    usedSearch.operator === preferredSearch.operator && usedSearch.exact?.length === exactFields?.length;
+  if (isPreferred) return null;
+
+  const usedMatch = exactFields ? 'has these words' : 'starts with this text';
+  const refusedMatch = exactFields ? `by ${joinTitlesWithOr(exactFields)} too` : 'inside all texts';
+  return (
+    <p class="notice" role="status">
+      Showing {wordsOf(space.many)} whose {joinTitlesWithOr(usedSearch.fields)} {usedMatch}. A search{' '}
+      {refusedMatch} would examine too many rows.
+    </p>
+  );
+}
+
+/**
+ * Says which fields a search without results has looked at. The table also shows labels of related rows, but a search
+ * of these labels would need a scan in place of an index, so the notice offers a filter for each label.
+ */
+export function SearchScopeNotice({ spaces, space, address, page }: PageNoticeProps) {
+  const text = address.search.trim();
+  if (text === '' || !page.search) return null;
+
+  const { operator, fields, exact } = page.search;
+  const scope = operator === 'contains' ? `the fields of ${wordsOf(space.many)}` : joinTitlesWithOr(fields);
+  const relatedLabels = relatedLabelsOf(space, spaces);
+
+  function replaceSearchWithFilter(path: string): void {
+    const condition = { path, operator: 'contains', text };
+    navigate({ ...newList, search: '', filter: [...address.filter, condition] });
+  }
+
+  return (
+    <p class="notice search-scope">
+      The search looks in {scope}
+      {exact && `, and for the exact ${joinTitlesWithOr(exact)}`}
+      {relatedLabels.length === 0
+        ? '. For other fields, add a filter.'
+        : ', not in related rows. Filter instead by'}
+      {relatedLabels.map(({ path, title }) => (
+        <Button key={path} kind="small" onPress={() => replaceSearchWithFilter(path)}>
+          {title}
+        </Button>
+      ))}
+    </p>
+  );
+}
+
+/** Says why the list is empty, or that `address.id` restricts it to one row. */
+export function ShortListNotice({ space, address, page }: PageNoticeProps) {
+  if (address.id !== '') {
+    const rowName = `${wordsOf(space.one)} ${fromAddress(address.id)}`;
+    const text = page.totalCount === 0 ? `There is no ${rowName}.` : `Only ${rowName} is listed.`;
+    return (
+      <p class="empty">
+        {text} <ShowAllButton label="Show all" />
+      </p>
+    );
+  }
+
+  const pluralName = wordsOf(space.many);
+  const hasRowsOnOtherPages = (page.totalCount ?? 0) > 0 || page.pageInfo?.hasPreviousPage === true;
+  if (hasRowsOnOtherPages) return <p class="empty">No {pluralName} are left on this page.</p>;
+
+  const isFiltered = address.filter.length > 0 || address.search !== '';
+  if (isFiltered) {
+    return (
+      <p class="empty">
+        No {pluralName} match this filter. <ShowAllButton label="Clear filter" />
+      </p>
+    );
+  }
+
+  return (
+    <p class="empty">
+      No {pluralName} yet.{space.can.add && ' Add the first one.'}
+    </p>
+  );
+}
+
+function ShowAllButton({ label }: { readonly label: string }) {
+  return (
+    <Button kind="small" onPress={() => navigate(allRows)}>
+      {label}
+    </Button>
+  );
+}
+
+function joinTitlesWithOr(fields: readonly FieldDescription[]): string {
+  return fields.map(fieldTitle).join(' or ').toLowerCase();
+}

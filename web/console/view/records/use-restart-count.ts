@@ -1,0 +1,33 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { LiveState } from '../../state/live-state.js';
+
+/**
+ * Returns a number that grows whenever the live updates of a list should restart: after an election or a reconnect,
+ * because another node may answer then, and when the tab is hidden or shown, because a hidden tab gets no updates.
+ */
+export function useRestartCount({ link, snapshot }: LiveState): number {
+  const [restartCount, setRestartCount] = useState(0);
+  const restart = () => setRestartCount((count) => count + 1);
+
+  useEffect(() => {
+    document.addEventListener('visibilitychange', restart);
+    return () => document.removeEventListener('visibilitychange', restart);
+  }, []);
+
+  // `link` is the state of the connection to the gateway. The names are '' without a connection or without a leader.
+  const leaderNames = link === 'live' ? joinLeaderNames(snapshot) : '';
+  // The first connection causes no restart: the list has only just started.
+  const isFirstConnection = useRef(true);
+  useEffect(() => {
+    if (leaderNames !== '' && !isFirstConnection.current) restart();
+    if (link !== 'connecting') isFirstConnection.current = false;
+  }, [leaderNames, link]);
+
+  return restartCount;
+}
+
+/** Returns the names of the leaders of all shards as one string, or undefined if the state of the cluster is unknown. */
+function joinLeaderNames(snapshot: LiveState['snapshot']): string | undefined {
+  const names = snapshot?.topologies.flatMap(({ leader }) => (leader ? [leader.name] : []));
+  return names?.join();
+}
