@@ -2,76 +2,104 @@ import { BadInputError } from '../../base/errors.js';
 import { splitId } from '../../records/model/ids.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import { cellReader, checkJson, toValue, type Settings } from './cells.js';
-import type { Target } from './headers.js';
-import { Mistake, quote, type FileRow, type Problem } from './row-file.js';
+import type { CellSettings } from './cell-settings.js';
+import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
+import type { HeaderMatcher, ColumnTarget } from './headers.js';
+import { CellMistake, quote, type FileRow, type Problem, type ReadOptions } from './row-file.js';
 
-/** A row while its cells are read. */
-export interface Draft extends FileRow {
+/** What the readers of CSV and of JSON Lines need to turn one file into rows. */
+export interface FileReadContext {
+  readonly headers: HeaderMatcher;
+  readonly columns: ColumnRegistry;
+  readonly options: ReadOptions;
+}
+
+/** A row of an imported file, which collects values and problems while its cells are read. */
+export interface RowDraft extends FileRow {
   readonly values: (StoredValue | undefined)[];
   readonly problems: Problem[];
 }
 
-/** Puts the value of a cell into a row, or its problem. `json` is the value of a JSON field that was not given as text. */
-export type Column = (row: Draft, text: string | null, json?: unknown) => void;
+/**
+ * Reads one cell, and adds its value or its problem to the row. A null `text` sets the field to null. JSON Lines passes the parsed
+ * value of a JSON field as `json`; `text` is then only for messages.
+ */
+export type ColumnReader = (row: RowDraft, text: string | null, json?: unknown) => void;
 
-export const ignoredColumn: Column = () => {};
+export const ignoreCell: ColumnReader = () => {};
 
-/** The columns of one file. They remember the conventions of their cells from pass to pass. */
-export class Columns {
-  readonly headers = new Map<SpaceField, string>();
+/** Creates the reader for each column of one file, and records which fields the file has. */
+export class ColumnRegistry {
+  readonly headersByField = new Map<SpaceField, string>();
   readonly warnings = new Set<string>();
   readonly #space: Space;
-  readonly #settings: Settings;
+  readonly #settings: CellSettings;
 
-  constructor(space: Space, settings: Settings) {
+  constructor(space: Space, settings: CellSettings) {
     this.#space = space;
     this.#settings = settings;
   }
 
-  add(header: string, target: Target, overrides: Partial<Settings> = {}): Column {
+  /** Records a column, and returns its reader. Keep the reader for all passes: it learns the format of numbers and dates. */
+  add(header: string, target: ColumnTarget, overrides: Partial<CellSettings> = {}): ColumnReader {
     if (target === 'skipped') {
       this.warnings.add(`The column ${quote(header)} is skipped: the database sets its values`);
-      return ignoredColumn;
+      return ignoreCell;
     }
-    if (target === 'id') return this.#addId(header);
-    this.headers.set(target, header);
-    return this.#create(header, target, overrides);
+    if (target === 'id') return this.#addCompositeId(header);
+
+    this.headersByField.set(target, header);
+    return this.#createReader(header, target, overrides);
   }
 
-  #create(header: string, field: SpaceField, overrides: Partial<Settings>): Column {
-    const read = cellReader(field, header, { ...this.#settings, ...overrides });
+  #createReader(header: string, field: SpaceField, overrides: Partial<CellSettings>): ColumnReader {
+    const readCell = createCellReader(field, header, { ...this.#settings, ...overrides });
     return (row, text, json) => {
-      const value = text === null ? null : json === undefined ? read(text) : toValue(checkJson(json), field);
-      if (value instanceof Mistake) report(row, header, text ?? '', value);
+      if (text === null) {
+        row.values[field.index] = null;
+        return;
+      }
+
+      const value = json === undefined ? readCell(text) : validateCellInput(toJsonInput(json), field);
+      if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
     };
   }
 
-  /** The id of a composite key gives the parts that have no value of their own. */
-  #addId(header: string): Column {
+  /** Adds a column whose cells have all parts of a composite primary key. Its reader fills the key fields that have no value yet. */
+  #addCompositeId(header: string): ColumnReader {
     const { key } = this.#space;
-    const parts = key.map((field) => ({ field, column: this.#create(header, field, { decimal: 'point' }) }));
-    for (const field of key) if (!this.headers.has(field)) this.headers.set(field, header);
+    const parts = key.map((field) => ({
+      field,
+      readPart: this.#createReader(header, field, { decimal: 'point' }),
+    }));
+    for (const field of key) {
+      if (!this.headersByField.has(field)) this.headersByField.set(field, header);
+    }
+
     return (row, text) => {
       if (!text) return;
       try {
-        const texts = splitId(this.#space, text, header);
-        for (const [at, { field, column }] of parts.entries())
-          if (row.values[field.index] === undefined) column(row, texts[at] ?? null);
+        const partTexts = splitId(this.#space, text, header);
+        for (const [index, { field, readPart }] of parts.entries()) {
+          if (row.values[field.index] === undefined) readPart(row, partTexts[index] ?? null);
+        }
       } catch (error) {
         if (!(error instanceof BadInputError)) throw error;
-        report(row, header, text, new Mistake(error.reason));
+        reportMistake(row, header, text, new CellMistake(error.reason));
       }
     };
   }
 }
 
-export function report(
-  { line, problems }: Draft,
+/** Adds a mistake to the problems of a row. `column` is null if `text` is the whole line. */
+export function reportMistake(
+  { line, problems }: RowDraft,
   column: string | null,
   text: string,
-  { reason, question }: Mistake,
+  { reason, question }: CellMistake,
 ): void {
-  problems.push({ line, column, message: `${quote(text)} ${reason}`, ...(question && { question }) });
+  const message = `${quote(text)} ${reason}`;
+  if (question === undefined) problems.push({ line, column, message });
+  else problems.push({ line, column, message, question });
 }

@@ -1,51 +1,73 @@
-import { Mistake } from './row-file.js';
+import { CellMistake } from './row-file.js';
 
-/** What the columns of a file leave open. */
-export interface Doubts {
-  /** Grows with each cell whose value is not final, because later cells can settle its column. */
-  count: number;
-  /** The conventions that have such a cell, and are not settled yet. */
-  readonly unsettled: Set<unknown>;
+/** Tracks the cells of a file that can be read in several ways, so that the file's reader knows when to look at later cells. */
+export interface Ambiguities {
+  /** How often an ambiguous cell was parsed. */
+  cellCount: number;
+  /** The conventions of the columns that have an ambiguous cell, and still more than one possible choice. */
+  readonly unsettledColumns: Set<unknown>;
 }
 
-/** How one column writes its numbers or dates. The first cell that can be read in one way only settles it. */
-export class Convention<Choice extends string> {
+/**
+ * Learns how one column of an imported file writes its numbers or dates. It starts with all choices, such as the orders `dmy`, `mdy`
+ * and `ymd`, and drops each choice that a cell rules out: `03/04/2025` leaves two of them, and `24/03/2025` only `dmy`.
+ */
+export class ColumnConvention<Choice extends string> {
+  /** The option with which the user can make the choice. */
   readonly #option: 'decimal' | 'dates';
-  readonly #choices: readonly Choice[];
-  readonly #doubts: Doubts;
+  readonly #allChoices: readonly Choice[];
+  readonly #ambiguities: Ambiguities;
   /** The choices that fit all cells so far. */
-  #fitting: readonly Choice[];
+  #remainingChoices: readonly Choice[];
 
-  constructor(option: 'decimal' | 'dates', choices: readonly Choice[], doubts: Doubts) {
+  constructor(option: 'decimal' | 'dates', choices: readonly Choice[], ambiguities: Ambiguities) {
     this.#option = option;
-    this.#choices = choices;
-    this.#doubts = doubts;
-    this.#fitting = choices;
+    this.#allChoices = choices;
+    this.#ambiguities = ambiguities;
+    this.#remainingChoices = choices;
   }
 
-  /** `read` returns null if a choice does not fit; so does this if none does. `usual` counts while no cell speaks against it. */
-  decide(read: (choice: Choice) => string | null, usual?: Choice): string | Mistake | null {
-    const values = this.#fitting.map(read).filter((value) => value !== null);
-    const [first] = values;
-    if (first === undefined) return this.#contradiction(read);
-    if (values.length < this.#fitting.length) {
-      this.#fitting = this.#fitting.filter((choice) => read(choice) !== null);
-      if (this.#fitting.length === 1) this.#doubts.unsettled.delete(this);
+  /**
+   * Parses one cell with each remaining choice, and drops the choices for which `parse` returns null. Returns:
+   * - the value, if the remaining choices agree on it
+   * - the value for `preferredChoice` if they disagree; without that argument, a mistake that asks the user to choose
+   * - a mistake, if the cell contradicts earlier cells
+   * - null, if the cell is invalid with any choice
+   */
+  parseAndNarrow(
+    parse: (choice: Choice) => string | null,
+    preferredChoice?: Choice,
+  ): string | CellMistake | null {
+    const values = this.#remainingChoices.map(parse).filter((value) => value !== null);
+    const [firstValue] = values;
+    if (firstValue === undefined) {
+      const fitsDroppedChoice = this.#allChoices.some((choice) => parse(choice) !== null);
+      return fitsDroppedChoice ? this.#describeContradiction() : null;
     }
-    if (values.every((value) => value === first)) return first;
-    this.#doubts.count += 1;
-    this.#doubts.unsettled.add(this);
-    if (usual !== undefined) return read(usual);
-    const answers = this.#fitting.map((choice, at) => `--${this.#option} ${choice} for ${values[at]}`);
-    return new Mistake(`is ambiguous: use ${answers.join(', or ')}`, {
-      option: this.#option,
-      choices: this.#fitting,
-    });
+
+    if (values.length < this.#remainingChoices.length) {
+      this.#remainingChoices = this.#remainingChoices.filter((choice) => parse(choice) !== null);
+      if (this.#remainingChoices.length === 1) this.#ambiguities.unsettledColumns.delete(this);
+    }
+    if (values.every((value) => value === firstValue)) return firstValue;
+
+    this.#ambiguities.cellCount += 1;
+    this.#ambiguities.unsettledColumns.add(this);
+    return preferredChoice === undefined ? this.#askForChoice(values) : parse(preferredChoice);
   }
 
-  #contradiction(read: (choice: Choice) => string | null): Mistake | null {
-    if (this.#choices.every((choice) => read(choice) === null)) return null;
-    const what = this.#option === 'dates' ? 'order of day and month' : 'decimal separator';
-    return new Mistake(`has another ${what} than the cells above it: write the whole column in one way`);
+  /** `values` has the value of the ambiguous cell for each remaining choice. */
+  #askForChoice(values: readonly string[]): CellMistake {
+    const option = this.#option;
+    const choices = this.#remainingChoices;
+    const answers = choices.map((choice, index) => `--${option} ${choice} for ${values[index]}`);
+    return new CellMistake(`is ambiguous: use ${answers.join(', or ')}`, { option, choices });
+  }
+
+  #describeContradiction(): CellMistake {
+    const difference = this.#option === 'dates' ? 'order of day and month' : 'decimal separator';
+    return new CellMistake(
+      `has another ${difference} than the cells above it: write the whole column in one way`,
+    );
   }
 }

@@ -1,77 +1,100 @@
-import { ignoredColumn, type Column, type Columns } from './columns.js';
-import type { Header } from './csv-header.js';
-import { looseName, problemWithDuplicate, withoutCommas, type Headers, type Target } from './headers.js';
-import { findIgnored, isPositionName, positionName } from './ignored-columns.js';
-import { maxProblemsOfLine, UnreadableFileError, type Problem, type ReadOptions } from './row-file.js';
+import { ignoreCell, type ColumnReader, type FileReadContext } from './columns.js';
+import type { CsvHeader } from './csv-header.js';
+import {
+  normalizeHeader,
+  describeDuplicateHeader,
+  removeCommas,
+  type HeaderMatcher,
+  type ColumnTarget,
+} from './headers.js';
+import { findIgnoredColumns, isPositionName, formatPositionName } from './ignored-columns.js';
+import { maxProblemsPerLine, UnreadableFileError, type Problem } from './row-file.js';
 
-export interface CsvScope {
-  readonly headers: Headers;
-  readonly columns: Columns;
-  readonly options: ReadOptions;
-}
-
-/** A column of a CSV file that has a header, or is ignored. */
+/** A column of a CSV file, with the field that it fills and the function that reads its cells. */
 export interface BoundColumn {
   readonly name: string;
-  readonly target: Target;
-  readonly read: Column;
+  readonly target: ColumnTarget;
+  readonly read: ColumnReader;
 }
 
 interface NamedColumn {
   readonly index: number;
   readonly name: string;
-  readonly target: Target | undefined;
+  /** Undefined if the name matches no field. */
+  readonly target: ColumnTarget | undefined;
 }
 
-/** Null for a column without a header, which must be empty. @throws UnreadableFileError */
+/**
+ * Matches each cell of a CSV header with a field, except for the columns that the option `ignore` names. The result has null for a
+ * column without a name, whose cells must be empty.
+ * @throws UnreadableFileError if a column matches no field, or two columns match the same field
+ */
 export function bindColumns(
-  header: Header,
-  { headers, columns, options }: CsvScope,
+  header: CsvHeader,
+  { headers, columns, options }: FileReadContext,
 ): readonly (BoundColumn | null)[] {
   const names = header.cells.map((cell) => cell?.trim() ?? '');
-  const ignored = findIgnored(options.ignore ?? [], { names, headerLine: header.line }, headers);
+  const ignored = findIgnoredColumns(options.ignore ?? [], { names, headerLine: header.line }, headers);
   for (const warning of ignored.warnings) columns.warnings.add(warning);
-  const named = names
+
+  const namedColumns = names
     .map((name, index) => ({ index, name, target: headers.find(name) }))
     .filter(({ name, index }) => name !== '' && !ignored.indexes.has(index));
-  const problems = [...findUnknown(named, header.line, headers), ...findDuplicates(named, header.line)];
-  if (problems.length > 0) throw new UnreadableFileError(problems.slice(0, maxProblemsOfLine));
+  const problems = [
+    ...describeUnknownColumns(namedColumns, header.line, headers),
+    ...describeDuplicateColumns(namedColumns, header.line),
+  ];
+  if (problems.length > 0) throw new UnreadableFileError(problems.slice(0, maxProblemsPerLine));
+
   return names.map((name, index) => {
-    if (ignored.indexes.has(index)) return { name, target: 'skipped', read: ignoredColumn };
+    if (ignored.indexes.has(index)) return { name, target: 'skipped', read: ignoreCell };
     const target = headers.find(name);
     return target === undefined ? null : { name, target, read: columns.add(name, target) };
   });
 }
 
-/** The name by which `ignore` finds the column. */
-function nameToIgnore({ name, index }: NamedColumn): string {
-  const isUsable = !isPositionName(name) && (looseName(name) !== '' || !name.includes(','));
-  return isUsable ? withoutCommas(name) : positionName(index);
+/** Returns the value of `--ignore` that skips the column: its name, or its position, such as `#3`, if the name would not find it. */
+function chooseNameToIgnore({ name, index }: NamedColumn): string {
+  // Commas separate the names in the option. A name without its commas is found by its letters and digits, if it has any.
+  const isLostWithoutCommas = name.includes(',') && normalizeHeader(name) === '';
+  return isPositionName(name) || isLostWithoutCommas ? formatPositionName(index) : removeCommas(name);
 }
 
-function findUnknown(named: readonly NamedColumn[], line: number, headers: Headers): readonly Problem[] {
-  const unknown = named.filter(({ target }) => target === undefined).slice(0, maxProblemsOfLine);
-  const all = unknown.map(nameToIgnore);
-  return unknown.map((column) =>
-    headers.problemWithUnknown(column.name, line, { own: nameToIgnore(column), all }),
+function describeUnknownColumns(
+  columns: readonly NamedColumn[],
+  line: number,
+  headers: HeaderMatcher,
+): readonly Problem[] {
+  const unknownColumns = columns.filter(({ target }) => target === undefined).slice(0, maxProblemsPerLine);
+  const allNamesToIgnore = unknownColumns.map(chooseNameToIgnore);
+  return unknownColumns.map((column) =>
+    headers.describeUnknownHeader(column.name, line, {
+      nameToIgnore: chooseNameToIgnore(column),
+      allNamesToIgnore,
+    }),
   );
 }
 
-function findDuplicates(named: readonly NamedColumn[], line: number): readonly Problem[] {
+/** Returns a problem for each column that fills the same field as an earlier column. It asks which of the two to ignore. */
+function describeDuplicateColumns(columns: readonly NamedColumn[], line: number): readonly Problem[] {
   const problems: Problem[] = [];
-  const firstColumns = new Map<Target, NamedColumn>();
-  for (const column of named) {
+  const firstColumns = new Map<ColumnTarget, NamedColumn>();
+  for (const column of columns) {
     const { name, target } = column;
     if (target === undefined || target === 'skipped') continue;
+
     const first = firstColumns.get(target);
     if (first === undefined) {
       firstColumns.set(target, column);
       continue;
     }
-    const isDistinct = first.name !== name && !`${first.name}${name}`.includes(',');
-    const choices = [first, column].map((each) => (isDistinct ? each.name : positionName(each.index)));
+
+    const needsPositions = first.name === name || first.name.includes(',') || name.includes(',');
+    const choices = needsPositions
+      ? [formatPositionName(first.index), formatPositionName(column.index)]
+      : [first.name, name];
     problems.push({
-      ...problemWithDuplicate(name, first.name, line),
+      ...describeDuplicateHeader(name, first.name, line),
       question: { option: 'ignore', choices },
     });
   }

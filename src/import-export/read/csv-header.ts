@@ -1,90 +1,143 @@
-import { parseRecords, type CsvRecord, type Dialect } from './csv-records.js';
-import type { Text } from './encoding.js';
-import { looseName, type Headers } from './headers.js';
+import { parseRecords, type CsvRecord, type CsvDialect } from './csv-records.js';
+import type { DecodedText } from './encoding.js';
+import { normalizeHeader, type HeaderMatcher } from './headers.js';
 import { isPositionName } from './ignored-columns.js';
-import { quote, unreadable, UnreadableFileError, type ReadOptions } from './row-file.js';
+import { quote, createUnreadableError, UnreadableFileError, type ReadOptions } from './row-file.js';
 
 const delimiters = { comma: ',', semicolon: ';', tab: '\t', pipe: '|' } as const;
 
-/** Titles and notes above a table take a few lines. */
+/** How many records are searched for the header. Titles and notes above a table take only a few lines. */
 const maxHeaderRecords = 20;
-/** With a wrong delimiter, a quote can seem to stay open for the whole file. */
+/** How many characters are searched for the header. With a wrong delimiter, a quote can seem to stay open for the whole file. */
 const maxHeaderLength = 256 * 1024;
 
-export interface Header extends CsvRecord, Dialect {
-  /** The records above it that are not empty. */
+export interface CsvHeader extends CsvRecord, CsvDialect {
+  /** The records above the header, without the empty ones. Excel's line `sep=;` counts as a title. */
   readonly titles: readonly CsvRecord[];
 }
 
-export const isBlank = (cell: string | null): boolean => cell === null || cell.trim() === '';
-const countFilled = ({ cells }: CsvRecord): number => cells.filter((cell) => !isBlank(cell)).length;
-
-/** The record, and the delimiter, with which most cells name a field. Excel's `sep=;` is one more title. @throws UnreadableFileError */
-export async function findHeader(
-  text: Text,
-  headers: Headers,
-  { delimiter: given, ignore = [] }: ReadOptions,
-): Promise<Header> {
-  let start = '';
-  for await (const chunk of text.chunks()) if ((start += chunk).length > maxHeaderLength) break;
-  if (/^\s*(\{\s*"|\[\s*\{)/.test(start))
-    throw unreadable(1, 'The file is JSON, not CSV: import JSON Lines as .jsonl');
-  const ignored = new Set(ignore.filter((name) => !isPositionName(name.trim())).map(looseName));
-  const candidates = [];
-  for (const delimiter of given ? [delimiters[given]] : Object.values(delimiters)) {
-    const records = await firstRecords(start, delimiter);
-    for (const [at, record] of records.entries()) {
-      const names = record.cells.filter((cell) => cell !== null);
-      const others = names.filter((name) => headers.find(name) === undefined);
-      const fields = names.length - others.length;
-      // Ignored names alone make no header: a row can have them as values.
-      const known = fields === 0 ? 0 : fields + others.filter((name) => ignored.has(looseName(name))).length;
-      candidates.push({ ...record, delimiter, known, above: records.slice(0, at) });
-    }
-  }
-  const [best] = candidates.toSorted(
-    (a, b) => b.known - a.known || a.line - b.line || b.cells.length - a.cells.length,
-  );
-  if (start.trim() === '')
-    throw unreadable(null, `The file is empty: it needs a header with fields such as ${headers.list()}`);
-  if (best === undefined || best.known === 0) {
-    const first = quote(
-      start
-        .trim()
-        .split(/[\r\n]/, 1)
-        .join(),
-    );
-    throw unreadable(
-      1,
-      `The file begins with ${first}, and has no header: name its columns as in ${headers.list()}, with commas, semicolons or tabs between them`,
-    );
-  }
-  const row = best.above.find((record) => countFilled(record) >= Math.max(3, countFilled(best)));
-  if (row !== undefined)
-    throw unreadable(
-      row.line,
-      `This row is above the header in line ${best.line}: move it below, or remove it`,
-    );
-  const { known: _, above, ...record } = best;
-  const { cells } = record;
-  return {
-    ...record,
-    titles: above,
-    isPadded: cells.length > 1 && cells.slice(1).every((cell) => cell?.startsWith(' ')),
-  };
+/** A record that can be the header, if the file has this delimiter. */
+interface Candidate {
+  readonly record: CsvRecord;
+  readonly delimiter: string;
+  readonly knownNameCount: number;
+  readonly recordsAbove: readonly CsvRecord[];
 }
 
-async function firstRecords(start: string, delimiter: string): Promise<readonly CsvRecord[]> {
-  const found: CsvRecord[] = [];
+export const isBlank = (cell: string | null): boolean => cell === null || cell.trim() === '';
+const countFilledCells = ({ cells }: CsvRecord): number => cells.filter((cell) => !isBlank(cell)).length;
+
+/**
+ * Finds the header and the delimiter of a CSV file. It parses the first records with each delimiter, and chooses the record in which
+ * most cells name a field.
+ * @throws UnreadableFileError
+ */
+export async function findHeader(
+  text: DecodedText,
+  headers: HeaderMatcher,
+  options: ReadOptions,
+): Promise<CsvHeader> {
+  const start = await readStart(text);
+  const looksLikeJson = /^\s*(\{\s*"|\[\s*\{)/.test(start);
+  if (looksLikeJson) throw createUnreadableError(1, 'The file is JSON, not CSV: import JSON Lines as .jsonl');
+  if (start.trim() === '')
+    throw createUnreadableError(
+      null,
+      `The file is empty: it needs a header with fields such as ${headers.formatFieldNames()}`,
+    );
+
+  const candidates = await listCandidates(start, headers, options);
+  const [best] = candidates.toSorted(compareCandidates);
+  if (best === undefined || best.knownNameCount === 0) throw createMissingHeaderError(start, headers);
+  assertNoRowAbove(best);
+
+  const { record, delimiter, recordsAbove } = best;
+  const laterCells = record.cells.slice(1);
+  const isPadded = laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '));
+  return { ...record, delimiter, titles: recordsAbove, isPadded };
+}
+
+async function readStart(text: DecodedText): Promise<string> {
+  let start = '';
+  for await (const chunk of text.readChunks()) {
+    start += chunk;
+    if (start.length > maxHeaderLength) break;
+  }
+  return start;
+}
+
+async function listCandidates(
+  start: string,
+  headers: HeaderMatcher,
+  { delimiter: givenDelimiter, ignore = [] }: ReadOptions,
+): Promise<readonly Candidate[]> {
+  const ignoredNames = new Set(ignore.filter((name) => !isPositionName(name.trim())).map(normalizeHeader));
+  const possibleDelimiters = givenDelimiter ? [delimiters[givenDelimiter]] : Object.values(delimiters);
+
+  const candidates: Candidate[] = [];
+  for (const delimiter of possibleDelimiters) {
+    const records = await parseFirstRecords(start, delimiter);
+    for (const [index, record] of records.entries()) {
+      const knownNameCount = countKnownNames(record, headers, ignoredNames);
+      candidates.push({ record, delimiter, knownNameCount, recordsAbove: records.slice(0, index) });
+    }
+  }
+  return candidates;
+}
+
+/** Counts the cells that name a field, or a column that the user wants ignored. */
+function countKnownNames(
+  { cells }: CsvRecord,
+  headers: HeaderMatcher,
+  ignoredNames: ReadonlySet<string>,
+): number {
+  const names = cells.filter((cell) => cell !== null);
+  const otherNames = names.filter((name) => headers.find(name) === undefined);
+  const fieldCount = names.length - otherNames.length;
+  // Ignored names alone make no header: a row can have them as values.
+  if (fieldCount === 0) return 0;
+
+  const ignoredCount = otherNames.filter((name) => ignoredNames.has(normalizeHeader(name))).length;
+  return fieldCount + ignoredCount;
+}
+
+/** Sorts the best candidate first: by most known names, then by the earliest line, then by most cells. */
+function compareCandidates(a: Candidate, b: Candidate): number {
+  if (a.knownNameCount !== b.knownNameCount) return b.knownNameCount - a.knownNameCount;
+  if (a.record.line !== b.record.line) return a.record.line - b.record.line;
+  return b.record.cells.length - a.record.cells.length;
+}
+
+function createMissingHeaderError(start: string, headers: HeaderMatcher): UnreadableFileError {
+  const [firstLine = ''] = start.trim().split(/[\r\n]/, 1);
+  const advice = `name its columns as in ${headers.formatFieldNames()}, with commas, semicolons or tabs between them`;
+  return createUnreadableError(1, `The file begins with ${quote(firstLine)}, and has no header: ${advice}`);
+}
+
+/** A record with as many cells as the header, and at least three, is data. Skipping it as a title would lose a row. */
+function assertNoRowAbove({ record: header, recordsAbove }: Candidate): void {
+  const minCellsInRow = Math.max(3, countFilledCells(header));
+  const row = recordsAbove.find((record) => countFilledCells(record) >= minCellsInRow);
+  if (row !== undefined)
+    throw createUnreadableError(
+      row.line,
+      `This row is above the header in line ${header.line}: move it below, or remove it`,
+    );
+}
+
+/** Resolves to the first records that are not empty. Stops at a syntax error. */
+async function parseFirstRecords(start: string, delimiter: string): Promise<readonly CsvRecord[]> {
+  // Chunks of 4,096 characters let the parser stop soon after it has enough records.
+  const chunks = start.match(/[^]{1,4096}/gu) ?? [];
+  const filledRecords: CsvRecord[] = [];
   try {
-    for await (const records of parseRecords(start.match(/[^]{1,4096}/gu) ?? [], {
-      delimiter,
-      isPadded: false,
-    }))
-      if (found.push(...records.filter(countFilled)) >= maxHeaderRecords) break;
+    for await (const records of parseRecords(chunks, { delimiter, isPadded: false })) {
+      filledRecords.push(...records.filter((record) => countFilledCells(record) > 0));
+      if (filledRecords.length >= maxHeaderRecords) break;
+    }
   } catch (error) {
-    // With the right delimiter, the pass over the rows reports it.
+    // The delimiter can be the wrong one. Otherwise, the error is reported when the rows are read.
     if (!(error instanceof UnreadableFileError)) throw error;
   }
-  return found.slice(0, maxHeaderRecords);
+  return filledRecords.slice(0, maxHeaderRecords);
 }

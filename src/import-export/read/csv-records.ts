@@ -1,52 +1,64 @@
 import { CsvError, Parser } from 'csv-parse';
 import { countLineBreaks } from './encoding.js';
-import { maxRowLength, unreadable } from './row-file.js';
+import { maxRowLength, createUnreadableError } from './row-file.js';
 
+/** The cells of one row of a CSV file. A record spans several lines if a quoted cell has line breaks. */
 export interface CsvRecord {
+  /** The number of the line in which the record begins, from 1. */
   readonly line: number;
   /** Null for an empty cell without quotes. */
   readonly cells: readonly (string | null)[];
-  /** The text of the record, if it has a quote: for `findQuoted`. */
+  /** The unparsed text of the record, for `findQuotedCells`. Missing if the record has no quote. */
   readonly raw?: string;
 }
 
-export interface Dialect {
+export interface CsvDialect {
   readonly delimiter: string;
   /** True if spaces around cells are only layout, as in `id, name`. */
   readonly isPadded: boolean;
 }
 
-/** For each cell of a record, whether it is enclosed in quotes. Not a pattern, which runs out of stack on millions of quotes. */
-export function findQuoted(raw: string, { delimiter, isPadded }: Dialect): readonly boolean[] {
-  const quoted: boolean[] = [];
-  let at = 0;
+/** Returns for each cell of a record whether it is enclosed in quotes. A regular expression would run out of stack on millions of quotes. */
+export function findQuotedCells(raw: string, { delimiter, isPadded }: CsvDialect): readonly boolean[] {
+  const isQuoted: boolean[] = [];
+  let cellStart = 0;
   while (true) {
-    if (isPadded) while (raw[at] === ' ') at += 1;
-    const closing = raw[at] === '"' ? findClosingQuote(raw, at) : -1;
-    const end = raw.indexOf(delimiter, Math.max(at, closing));
-    quoted.push(closing >= 0 && raw.slice(closing + 1, end < 0 ? undefined : end).trim() === '');
-    if (end < 0) return quoted;
-    at = end + 1;
+    if (isPadded) {
+      while (raw[cellStart] === ' ') cellStart += 1;
+    }
+
+    const closingQuote = raw[cellStart] === '"' ? findClosingQuote(raw, cellStart) : null;
+    const nextDelimiter = raw.indexOf(delimiter, closingQuote ?? cellStart);
+    const isLastCell = nextDelimiter < 0;
+    const cellEnd = isLastCell ? raw.length : nextDelimiter;
+
+    const endsWithClosingQuote = closingQuote !== null && raw.slice(closingQuote + 1, cellEnd).trim() === '';
+    isQuoted.push(endsWithClosingQuote);
+    if (isLastCell) return isQuoted;
+    cellStart = cellEnd + 1;
   }
 }
 
-/** Returns -1 if the quote at `opening` is never closed. */
-function findClosingQuote(raw: string, opening: number): number {
-  let at = raw.indexOf('"', opening + 1);
-  while (at >= 0 && raw[at + 1] === '"') at = raw.indexOf('"', at + 2);
-  return at;
+/** Returns the position of the closing quote, skipping doubled quotes. Returns null if the quote is never closed. */
+function findClosingQuote(raw: string, openingQuote: number): number | null {
+  let position = raw.indexOf('"', openingQuote + 1);
+  while (position >= 0 && raw[position + 1] === '"') position = raw.indexOf('"', position + 2);
+  return position < 0 ? null : position;
 }
 
-const quoteRule = 'close it, and double each quote within the cell';
+const quoteAdvice = 'close it, and double each quote within the cell';
 
-/** Collects the records of a chunk. The options `info` and `cast` would tell lines and quotes too, but are several times slower. */
+/**
+ * A parser of the library csv-parse that collects its records in a list, with their line numbers, and tells `""` from an empty cell.
+ * The library's options `info` and `cast` would report lines and quotes too, but are several times slower.
+ */
 class RecordParser extends Parser {
-  /** Where the next record begins. */
+  /** The number of the line in which the next record begins. */
   line = 1;
   readonly records: CsvRecord[] = [];
-  readonly #dialect: Dialect;
+  readonly #dialect: CsvDialect;
 
-  constructor({ delimiter, isPadded }: Dialect) {
+  constructor({ delimiter, isPadded }: CsvDialect) {
     const lenient = { relax_quotes: true, relax_column_count: true, record_delimiter: ['\r\n', '\n', '\r'] };
     super({ ...lenient, delimiter, trim: isPadded, raw: true });
     this.#dialect = { delimiter, isPadded };
@@ -54,24 +66,38 @@ class RecordParser extends Parser {
     this.on('error', () => {});
   }
 
+  /** The library calls this with each record, and with null at the end. */
   override push(parsed: { readonly record: readonly string[]; readonly raw: string } | null): boolean {
     if (parsed === null) return super.push(null);
+
     const { record, raw } = parsed;
     const hasQuote = raw.includes('"');
-    const breaks = hasQuote ? countLineBreaks(record.join()) : 0;
-    const quoted = breaks > 0 || raw.includes('""') ? findQuoted(raw, this.#dialect) : [];
-    // Such a cell has swallowed the lines up to the next quote.
-    if (breaks > 0 && record.some((cell, at) => /[\r\n]/.test(cell) && quoted[at] !== true))
-      throw new CsvError('CSV_QUOTE_NOT_CLOSED', 'A quote is not closed');
-    const cells = record.map((cell, at) => (cell === '' && quoted[at] !== true ? null : cell));
+    const lineBreakCount = hasQuote ? countLineBreaks(record.join()) : 0;
+    // Quoting matters only for cells with line breaks, and for empty cells.
+    const quotingMatters = lineBreakCount > 0 || raw.includes('""');
+    const isQuoted = quotingMatters ? findQuotedCells(raw, this.#dialect) : [];
+
+    // A quote that is not closed in its own cell swallows all lines up to the next quote in the file.
+    const hasSwallowedLines =
+      lineBreakCount > 0 && record.some((cell, index) => /[\r\n]/.test(cell) && !isQuoted[index]);
+    if (hasSwallowedLines) throw new CsvError('CSV_QUOTE_NOT_CLOSED', 'A quote is not closed');
+
+    const cells = record.map((cell, index) => (cell === '' && !isQuoted[index] ? null : cell));
     this.records.push(hasQuote ? { line: this.line, cells, raw } : { line: this.line, cells });
-    this.line += 1 + breaks;
-    // The library creates an Error for each record whose length is not that of the first, such as a title.
+    this.line += 1 + lineBreakCount;
+
+    // The library creates an Error, which is slow, for each record whose length differs from the first record, which can be a title.
+    // Resetting its counter makes each record the first.
     Object.assign(this.info, { records: 0 });
     return true;
   }
 
-  /** Null ends the text. */
+  /** Removes and returns the records collected so far. */
+  takeRecords(): readonly CsvRecord[] {
+    return this.records.splice(0);
+  }
+
+  /** Parses the next chunk of the text. Null ends the text. */
   feed(chunk: string | null): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error?: Error | null) => (error ? reject(error) : resolve());
@@ -81,29 +107,31 @@ class RecordParser extends Parser {
   }
 }
 
-/** All records, also the empty ones, in a list for each chunk. @throws UnreadableFileError */
+/** Parses streamed CSV, and yields the records that each chunk completes, including empty records. @throws UnreadableFileError */
 export async function* parseRecords(
   chunks: AsyncIterable<string> | Iterable<string>,
-  dialect: Dialect,
+  dialect: CsvDialect,
 ): AsyncGenerator<readonly CsvRecord[]> {
   const parser = new RecordParser(dialect);
-  let unfinishedLength = 0;
+  let unfinishedRecordLength = 0;
   try {
     for await (const chunk of chunks) {
       await parser.feed(chunk);
-      unfinishedLength = parser.records.length > 0 ? 0 : unfinishedLength + chunk.length;
-      if (unfinishedLength > maxRowLength)
-        throw unreadable(
+
+      unfinishedRecordLength = parser.records.length > 0 ? 0 : unfinishedRecordLength + chunk.length;
+      if (unfinishedRecordLength > maxRowLength)
+        throw createUnreadableError(
           parser.line,
-          `The row has more than ${maxRowLength} characters. If a quote is open, ${quoteRule}`,
+          `The row has more than ${maxRowLength} characters. If a quote is open, ${quoteAdvice}`,
         );
-      yield parser.records.splice(0);
+      yield parser.takeRecords();
     }
     await parser.feed(null);
   } catch (error) {
-    yield parser.records.splice(0);
+    // The records before the error are valid.
+    yield parser.takeRecords();
     throw error instanceof CsvError
-      ? unreadable(parser.line, `A quote does not end with its cell: ${quoteRule}`)
+      ? createUnreadableError(parser.line, `A quote does not end with its cell: ${quoteAdvice}`)
       : error;
   }
   yield parser.records;

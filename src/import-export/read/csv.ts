@@ -1,149 +1,209 @@
 import { hiddenMarker, incompleteMarker, unescapeText } from '../markers.js';
-import { isOptional } from './cells.js';
-import { report, type Draft } from './columns.js';
-import { bindColumns, type BoundColumn, type CsvScope } from './csv-columns.js';
-import { isBlank, type Header } from './csv-header.js';
-import { findQuoted, parseRecords, type CsvRecord } from './csv-records.js';
-import { decideDump, parseDump, unescapeCell, type DumpDecision } from './dumps.js';
-import type { Text } from './encoding.js';
-import { positionName } from './ignored-columns.js';
+import { isOptionalInNewRow } from './cells.js';
+import { reportMistake, type FileReadContext, type RowDraft } from './columns.js';
+import { bindColumns, type BoundColumn } from './csv-columns.js';
+import { isBlank, type CsvHeader } from './csv-header.js';
+import { findQuotedCells, parseRecords, type CsvRecord } from './csv-records.js';
+import { decideDump, parseDump, unescapeDumpCell, type DumpDecision } from './dumps.js';
+import type { DecodedText } from './encoding.js';
+import { formatPositionName } from './ignored-columns.js';
 import { askAboutNull, nullMarkers } from './null-markers.js';
-import { incompleteFile, maxProblemsOfLine, Mistake, quote, type Pass } from './row-file.js';
+import {
+  createIncompleteExportError,
+  maxProblemsPerLine,
+  CellMistake,
+  quote,
+  type FilePass,
+} from './row-file.js';
 
-/** Rejects with UnreadableFileError. */
-export async function csvPass(text: Text, header: Header, scope: CsvScope): Promise<Pass> {
-  const { columns, options } = scope;
-  const bound = bindColumns(header, scope);
+/*
+ * Reads the rows of a CSV file. Two kinds of files get special treatment. An "export" was written by this program. A "dump" was
+ * written by another database, with tabs between cells and backslash escapes in place of quotes. A "null marker" is a cell such as
+ * `NULL` or `\N`, which can mean null or be a real string; the option `null` decides.
+ */
+
+/** Matches the columns with fields, and resolves to a function that reads the file from its start. Rejects with UnreadableFileError. */
+export async function prepareCsvPass(
+  text: DecodedText,
+  header: CsvHeader,
+  context: FileReadContext,
+): Promise<FilePass> {
+  const { columns, options } = context;
+  const boundColumns = bindColumns(header, context);
   const isExport = text.hasUtf8Mark && header.line === 1 && header.cells.every(isNameInExport);
-  let dump: DumpDecision = { isDump: options.escapes === 'backslash' };
-  if (options.escapes === undefined && header.delimiter === '\t' && !isExport)
-    dump = await decideDump(text, header, options);
-  if (dump.warning !== undefined) columns.warnings.add(dump.warning);
-  for (const { line, cells } of header.titles) {
-    const title = cells.filter((cell) => !isBlank(cell)).join(header.delimiter);
-    if (!/^sep=/i.test(title)) columns.warnings.add(`Line ${line} is skipped as a title: ${quote(title)}`);
-  }
-  const layout = { header, bound, isExport, isDump: dump.isDump, hasUtf8Mark: text.hasUtf8Mark };
-  const reader = new RowReader(layout, scope);
-  return async function* () {
-    const chunks = dump.isDump ? parseDump(text, header.delimiter) : parseRecords(text.chunks(), header);
+
+  const mustDetectDump = options.escapes === undefined && header.delimiter === '\t' && !isExport;
+  const { isDump, warning }: DumpDecision = mustDetectDump
+    ? await decideDump(text, header, options)
+    : { isDump: options.escapes === 'backslash' };
+  if (warning !== undefined) columns.warnings.add(warning);
+  addTitleWarnings(columns.warnings, header);
+
+  const layout = { header, boundColumns, isExport, isDump, hasUtf8Mark: text.hasUtf8Mark };
+  const reader = new RowReader(layout, context);
+  return async function* startPass() {
+    const chunks = isDump ? parseDump(text, header.delimiter) : parseRecords(text.readChunks(), header);
     for await (const records of chunks) yield () => reader.readRows(records);
   };
 }
 
-/** An export has the names of GraphQL, without quotes or spaces. */
+/** True for a name in camelCase, as the header of an export has. */
 const isNameInExport = (cell: string | null): boolean => /^[a-z][A-Za-z\d]*$/.test(cell ?? '');
 
-interface Layout {
-  readonly header: Header;
-  readonly bound: readonly (BoundColumn | null)[];
+/** Warns that the lines above the header are skipped. */
+function addTitleWarnings(warnings: Set<string>, { titles, delimiter }: CsvHeader): void {
+  for (const { line, cells } of titles) {
+    const title = cells.filter((cell) => !isBlank(cell)).join(delimiter);
+    const isExcelDelimiterHint = /^sep=/i.test(title);
+    if (!isExcelDelimiterHint) warnings.add(`Line ${line} is skipped as a title: ${quote(title)}`);
+  }
+}
+
+interface CsvLayout {
+  readonly header: CsvHeader;
+  /** The field and the reader of each column. Null for a column without a header. */
+  readonly boundColumns: readonly (BoundColumn | null)[];
+  /** True if the file has the byte order mark of UTF-8, as each export does. */
   readonly hasUtf8Mark: boolean;
-  /** True if the file begins as an export does, in which `NULL` is a string. */
+  /** True if the header also looks like that of an export, in which `NULL` is a string. */
   readonly isExport: boolean;
   readonly isDump: boolean;
 }
 
-/** Makes rows of the records of one file. */
+/** Turns the records of one file, which are lists of strings, into rows of validated values. */
 class RowReader {
-  readonly #layout: Layout;
-  readonly #scope: CsvScope;
-  /** An export of one column has an empty line for null. */
-  readonly #isList: boolean;
+  readonly #layout: CsvLayout;
+  readonly #context: FileReadContext;
+  readonly #isSingleNullableColumn: boolean;
 
-  constructor(layout: Layout, scope: CsvScope) {
+  constructor(layout: CsvLayout, context: FileReadContext) {
     this.#layout = layout;
-    this.#scope = scope;
-    const fields = [...scope.columns.headers.keys()];
-    this.#isList = layout.bound.length === 1 && fields.every(({ isNullable }) => isNullable);
+    this.#context = context;
+    const fields = [...context.columns.headersByField.keys()];
+    this.#isSingleNullableColumn =
+      layout.boundColumns.length === 1 && fields.every(({ isNullable }) => isNullable);
   }
 
-  /** Empty rows are layout, except in an export, whose texts can be blank. */
-  readRows(records: readonly CsvRecord[]): readonly Draft[] {
-    const { header, hasUtf8Mark } = this.#layout;
+  readRows(records: readonly CsvRecord[]): readonly RowDraft[] {
     const rows = [];
     for (const record of records) {
-      if (record.line <= header.line) continue;
+      if (record.line <= this.#layout.header.line) continue;
       const row = this.#readRow(record);
-      if (
-        !record.cells.every(isBlank) ||
-        (hasUtf8Mark && (this.#isList || row.values.some((value) => value !== null)))
-      )
-        rows.push(row);
+      if (this.#hasData(record, row)) rows.push(row);
     }
     return rows;
   }
 
-  #readRow(record: CsvRecord): Draft {
+  /** False for a blank line that only serves as spacing. */
+  #hasData(record: CsvRecord, row: RowDraft): boolean {
+    if (!record.cells.every(isBlank)) return true;
+    if (!this.#layout.hasUtf8Mark) return false;
+    // The file can be an export. There, a blank line is the null of a single column, or a row of blank strings.
+    return this.#isSingleNullableColumn || row.values.some((value) => value !== null);
+  }
+
+  #readRow(record: CsvRecord): RowDraft {
     const { line, cells } = record;
-    const { header, bound, isDump } = this.#layout;
-    if (!isDump && cells[0]?.startsWith(incompleteMarker)) throw incompleteFile(line);
-    const row: Draft = { line, values: [], problems: [] };
-    if (cells.length > 1 && cells.every((cell, at) => cell === header.cells[at])) {
+    const { header, isDump } = this.#layout;
+    if (!isDump && cells[0]?.startsWith(incompleteMarker)) throw createIncompleteExportError(line);
+
+    const row: RowDraft = { line, values: [], problems: [] };
+    const repeatsHeader = cells.length > 1 && cells.every((cell, index) => cell === header.cells[index]);
+    if (repeatsHeader)
       row.problems.push({ line, column: null, message: 'This line repeats the header: remove it' });
-      return row;
-    }
-    const nullText = this.#scope.options.null;
-    // A file with a marker for null has empty cells for empty strings.
-    const empty = nullText ? '' : null;
-    let plainCells: readonly boolean[] | undefined;
-    for (let at = 0; at < cells.length && row.problems.length < maxProblemsOfLine; at++) {
-      const cell = cells[at] ?? null;
-      const column = bound[at];
-      if (cell === hiddenMarker && !isDump) continue;
-      if (!column) {
-        if (!isBlank(cell)) report(row, positionName(at), cell ?? '', strayCell(at, header));
-      } else if (cell === null) column.read(row, empty);
-      else if (this.#isMarker(cell) && (plainCells ??= this.#findPlainCells(record))[at])
-        this.#readMarker(row, column, cell);
-      else column.read(row, this.#unescape(cell));
-    }
+    else this.#readCellsInto(row, record);
     return row;
   }
 
+  #readCellsInto(row: RowDraft, record: CsvRecord): void {
+    const { header, boundColumns, isDump } = this.#layout;
+    // In a file with a null marker, an empty cell is the empty string.
+    const emptyCell = this.#context.options.null ? '' : null;
+    // Computed on demand, because most records have no null marker.
+    let isQuotedString: readonly boolean[] | undefined;
+
+    for (let index = 0; index < record.cells.length; index++) {
+      if (row.problems.length >= maxProblemsPerLine) return;
+      const cell = record.cells[index] ?? null;
+      if (cell === hiddenMarker && !isDump) continue;
+
+      const column = boundColumns[index];
+      if (!column) {
+        if (!isBlank(cell))
+          reportMistake(row, formatPositionName(index), cell ?? '', explainStrayCell(index, header));
+      } else if (cell === null) {
+        column.read(row, emptyCell);
+      } else if (this.#looksLikeNullMarker(cell)) {
+        isQuotedString ??= this.#findQuotedStrings(record);
+        if (isQuotedString[index]) column.read(row, this.#unescape(cell));
+        else this.#readNullMarkerInto(row, column, cell);
+      } else {
+        column.read(row, this.#unescape(cell));
+      }
+    }
+  }
+
   #unescape(cell: string): string {
-    return this.#layout.isDump ? unescapeCell(cell) : unescapeText(cell);
+    return this.#layout.isDump ? unescapeDumpCell(cell) : unescapeText(cell);
   }
 
-  #isMarker(cell: string): boolean {
+  #looksLikeNullMarker(cell: string): boolean {
     if (this.#layout.isDump && cell === '\\N') return true;
-    const given = this.#scope.options.null;
-    return given === undefined ? nullMarkers.includes(cell) : cell === given && given !== '';
+
+    const givenMarker = this.#context.options.null;
+    if (givenMarker === undefined) return nullMarkers.includes(cell);
+    return givenMarker !== '' && cell === givenMarker;
   }
 
-  /** Quotes tell the string `"NULL"` from the marker, unless the file has them around every cell. */
-  #findPlainCells({ cells, raw }: CsvRecord): readonly boolean[] {
+  /** Returns for each cell whether quotes mark it as a string, as in `"NULL"`. They do not if the file quotes every cell. */
+  #findQuotedStrings({ cells, raw }: CsvRecord): readonly boolean[] {
     const { header } = this.#layout;
-    const quoted = raw === undefined ? [] : findQuoted(raw, header);
-    const quotesAll = header.raw !== undefined && quoted.every(Boolean);
-    return cells.map((_, at) => quotesAll || quoted[at] !== true);
+    const isQuoted = raw === undefined ? [] : findQuotedCells(raw, header);
+    const headerHasQuotes = header.raw !== undefined;
+    const quotesEveryCell = headerHasQuotes && isQuoted.every(Boolean);
+    return cells.map((_, index) => !quotesEveryCell && isQuoted[index] === true);
   }
 
-  #readMarker(row: Draft, { name, target, read }: BoundColumn, marker: string): void {
-    const { options, columns } = this.#scope;
-    if (options.null !== undefined) return read(row, null);
-    const problemCount = row.problems.length;
+  /** Reads a marker as null if the user has named it. Otherwise reads it as a value, and asks the user if null is plausible too. */
+  #readNullMarkerInto(row: RowDraft, { name, target, read }: BoundColumn, marker: string): void {
+    const { options, columns } = this.#context;
+    if (options.null !== undefined) {
+      read(row, null);
+      return;
+    }
+
+    const problemCountBefore = row.problems.length;
     read(row, marker);
-    // Numbers, dates and the like read a marker as null anyway.
-    if (typeof target !== 'object' || target.isKey || !isOptional(target)) return;
-    if (row.values[target.index] === null || target.values?.includes(marker)) return;
+
+    const isField = typeof target === 'object';
+    if (!isField || target.isKey || !isOptionalInNewRow(target)) return;
+    // Fields for numbers, dates and the like read a marker as null anyway.
+    const wasReadAsNull = row.values[target.index] === null;
+    const isEnumValue = target.values?.includes(marker);
+    if (wasReadAsNull || isEnumValue) return;
+
     if (this.#layout.isExport) {
       const fact = `${quote(marker)} in the column ${quote(name)} is read as a string, as in an export`;
       columns.warnings.add(`${fact}. If it stands for no value, name it with --null`);
       return;
     }
+
+    // The question replaces the value or the problem that `read` has added.
     row.values[target.index] = undefined;
-    row.problems.length = problemCount;
-    report(row, name, marker, askAboutNull(marker));
+    row.problems.length = problemCountBefore;
+    reportMistake(row, name, marker, askAboutNull(marker));
   }
 }
 
-function strayCell(index: number, { cells, delimiter }: Header): Mistake {
+/** Returns the mistake for a value that has no header above it. */
+function explainStrayCell(index: number, { cells, delimiter }: CsvHeader): CellMistake {
   if (index >= cells.length)
-    return new Mistake(
+    return new CellMistake(
       `is beyond the ${cells.length} columns of the header: put quotes around a value that contains ${quote(delimiter)}`,
     );
-  const name = positionName(index);
-  return new Mistake(
+
+  const name = formatPositionName(index);
+  return new CellMistake(
     `is in a column without a header: name its field, or skip it with --ignore ${quote(name)}`,
     { option: 'ignore', choices: [name] },
   );

@@ -1,117 +1,154 @@
 import { binarySearch } from '../../base/binary-search.js';
 import { isDate } from '../../records/values/date.js';
 import type { Offsets } from '../../records/values/periods.js';
-import type { Choice } from './row-file.js';
+import { findNamedMonth } from './month-names.js';
+import type { ReadChoice } from './row-file.js';
 
-/** A date with its time, as texts. */
-export interface Moment {
+/* Reads dates and times in the spellings of people and spreadsheets, such as `24.3.2025 13:05` or `March 24th, 2025 at 1 PM`. */
+
+interface DateTimeParts {
+  /** The text before the time, not yet parsed. */
   readonly day: string;
-  /** `13:05:00`, with a fraction if it has one. */
+  /** The time of day in the form `13:05:00`, with the fraction of a second unless that is zero. */
   readonly time: string;
-  /** `Z` or `+01:00`. */
+  /** The offset from UTC, in the form `Z` or `+01:00`. Null if the cell has no offset. */
   readonly offset: string | null;
 }
 
-const timePattern =
-  /(?:T|,? +(?:at )?)(\d\d?)(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?|(?= ?[ap]\.?m))(?: ?([ap])\.?m\.?)? ?(Z|UTC|GMT)?(?:([+-])(\d\d?):?(\d\d)?)?$/i;
+/** Matches the time at the end of a cell. Each of its parts is shown with examples. */
+const timePattern = new RegExp(
+  [
+    /(?:T|,? +(?:at )?)/.source, // what follows the day: `T`, ` ` or `, at `
+    /(\d\d?)/.source, // the hour
+    /(?::(\d\d)(?::(\d\d)(?:[.,](\d+))?)?|(?= ?[ap]\.?m))/.source, // `:05`, `:05:00`, `:05:00.123`; optional before AM or PM
+    /(?: ?([ap])\.?m\.?)?/.source, // `PM` or `p.m.`
+    / ?(Z|UTC|GMT)?/.source,
+    /(?:([+-])(\d\d?):?(\d\d)?)?$/.source, // `+1`, `+0100` or `+01:00`
+  ].join(''),
+  'i',
+);
 
-const twoDigits = (number: number | string): string => String(number).padStart(2, '0');
+const padToTwoDigits = (number: number | string): string => String(number).padStart(2, '0');
 
-/** A date without a time begins at midnight. The parts are not checked. */
-export function splitMoment(cell: string): Moment {
+/** Splits a cell into day, time and offset, without validating them. A date without a time gets midnight. */
+export function splitDateTime(cell: string): DateTimeParts {
   const text = cell.replace(/\s+/g, ' ');
   const match = timePattern.exec(text);
   if (match === null) return { day: text, time: '00:00:00', offset: null };
+
   const [
     ,
     hour = '',
     minute = '00',
     second = '00',
-    digits = '',
-    half,
-    utc,
-    sign,
-    hours = '',
-    minutes = '00',
+    fractionDigits = '',
+    amOrPm,
+    utcName,
+    offsetSign,
+    offsetHours = '',
+    offsetMinutes = '00',
   ] = match;
-  const hourOfDay =
-    half === undefined || Number(hour) > 12 ? hour : (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0);
-  return {
-    day: text.slice(0, match.index),
-    time: `${twoDigits(hourOfDay)}:${minute}:${second}${/[1-9]/.test(digits) ? `.${digits}` : ''}`,
-    offset: sign === undefined ? (utc === undefined ? null : 'Z') : `${sign}${twoDigits(hours)}:${minutes}`,
-  };
+  const hourOfDay = convertTo24Hours(Number(hour), amOrPm);
+  const fraction = /[1-9]/.test(fractionDigits) ? `.${fractionDigits}` : '';
+  const time = `${padToTwoDigits(hourOfDay)}:${minute}:${second}${fraction}`;
+
+  let offset: string | null = null;
+  if (offsetSign !== undefined) offset = `${offsetSign}${padToTwoDigits(offsetHours)}:${offsetMinutes}`;
+  else if (utcName !== undefined) offset = 'Z';
+
+  return { day: text.slice(0, match.index), time, offset };
 }
 
-const languages = ['en', 'de', 'fr', 'es', 'it', 'nl', 'pt'];
-const plain = (word: string): string => word.normalize('NFD').replace(/\P{L}/gu, '').toLowerCase();
-
-/** The number of each month by its names, and 0 for words that tell nothing. Created on demand: Intl starts slowly. */
-let words: ReadonlyMap<string, number> | undefined;
-
-const namesOf = (unit: 'month' | 'weekday', dates: readonly number[]) =>
-  languages.flatMap((language) =>
-    ['long', 'short'].flatMap((style) => {
-      const format = new Intl.DateTimeFormat(language, { [unit]: style, timeZone: 'UTC' });
-      return dates.map((date, at) => [plain(format.format(date)), unit === 'month' ? at + 1 : 0] as const);
-    }),
-  );
-
-function createWords(): ReadonlyMap<string, number> {
-  const months = Array.from({ length: 12 }, (_, month) => Date.UTC(2000, month));
-  const week = Array.from({ length: 7 }, (_, day) => Date.UTC(2000, 0, day));
-  const fillers = ['st', 'nd', 'rd', 'th', 'er', 'of', 'de'].map((word) => [word, 0] as const);
-  return new Map([...fillers, ...namesOf('weekday', week), ...namesOf('month', months), ['mrz', 3]]);
+/** `amOrPm` is the first letter of AM or PM, or undefined if the time has neither. */
+function convertTo24Hours(hour: number, amOrPm: string | undefined): number {
+  if (amOrPm === undefined || hour > 12) return hour;
+  const isAfternoon = amOrPm.toLowerCase() === 'p';
+  return (hour % 12) + (isAfternoon ? 12 : 0);
 }
 
-type Parts = readonly [year: string | undefined, month: string | undefined, day: string | undefined];
+/** Stands for the missing digits of a two-digit year, until `addCentury` replaces it. */
+export const unknownCentury = '??';
 
-/** The order counts only where the spelling leaves it open. */
-function partsOf(text: string, order: Choice<'dates'>): Parts | null {
-  const numeric = /^(\d+)([-/. ]) ?(\d+)\2 ?(\d+)\.?$/.exec(text) ?? /^(\d{4})()(\d\d)(\d\d)$/.exec(text);
-  if (numeric !== null) {
-    const [, first = '', , second, third] = numeric;
-    if (first.length === 4 || order === 'ymd') return [first, second, third];
-    return order === 'dmy' ? [third, second, first] : [third, first, second];
-  }
-  const known = (words ??= createWords());
-  const months = (text.match(/[\p{L}\p{M}]+/gu) ?? [])
-    .map((word) => known.get(plain(word)))
-    .filter((month) => month !== 0);
-  const [first = '', second, third] = text.match(/\d+/g) ?? [];
-  if (months.length !== 1 || third !== undefined) return null;
-  return first.length === 4 ? [first, String(months[0]), second] : [second, String(months[0]), first];
-}
+/**
+ * Returns a date in the form `2026-01-31`, or `??26-01-31` if its year has two digits. Returns null if there is no such day.
+ * The `order` of day, month and year applies only where the spelling leaves it open.
+ */
+export function readDay(text: string, order: ReadChoice<'dates'>): string | null {
+  const parts = splitNumericDay(text, order) ?? splitDayWithMonthName(text);
+  if (parts === null) return null;
 
-/** `2026-01-31`, or `??26-01-31` if the year has two digits. Null if there is no such day. */
-export function readDay(text: string, order: Choice<'dates'>): string | null {
-  const [year = '', month = '', day = ''] = partsOf(text, order) ?? [];
-  const date = `${year}-${twoDigits(month)}-${twoDigits(day)}`;
-  if (year.length === 2) return isDate(`20${date}`) ? `??${date}` : null;
+  const date = `${parts.year}-${padToTwoDigits(parts.month)}-${padToTwoDigits(parts.day)}`;
+  if (parts.year.length === 2) return isDate(`20${date}`) ? `${unknownCentury}${date}` : null;
   return isDate(date) ? date : null;
 }
 
-/** True for an existing time in the form that the nodes take. Much faster than the scalar. */
-export const isTime = (text: string): boolean =>
-  /^.{10}T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$/.test(text) &&
-  isDate(text.slice(0, 10));
+interface DayParts {
+  readonly year: string;
+  readonly month: string;
+  readonly day: string;
+}
 
-/** Completes a year of two digits: it is one of the hundred from `firstYear` on. */
-export function inCentury(date: string, firstYear: number): string {
-  const year = firstYear + ((Number(date.slice(2, 4)) - (firstYear % 100) + 100) % 100);
-  return `${year}${date.slice(4)}`;
+/** Matches three numbers with the same separator between them: `3/24/2025` or `24. 3. 2025`. */
+const separatedDay = /^(\d+)([-/. ]) ?(\d+)\2 ?(\d+)\.?$/;
+/** Matches `20250324`. An empty group stands for the separator, so that the groups equal those of `separatedDay`. */
+const compactDay = /^(\d{4})()(\d\d)(\d\d)$/;
+
+function splitNumericDay(text: string, order: ReadChoice<'dates'>): DayParts | null {
+  const match = separatedDay.exec(text) ?? compactDay.exec(text);
+  if (match === null) return null;
+
+  const [, first = '', _separator, second = '', third = ''] = match;
+  if (first.length === 4 || order === 'ymd') return { year: first, month: second, day: third };
+  if (order === 'dmy') return { year: third, month: second, day: first };
+  return { year: third, month: first, day: second };
+}
+
+function splitDayWithMonthName(text: string): DayParts | null {
+  const month = findNamedMonth(text)?.toString();
+  const numbers = text.match(/\d+/g) ?? [];
+  if (month === undefined || numbers.length > 2) return null;
+
+  const [first = '', second = ''] = numbers;
+  if (first.length === 4) return { year: first, month, day: second };
+  return { year: second, month, day: first };
+}
+
+/** Matches ten characters for the date, and then a valid time with an offset: `2026-01-31T13:05:00.123+01:00`. */
+const isoDateTime = /^.{10}T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d{1,9})?(Z|[+-]([01]\d|2[0-3]):[0-5]\d)$/;
+
+/** True for an existing time in the form that the database takes. Much faster than parsing it with the GraphQL scalar. */
+export const isIsoDateTime = (text: string): boolean => isoDateTime.test(text) && isDate(text.slice(0, 10));
+
+/** Completes a date such as `??26-01-31`, so that its year is one of the hundred years from `firstYear` on. */
+export function addCentury(date: string, firstYear: number): string {
+  const twoDigitYear = Number(date.slice(2, 4));
+  const monthAndDay = date.slice(4);
+  const centuryStart = firstYear - (firstYear % 100);
+
+  let year = centuryStart + twoDigitYear;
+  if (year < firstYear) year += 100;
+  return `${year}${monthAndDay}`;
 }
 
 const secondsPerDay = 86_400;
 
-/** The offsets in seconds with which clocks of a zone show this time: none if they skip it, two if they repeat it. */
-export function offsetsAt(localSeconds: number, zone: Offsets): readonly number[] {
-  // Offsets stand at even positions, each followed by the time of its end. The search finds the offset of the day before.
-  const dayBefore = localSeconds - secondsPerDay;
+/**
+ * Returns the UTC offsets with which the clocks of a zone show a local time: normally one, none if a clock change skips that time,
+ * and two if a change repeats it. `zone` is the list `[offset, time of change, offset, …, offset]`. All numbers are seconds.
+ */
+export function findUtcOffsets(localSeconds: number, zone: Offsets): readonly number[] {
   const changeCount = (zone.length - 1) / 2;
-  const change = binarySearch(0, changeCount, (index) => (zone[2 * index + 1] ?? Infinity) >= dayBefore);
-  const [before = 0, changeAt = Infinity, after = 0] = zone.slice(2 * change, 2 * change + 3);
-  const found = localSeconds - before < changeAt ? [before] : [];
-  if (localSeconds - after >= changeAt) found.push(after);
-  return found;
+  const getChangeTime = (change: number) => zone[2 * change + 1] ?? Infinity;
+
+  // An offset is less than a day, so only the first change since the day before can matter.
+  const dayBefore = localSeconds - secondsPerDay;
+  const nextChange = binarySearch(0, changeCount, (change) => getChangeTime(change) >= dayBefore);
+  const changeTime = getChangeTime(nextChange);
+  const offsetBefore = zone[2 * nextChange] ?? 0;
+  const offsetAfter = zone[2 * nextChange + 2] ?? 0;
+
+  const offsets: number[] = [];
+  if (localSeconds - offsetBefore < changeTime) offsets.push(offsetBefore);
+  if (localSeconds - offsetAfter >= changeTime) offsets.push(offsetAfter);
+  return offsets;
 }

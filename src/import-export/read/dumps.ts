@@ -1,11 +1,15 @@
 import type { CsvRecord } from './csv-records.js';
-import type { Text } from './encoding.js';
+import type { DecodedText } from './encoding.js';
 import { anyLineBreak, splitLines } from './lines.js';
 import { askAboutNull, nullMarkers } from './null-markers.js';
-import { quote, unreadable, type ReadOptions } from './row-file.js';
+import { quote, createUnreadableError, type ReadOptions } from './row-file.js';
 
-/* The text format of PostgreSQL's COPY and of `mariadb -B`: tabs between cells, backslashes as escapes, and no quoting. */
+/*
+ * Recognizes and parses a "dump": the text format of PostgreSQL's COPY and of `mariadb -B`. It has tabs between cells, backslashes as
+ * escapes, a marker such as `\N` or `NULL` for null, and no quoting.
+ */
 
+/** What each character means behind a backslash. */
 const escapedCharacters: Readonly<Record<string, string>> = {
   '0': '\0',
   b: '\b',
@@ -18,13 +22,17 @@ const escapedCharacters: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
-/** `mariadb -B` does not escape a CR within a cell, so a CR ends a line only if it ends the first one. */
-async function findLineBreak(text: Text): Promise<RegExp> {
-  let last = '';
-  for await (const chunk of text.chunks()) {
-    const found = anyLineBreak.exec(last + chunk);
-    if (found !== null) return found[0] === '\r' ? anyLineBreak : /\r?\n/;
-    last = chunk.at(-1) ?? last;
+/**
+ * Resolves to the pattern that ends the lines of a dump. `mariadb -B` does not escape a CR within a cell, so a lone CR counts as a
+ * line break only if the first line ends with one.
+ */
+async function findLineBreak(text: DecodedText): Promise<RegExp> {
+  // A CRLF can be split between two chunks.
+  let previousCharacter = '';
+  for await (const chunk of text.readChunks()) {
+    const firstLineBreak = anyLineBreak.exec(previousCharacter + chunk)?.[0];
+    if (firstLineBreak !== undefined) return firstLineBreak === '\r' ? anyLineBreak : /\r?\n/;
+    previousCharacter = chunk.at(-1) ?? previousCharacter;
   }
   return anyLineBreak;
 }
@@ -32,89 +40,114 @@ async function findLineBreak(text: Text): Promise<RegExp> {
 /** Ends the rows in the output of pg_dump. */
 const endMarker = '\\.';
 
-/** Splits a line at the delimiters that no backslash precedes. */
+/** Splits a line at the delimiters that are not escaped by a backslash. */
 function splitCells(text: string, delimiter: string): readonly string[] {
   if (!text.includes(`\\${delimiter}`)) return text.split(delimiter);
+
   const cells: string[] = [];
-  let start = 0;
-  for (let at = 0; at < text.length; at++) {
-    if (text[at] === '\\') at += 1;
-    else if (text[at] === delimiter) {
-      cells.push(text.slice(start, at));
-      start = at + 1;
+  let cellStart = 0;
+  for (let position = 0; position < text.length; position++) {
+    if (text[position] === '\\') {
+      // Skips the escaped character.
+      position += 1;
+    } else if (text[position] === delimiter) {
+      cells.push(text.slice(cellStart, position));
+      cellStart = position + 1;
     }
   }
-  cells.push(text.slice(start));
+  cells.push(text.slice(cellStart));
   return cells;
 }
 
-export function unescapeCell(cell: string): string {
+/** Replaces the backslash escapes in a cell. An unknown escape only loses its backslash, and a backslash at the end stays. */
+export function unescapeDumpCell(cell: string): string {
   const parts: string[] = [];
-  let start = 0;
-  for (let at = cell.indexOf('\\'); at >= 0 && at + 1 < cell.length; at = cell.indexOf('\\', start)) {
-    const character = cell.charAt(at + 1);
-    parts.push(cell.slice(start, at) + (escapedCharacters[character] ?? character));
-    start = at + 2;
+  let restStart = 0;
+  let backslash = cell.indexOf('\\');
+  while (backslash >= 0 && backslash < cell.length - 1) {
+    const character = cell.charAt(backslash + 1);
+    const replacement = escapedCharacters[character] ?? character;
+    parts.push(cell.slice(restStart, backslash) + replacement);
+
+    restStart = backslash + 2;
+    backslash = cell.indexOf('\\', restStart);
   }
-  return parts.join('') + cell.slice(start);
+  return parts.join('') + cell.slice(restStart);
 }
 
-/** All records, in a list for each chunk. Their cells are still escaped, so that `\N` differs from `\\N`. @throws UnreadableFileError */
-export async function* parseDump(text: Text, delimiter: string): AsyncGenerator<readonly CsvRecord[]> {
-  for await (const lines of splitLines(text.chunks(), await findLineBreak(text)))
-    yield lines
-      .filter((each) => each.text !== endMarker)
-      .map((each) => ({
-        line: each.line,
-        cells: splitCells(each.text, delimiter).map((cell) => (cell === '' ? null : cell)),
-      }));
+/**
+ * Yields the records of a dump, chunk by chunk. The cells are still escaped, so that the null marker `\N` differs from the string `\\N`.
+ * @throws UnreadableFileError
+ */
+export async function* parseDump(file: DecodedText, delimiter: string): AsyncGenerator<readonly CsvRecord[]> {
+  const lineBreak = await findLineBreak(file);
+  for await (const lines of splitLines(file.readChunks(), lineBreak)) {
+    const dataLines = lines.filter(({ text }) => text !== endMarker);
+    yield dataLines.map(({ line, text }) => ({
+      line,
+      cells: splitCells(text, delimiter).map((cell) => (cell === '' ? null : cell)),
+    }));
+  }
 }
 
-interface Example {
+interface ExampleCell {
   readonly line: number;
   readonly cell: string;
 }
 
 /** What the cells of a file with tabs say about its format. */
-interface Evidence {
-  escape?: Example;
-  nullMarker?: Example;
+interface FormatEvidence {
+  /** The first cell with a backslash escape. */
+  escape?: ExampleCell;
+  /** The first cell that looks like a null marker. */
+  nullMarker?: ExampleCell;
+  /** True if any cell begins with a quote. */
   hasLeadingQuote: boolean;
   /** True if quotes are doubled, or enclose a header, a tab or a line break, as only CSV has them. */
   hasCsvQuoting: boolean;
 }
 
-/** Null if a backslash is no escape, as in `C:\Users`. */
-async function collectEvidence(text: Text, header: CsvRecord): Promise<Evidence | null> {
-  const evidence: Evidence = { hasLeadingQuote: false, hasCsvQuoting: false };
-  for await (const lines of splitLines(text.chunks(), anyLineBreak)) {
-    for (const { line, text: content } of lines) {
-      if (line < header.line || content === endMarker || !/["\\]|null/i.test(content)) continue;
-      const cells = content.split('\t');
-      if (content.includes('"') && (line === header.line || cells.length !== header.cells.length))
-        evidence.hasCsvQuoting = true;
-      for (const cell of cells) if (!addEvidence(evidence, { line, cell })) return null;
+const quoteBackslashOrNull = /["\\]|null/i;
+
+/** Scans the whole file. Resolves to null if it cannot be a dump, because a backslash begins no valid escape, as in `C:\Users`. */
+async function collectEvidence(file: DecodedText, header: CsvRecord): Promise<FormatEvidence | null> {
+  const evidence: FormatEvidence = { hasLeadingQuote: false, hasCsvQuoting: false };
+  for await (const lines of splitLines(file.readChunks(), anyLineBreak)) {
+    for (const { line, text } of lines) {
+      if (line < header.line || text === endMarker) continue;
+      if (!quoteBackslashOrNull.test(text)) continue;
+
+      const cells = text.split('\t');
+      // Quotes that enclose a tab or a line break change the number of cells in the line.
+      const hasOtherCellCount = cells.length !== header.cells.length;
+      if (text.includes('"') && (line === header.line || hasOtherCellCount)) evidence.hasCsvQuoting = true;
+
+      for (const cell of cells) {
+        if (nullMarkers.includes(cell)) evidence.nullMarker ??= { line, cell };
+        else if (hasInvalidEscape(cell)) return null;
+        else recordQuotesAndEscapes(evidence, { line, cell });
+      }
     }
   }
   return evidence;
 }
 
-/** Returns false if no dump has such a cell. */
-function addEvidence(evidence: Evidence, example: Example): boolean {
-  const { cell } = example;
-  if (nullMarkers.includes(cell)) {
-    evidence.nullMarker ??= example;
-    return true;
+function hasInvalidEscape(cell: string): boolean {
+  let backslash = cell.indexOf('\\');
+  while (backslash >= 0) {
+    if (!Object.hasOwn(escapedCharacters, cell.charAt(backslash + 1))) return true;
+    backslash = cell.indexOf('\\', backslash + 2);
   }
+  return false;
+}
+
+function recordQuotesAndEscapes(evidence: FormatEvidence, example: ExampleCell): void {
+  const { cell } = example;
   if (cell.startsWith('"')) {
     evidence.hasLeadingQuote = true;
     if (cell.endsWith('"') && cell.includes('""')) evidence.hasCsvQuoting = true;
   }
-  for (let at = cell.indexOf('\\'); at >= 0; at = cell.indexOf('\\', at + 2)) {
-    if (!Object.hasOwn(escapedCharacters, cell.charAt(at + 1))) return false;
-    evidence.escape ??= example;
-  }
-  return true;
+  if (cell.includes('\\')) evidence.escape ??= example;
 }
 
 export interface DumpDecision {
@@ -122,25 +155,38 @@ export interface DumpDecision {
   readonly warning?: string;
 }
 
-/** Decides whether a file with tabs is a dump. Asks only where that changes a value. @throws UnreadableFileError with a question */
-export async function decideDump(text: Text, header: CsvRecord, options: ReadOptions): Promise<DumpDecision> {
+/**
+ * Decides whether a file with tabs is a dump or CSV. It is a dump if the user has named a null marker of dumps, and nothing in the
+ * file speaks against that.
+ * @throws UnreadableFileError that asks the user for an option, if the format is unclear and changes a value
+ */
+export async function decideDump(
+  text: DecodedText,
+  header: CsvRecord,
+  options: ReadOptions,
+): Promise<DumpDecision> {
   const evidence = await collectEvidence(text, header);
   if (evidence === null) return { isDump: false };
+
   const { escape, nullMarker, hasLeadingQuote, hasCsvQuoting } = evidence;
-  const hasPlainQuotes = hasLeadingQuote && !hasCsvQuoting;
   const isDump = nullMarkers.includes(options.null ?? '') && !hasCsvQuoting;
-  if (escape === undefined && !hasPlainQuotes) return { isDump };
+  const hasAmbiguousQuotes = hasLeadingQuote && !hasCsvQuoting;
+  const formatChangesValues = escape !== undefined || hasAmbiguousQuotes;
+  if (!formatChangesValues) return { isDump };
+
   if (options.null === undefined && nullMarker !== undefined) {
     const { reason, question } = askAboutNull(nullMarker.cell);
-    throw unreadable(nullMarker.line, `${quote(nullMarker.cell)} ${reason}`, question);
+    throw createUnreadableError(nullMarker.line, `${quote(nullMarker.cell)} ${reason}`, question);
   }
+
   if (isDump) {
     const warning =
       'The file is read as a dump, in which backslashes escape and quotes are ordinary characters. If it is none, use --escapes none';
     return { isDump: true, warning };
   }
+
   if (escape === undefined) return { isDump: false };
-  throw unreadable(
+  throw createUnreadableError(
     escape.line,
     `${quote(escape.cell)} can have the escapes of a database dump: use --escapes backslash for a dump, or --escapes none to keep the backslashes`,
     { option: 'escapes', choices: ['backslash', 'none'] },

@@ -1,62 +1,89 @@
 import { findImplausibleWord, findWordBeyondAscii, type FoundWord } from './plausible-text.js';
-import { quote, readChoices, unreadable, type Choice, type Source } from './row-file.js';
+import { quote, readChoices, createUnreadableError, type ReadChoice, type Source } from './row-file.js';
 
-type Encoding = Choice<'encoding'>;
+/* Detects the character encoding of an imported file, and decodes the file. */
 
-/** The text of a file. */
-export interface Text {
-  /** True if it is UTF-8 with a byte order mark, as an export is. */
+type Encoding = ReadChoice<'encoding'>;
+
+/** The text of a file, which can be read any number of times. */
+export interface DecodedText {
+  /** True if the file begins with the byte order mark of UTF-8, as our CSV exports do. */
   readonly hasUtf8Mark: boolean;
-  /** Says which encoding was guessed, with an example. */
+  /** Tells the user which encoding was guessed, with an example. Undefined if there was no need to guess. */
   readonly warning: string | undefined;
-  /** One pass, without the byte order mark. @throws UnreadableFileError */
-  chunks(): AsyncGenerator<string>;
+  /** Streams the text from its start, without the byte order mark. @throws UnreadableFileError at invalid bytes */
+  readChunks(): AsyncGenerator<string>;
 }
 
 const saveAsCsv = 'in a spreadsheet, choose Save As and "CSV UTF-8"';
 
-/** By their first bytes, as Latin-1. */
-const otherFiles: readonly (readonly [start: string, reason: string])[] = [
-  ['PK\x03\x04', `a workbook (.xlsx, .ods, .numbers) or a ZIP archive: ${saveAsCsv}`],
-  ['\xD0\xCF\x11\xE0', `an Excel workbook (.xls): ${saveAsCsv}`],
-  ['\x1F\x8B', 'compressed with gzip: unpack it first'],
-  ['%PDF-', 'a PDF document: import the data that it was made from'],
-  ['\xFF\xFE\0\0', 'UTF-32: save it as UTF-8'],
-  ['\0\0\xFE\xFF', 'UTF-32: save it as UTF-8'],
+/** The formats that cannot be imported. A signature is the first bytes of such a file. */
+const unsupportedFormats = [
+  {
+    signature: 'PK\x03\x04',
+    description: `a workbook (.xlsx, .ods, .numbers) or a ZIP archive: ${saveAsCsv}`,
+  },
+  { signature: '\xD0\xCF\x11\xE0', description: `an Excel workbook (.xls): ${saveAsCsv}` },
+  { signature: '\x1F\x8B', description: 'compressed with gzip: unpack it first' },
+  { signature: '%PDF-', description: 'a PDF document: import the data that it was made from' },
+  { signature: '\xFF\xFE\0\0', description: 'UTF-32: save it as UTF-8' },
+  { signature: '\0\0\xFE\xFF', description: 'UTF-32: save it as UTF-8' },
 ];
 
-/** Reads the whole file, unless a byte order mark or `given` tells its encoding. @throws UnreadableFileError */
-export async function openText(source: Source, given: Encoding | undefined): Promise<Text> {
-  const start = await startOf(source);
-  const [, reason] = otherFiles.find(([bytes]) => start.startsWith(bytes)) ?? [];
-  if (reason !== undefined) throw unreadable(null, `The file is ${reason}`);
-  const hasUtf8Mark = start.startsWith('\xEF\xBB\xBF');
-  const evident = hasUtf8Mark ? 'utf-8' : utf16Of(start);
-  // One control character is the problem of its cell.
-  const isBinary = start.split(/[^\P{Cc}\s\x80-\x9F]/u).length > 10;
-  if (evident === undefined && given === undefined && isBinary)
-    throw unreadable(null, `The file is not a text: ${saveAsCsv}`);
-  const known = evident ?? given;
-  const { encoding, warning }: Guess =
-    known === undefined ? await detectEncoding(source) : { encoding: known };
-  return { hasUtf8Mark, warning, chunks: () => decodeStrictly(source, encoding) };
+const byteOrderMarks = { utf8: '\xEF\xBB\xBF', utf16le: '\xFF\xFE', utf16be: '\xFE\xFF' };
+
+/** Matches the character that a lenient decoder puts in place of invalid bytes. */
+const replacementCharacter = /\uFFFD/;
+const validCharacterBeyondAscii = /[\x80-\uFFFC]/;
+
+/**
+ * Chooses the encoding of a file: the one that its first bytes show, or else `givenEncoding`, or else a guess from the whole file.
+ * @throws UnreadableFileError
+ */
+export async function openText(source: Source, givenEncoding: Encoding | undefined): Promise<DecodedText> {
+  const firstBytes = await readFirstBytes(source);
+  const unsupportedFormat = unsupportedFormats.find(({ signature }) => firstBytes.startsWith(signature));
+  if (unsupportedFormat !== undefined)
+    throw createUnreadableError(null, `The file is ${unsupportedFormat.description}`);
+
+  const hasUtf8Mark = firstBytes.startsWith(byteOrderMarks.utf8);
+  const evidentEncoding = hasUtf8Mark ? 'utf-8' : detectUtf16(firstBytes);
+  const knownEncoding = evidentEncoding ?? givenEncoding;
+  if (knownEncoding !== undefined)
+    return { hasUtf8Mark, warning: undefined, readChunks: () => decodeStrictly(source, knownEncoding) };
+
+  if (looksBinary(firstBytes)) throw createUnreadableError(null, `The file is not a text: ${saveAsCsv}`);
+  const { encoding, warning } = await guessEncoding(source);
+  return { hasUtf8Mark, warning, readChunks: () => decodeStrictly(source, encoding) };
 }
 
-async function startOf(source: Source): Promise<string> {
-  const length = 512;
-  let start = '';
+/** Resolves to the start of the file, as a string with one character for each byte. */
+async function readFirstBytes(source: Source): Promise<string> {
+  const maxLength = 512;
+  let bytes = '';
   for await (const chunk of source()) {
-    start += String.fromCharCode(...chunk.subarray(0, length - start.length));
-    if (start.length === length) break;
+    bytes += String.fromCharCode(...chunk.subarray(0, maxLength - bytes.length));
+    if (bytes.length === maxLength) break;
   }
-  return start;
+  return bytes;
 }
 
-/** Without a mark, a file begins with ASCII, where every second byte is zero. */
-function utf16Of(start: string): Encoding | undefined {
-  const zeros = Array.from(start.slice(0, 6), (byte) => (byte === '\0' ? '0' : 'x')).join('');
-  if (start.startsWith('\xFF\xFE') || zeros === 'x0x0x0') return 'utf-16le';
-  return start.startsWith('\xFE\xFF') || zeros === '0x0x0x' ? 'utf-16be' : undefined;
+/** Matches the control characters of ASCII, except white space. */
+const controlCharacters = /[^\P{Cc}\s\x80-\x9F]/gu;
+/** Fewer control characters do not make a file binary. They are left to the validation of their cells. */
+const minControlCharactersInBinary = 10;
+
+function looksBinary(firstBytes: string): boolean {
+  const controlCount = firstBytes.match(controlCharacters)?.length ?? 0;
+  return controlCount >= minControlCharactersInBinary;
+}
+
+/** Recognizes UTF-16 by its byte order mark, or by three ASCII characters at the start, in which every second byte is zero. */
+function detectUtf16(firstBytes: string): Encoding | undefined {
+  const zeroPattern = Array.from(firstBytes.slice(0, 6), (byte) => (byte === '\0' ? '0' : 'x')).join('');
+  if (firstBytes.startsWith(byteOrderMarks.utf16le) || zeroPattern === 'x0x0x0') return 'utf-16le';
+  if (firstBytes.startsWith(byteOrderMarks.utf16be) || zeroPattern === '0x0x0x') return 'utf-16be';
+  return undefined;
 }
 
 async function* decode(source: Source, decoder: InstanceType<typeof TextDecoder>): AsyncGenerator<string> {
@@ -68,52 +95,65 @@ async function* decode(source: Source, decoder: InstanceType<typeof TextDecoder>
 const isInvalidData = (error: unknown): boolean =>
   error instanceof TypeError && 'code' in error && error.code === 'ERR_ENCODING_INVALID_ENCODED_DATA';
 
-const question = {
-  option: 'encoding',
-  choices: readChoices.encoding.filter((name) => !name.startsWith('utf')),
-} as const;
+const singleByteEncodings = readChoices.encoding.filter((name) => !name.startsWith('utf'));
 
+/** Decodes the file. @throws UnreadableFileError with the line of the first invalid bytes */
 async function* decodeStrictly(source: Source, encoding: Encoding): AsyncGenerator<string> {
   try {
     yield* decode(source, new TextDecoder(encoding, { fatal: true }));
   } catch (error) {
     if (!isInvalidData(error)) throw error;
-    const line = await findLine(source, encoding, /\uFFFD/);
-    throw unreadable(
+    const line = await findLine(source, encoding, replacementCharacter);
+    throw createUnreadableError(
       line,
       `The text is not valid ${encoding.toUpperCase()}: type its accents again, and save the file as UTF-8`,
     );
   }
 }
 
-interface Guess {
-  readonly encoding: Encoding;
-  readonly warning?: string;
-}
-
-/** UTF-8 if the file is valid as that; otherwise Windows-1252, if nothing speaks against it. */
-async function detectEncoding(source: Source): Promise<Guess> {
+async function isValidUtf8(source: Source): Promise<boolean> {
   try {
-    for await (const _ of decode(source, new TextDecoder('utf-8', { fatal: true })));
-    return { encoding: 'utf-8' };
+    for await (const _ of decode(source, new TextDecoder('utf-8', { fatal: true }))) {
+      // The text is not needed: the decoder throws at invalid bytes.
+    }
+    return true;
   } catch (error) {
     if (!isInvalidData(error)) throw error;
+    return false;
   }
+}
+
+/** Rejects with a question for the encoding if a part of the file is UTF-8, or a word fits no Western language. */
+async function assertPlausibleWindows1252(source: Source): Promise<void> {
+  const question = { option: 'encoding', choices: singleByteEncodings } as const;
   const advice = 'save the whole file as UTF-8, or name its encoding with --encoding';
-  const utf8Line = await findLine(source, 'utf-8', /[\x80-\uFFFC]/);
+
+  const utf8Line = await findLine(source, 'utf-8', validCharacterBeyondAscii);
   if (utf8Line !== null) {
-    const line = await findLine(source, 'utf-8', /\uFFFD/);
-    throw unreadable(line, `The text is not UTF-8, but line ${utf8Line} is: ${advice}`, question);
+    const invalidLine = await findLine(source, 'utf-8', replacementCharacter);
+    throw createUnreadableError(
+      invalidLine,
+      `The text is not UTF-8, but line ${utf8Line} is: ${advice}`,
+      question,
+    );
   }
+
   const implausible = await findWord(source, 'windows-1252', findImplausibleWord);
   if (implausible !== null) {
     const readings = listReadings(implausible.word);
-    throw unreadable(
+    throw createUnreadableError(
       implausible.line,
       `The text is neither UTF-8 nor Windows-1252 (${readings}): ${advice}`,
       question,
     );
   }
+}
+
+/** Chooses UTF-8 if the whole file is valid UTF-8, and otherwise Windows-1252 with a warning. Rejects if neither fits. */
+async function guessEncoding(source: Source): Promise<{ encoding: Encoding; warning?: string }> {
+  if (await isValidUtf8(source)) return { encoding: 'utf-8' };
+  await assertPlausibleWindows1252(source);
+
   const example = await findWord(source, 'windows-1252', findWordBeyondAscii);
   const reading = example === null ? '' : `, so line ${example.line} has ${quote(example.word)}`;
   const warning = `The file is read as Windows-1252${reading}. If that is wrong, name its encoding with --encoding`;
@@ -123,19 +163,21 @@ async function detectEncoding(source: Source): Promise<Guess> {
 const decodeBytes = (bytes: Uint8Array, encoding: Encoding): string =>
   new TextDecoder(encoding).decode(bytes, { stream: true });
 
-/** How each encoding of the question reads the bytes of a word that was read as Windows-1252. */
+/** Takes a word that was decoded as Windows-1252, and shows it in each single-byte encoding, so that the user can choose. */
 function listReadings(word: string): string {
+  // TextEncoder knows only UTF-8, so the bytes are recovered from a table of all 256 characters.
   const everyByte = Uint8Array.from({ length: 256 }, (_, byte) => byte);
-  const characters = decodeBytes(everyByte, 'windows-1252');
-  const bytes = Uint8Array.from(word, (character) => characters.indexOf(character));
-  return question.choices
+  const charactersByByte = decodeBytes(everyByte, 'windows-1252');
+  const bytes = Uint8Array.from(word, (character) => charactersByByte.indexOf(character));
+
+  return singleByteEncodings
     .map((encoding) => `${quote(decodeBytes(bytes, encoding))} in ${encoding}`)
     .join(', ');
 }
 
 export const countLineBreaks = (text: string): number => text.match(/\r\n?|\n/g)?.length ?? 0;
 
-/** The first line with a match. Invalid bytes are U+FFFD. */
+/** Resolves to the number of the first line that matches, or to null. Invalid bytes are decoded as the replacement character. */
 async function findLine(source: Source, encoding: Encoding, pattern: RegExp): Promise<number | null> {
   const found = await findWord(source, encoding, (text) => {
     const match = pattern.exec(text);
@@ -144,31 +186,37 @@ async function findLine(source: Source, encoding: Encoding, pattern: RegExp): Pr
   return found?.line ?? null;
 }
 
-/** The first word that `find` returns, with its line. */
+/** Applies `find` to each chunk of the decoded file. Resolves to the first word found, with its line number, or to null. */
 async function findWord(
   source: Source,
   encoding: Encoding,
   find: (text: string) => FoundWord | undefined,
 ): Promise<{ readonly word: string; readonly line: number } | null> {
+  const chunks = decode(source, new TextDecoder(encoding));
   let line = 1;
-  for await (const text of inWholeWords(decode(source, new TextDecoder(encoding)))) {
+  for await (const text of realignToWords(chunks)) {
     const found = find(text);
-    line += countLineBreaks(text.slice(0, found?.index));
-    if (found !== undefined) return { word: found.word, line };
+    if (found !== undefined) {
+      const textBefore = text.slice(0, found.index);
+      return { word: found.word, line: line + countLineBreaks(textBefore) };
+    }
+    line += countLineBreaks(text);
   }
   return null;
 }
 
-/** Longer than any word. */
-const maxCarriedLength = 100;
+/** Bounds the text that is carried over to the next chunk. No real word is longer. */
+const maxWordLength = 100;
+const textAfterLastSeparator = /[^ \t\n,;|]*$/;
 
-/** Cuts a text again, so that no piece ends within a word, or between CR and LF. */
-async function* inWholeWords(chunks: AsyncIterable<string>): AsyncGenerator<string> {
-  let carried = '';
+/** Moves the boundaries of chunks, so that no chunk ends within a word, or between CR and LF. */
+async function* realignToWords(chunks: AsyncIterable<string>): AsyncGenerator<string> {
+  let unfinishedWord = '';
   for await (const chunk of chunks) {
-    const text = carried + chunk;
-    carried = /[^ \t\n,;|]*$/.exec(text.slice(-maxCarriedLength))?.[0] ?? '';
-    yield text.slice(0, text.length - carried.length);
+    const text = unfinishedWord + chunk;
+    const tail = text.slice(-maxWordLength);
+    unfinishedWord = textAfterLastSeparator.exec(tail)?.[0] ?? '';
+    yield text.slice(0, text.length - unfinishedWord.length);
   }
-  yield carried;
+  yield unfinishedWord;
 }

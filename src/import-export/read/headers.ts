@@ -2,85 +2,101 @@ import { formerNamesIn, formerOf } from '../../records/model/former-names.js';
 import { relationNameOf, type Space, type SpaceField } from '../../records/model/space.js';
 import { quote, type Problem } from './row-file.js';
 
-/** The GraphQL names of a field, and of its relation. */
-const listNames = (field: SpaceField): readonly string[] =>
-  field.references === null ? [field.graphqlName] : [field.graphqlName, relationNameOf(field)];
+/**
+ * Where the values of a column go: into one field; into all fields of a composite primary key (`id`); or nowhere (`skipped`), as for
+ * a field that the import cannot set.
+ */
+export type ColumnTarget = SpaceField | 'id' | 'skipped';
 
-/** What a column has: a field, the id of a composite key, or a field that the import cannot set. */
-export type Target = SpaceField | 'id' | 'skipped';
+/** Matches the `(UTC)` or `(Base64)` that the web console appends to some headers, and all but letters and digits. */
+const insignificantParts = /\((utc|base64)\)\s*$|[^\p{L}\p{N}]/gu;
 
-/** `First Name`, `first_name` and `firstName` are the same. The console adds a note to some titles. */
-export const looseName = (header: string): string =>
-  header
-    .normalize('NFKD')
-    .toLowerCase()
-    .replace(/\((utc|base64)\)\s*$|[^\p{L}\p{N}]/gu, '');
+/** Returns the same string for `First Name`, `first_name` and `firstName`. */
+export const normalizeHeader = (header: string): string =>
+  header.normalize('NFKD').toLowerCase().replace(insignificantParts, '');
 
-/** Finds what a header or a key stands for. */
-export class Headers {
+/** Returns `department` for the reference `department_id`, and null for a field that is not a reference. */
+const findRelationName = (field: SpaceField): string | null =>
+  field.references === null ? null : relationNameOf(field);
+
+/** Finds the field of a space that a CSV header or a key of JSON Lines names. A renamed field is also found by its former name. */
+export class HeaderMatcher {
   readonly #space: Space;
-  readonly #inputs: readonly SpaceField[];
-  readonly #exact = new Map<string, Target>();
-  readonly #loose = new Map<string, Target>();
+  readonly #writableFields: readonly SpaceField[];
+  readonly #targetsByName = new Map<string, ColumnTarget>();
+  readonly #targetsByNormalizedName = new Map<string, ColumnTarget>();
 
-  /** `inputs` are the fields that the import can set. */
-  constructor(space: Space, inputs: readonly SpaceField[]) {
+  constructor(space: Space, writableFields: readonly SpaceField[]) {
     this.#space = space;
-    this.#inputs = inputs;
-    const named = (nameOf: (field: SpaceField) => string | null) =>
-      space.fields.map((field) => [nameOf(field), inputs.includes(field) ? field : 'skipped'] as const);
-    // Of two that have a name, the later one gets it.
-    const names = [
-      ...[...formerNamesIn(space)].flatMap(([former, present]) =>
-        named((field) => (listNames(field).includes(present) ? former : null)),
-      ),
-      ...named((field) => (field.references === null ? null : relationNameOf(field))),
-      ...named((field) => formerOf(field).name),
-      ...(space.key.length > 1 ? [['id', 'id'] as const] : []),
-      ...named((field) => field.name),
-      ...named((field) => field.graphqlName),
-    ];
-    for (const [name, target] of names) {
-      if (!name) continue;
-      this.#exact.set(name, target);
-      this.#loose.set(looseName(name), target);
+    this.#writableFields = writableFields;
+
+    // A later name replaces an equal earlier name, so the names are added by rising priority.
+    const { fields } = space;
+    for (const [formerName, currentName] of formerNamesIn(space)) {
+      for (const field of fields) {
+        const hasCurrentName = field.graphqlName === currentName || findRelationName(field) === currentName;
+        if (hasCurrentName) this.#addFieldName(formerName, field);
+      }
     }
+    for (const field of fields) this.#addFieldName(findRelationName(field), field);
+    for (const field of fields) this.#addFieldName(formerOf(field).name, field);
+    if (space.key.length > 1) this.#addName('id', 'id');
+    for (const field of fields) this.#addFieldName(field.name, field);
+    for (const field of fields) this.#addFieldName(field.graphqlName, field);
   }
 
-  find(header: string): Target | undefined {
-    return this.#exact.get(header.trim()) ?? this.#loose.get(looseName(header));
+  #addFieldName(name: string | null, field: SpaceField): void {
+    if (!name) return;
+    this.#addName(name, this.#writableFields.includes(field) ? field : 'skipped');
   }
 
+  #addName(name: string, target: ColumnTarget): void {
+    this.#targetsByName.set(name, target);
+    this.#targetsByNormalizedName.set(normalizeHeader(name), target);
+  }
+
+  /** Returns undefined if the header names nothing in the space. */
+  find(header: string): ColumnTarget | undefined {
+    return (
+      this.#targetsByName.get(header.trim()) ?? this.#targetsByNormalizedName.get(normalizeHeader(header))
+    );
+  }
+
+  /** True if an import would write a column with this header. */
   isWritten(header: string): boolean {
     const target = this.find(header);
     return target !== undefined && target !== 'skipped';
   }
 
-  /** For messages. */
-  list(): string {
-    return this.#inputs.map(({ graphqlName }) => graphqlName).join(', ');
+  /** Lists the writable fields for a message. */
+  formatFieldNames(): string {
+    return this.#writableFields.map(({ graphqlName }) => graphqlName).join(', ');
   }
 
-  /** `own` names the column for `ignore`. `all` names every unknown column, so that one answer settles them. */
-  problemWithUnknown(
+  /**
+   * Describes a header that names no field, and suggests `--ignore`. `nameToIgnore` is the value of that option for this column.
+   * `allNamesToIgnore` covers all unknown columns, so that the user can skip them with one answer.
+   */
+  describeUnknownHeader(
     header: string,
     line: number,
-    { own, all }: { own: string; all: readonly string[] },
+    { nameToIgnore, allNamesToIgnore }: { nameToIgnore: string; allNamesToIgnore: readonly string[] },
   ): Problem {
+    const advice = `rename it to one of ${this.formatFieldNames()}, or skip it with --ignore ${quote(nameToIgnore)}`;
     return {
       line,
       column: header,
-      message: `${quote(header)} is not a field of ${this.#space.name}: rename it to one of ${this.list()}, or skip it with --ignore ${quote(own)}`,
-      question: { option: 'ignore', choices: [all.join()] },
+      message: `${quote(header)} is not a field of ${this.#space.name}: ${advice}`,
+      question: { option: 'ignore', choices: [allNamesToIgnore.join()] },
     };
   }
 }
 
-/** The header as an answer to `ignore`, which is a list with commas. */
-export const withoutCommas = (header: string): string => header.replaceAll(',', ' ').trim();
+/** Makes a header usable in `--ignore`, which takes a comma-separated list. */
+export const removeCommas = (header: string): string => header.replaceAll(',', ' ').trim();
 
-export const problemWithDuplicate = (header: string, first: string, line: number): Problem => ({
+export const describeDuplicateHeader = (header: string, earlierHeader: string, line: number): Problem => ({
   line,
   column: header,
-  message: `${quote(header)} is the same field as ${quote(first)} before it: remove one of them`,
+  message: `${quote(header)} is the same field as ${quote(earlierHeader)} before it: remove one of them`,
 });

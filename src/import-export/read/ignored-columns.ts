@@ -1,15 +1,17 @@
 import { countEdits } from '../../base/edit-distance.js';
-import { looseName, type Headers } from './headers.js';
+import { normalizeHeader, type HeaderMatcher } from './headers.js';
 import { quote, UnreadableFileError } from './row-file.js';
 
-/** The name by which `ignore` takes a column of a CSV file, whatever its header is. */
-export const positionName = (index: number): string => `#${index + 1}`;
+/* Resolves the option `ignore` of an import, which lists the columns to skip by their headers or positions. */
+
+/** Returns the name that selects a CSV column by its position: `#1` for the index 0. */
+export const formatPositionName = (index: number): string => `#${index + 1}`;
 
 export const isPositionName = (name: string): boolean => /^#[1-9]\d*$/.test(name);
 
 /** The columns of a file that `ignore` can name. */
 export interface FileColumns {
-  /** Trimmed. A column without a header has the empty string. */
+  /** The trimmed headers. A column without a header has the empty string. */
   readonly names: readonly string[];
   /** Null for JSON Lines, whose keys have no positions. */
   readonly headerLine: number | null;
@@ -21,31 +23,38 @@ export interface IgnoredColumns {
 }
 
 /**
- * Finds the columns that the option `ignore` means.
- * @throws UnreadableFileError if a name that the file lacks nearly spells a column that would be written
+ * Finds the columns that the option `ignore` means. Warns of names that match only roughly, or not at all.
+ * @throws UnreadableFileError if a name looks like a typo for a column that would otherwise be written
  */
-export function findIgnored(ignore: readonly string[], file: FileColumns, headers: Headers): IgnoredColumns {
+export function findIgnoredColumns(
+  ignore: readonly string[],
+  file: FileColumns,
+  headers: HeaderMatcher,
+): IgnoredColumns {
   const indexes = new Set<number>();
   const warnings: string[] = [];
-  const lacking: string[] = [];
-  for (const given of rejoinNames(ignore, file.names)) {
-    const found = findColumns(given, file, headers);
-    if (found.length === 0) lacking.push(given);
-    for (const index of found) {
+  const unmatchedNames: string[] = [];
+
+  for (const givenName of rejoinNames(ignore, file.names)) {
+    const matchingIndexes = findColumnIndexes(givenName, file, headers);
+    if (matchingIndexes.length === 0) unmatchedNames.push(givenName);
+
+    for (const index of matchingIndexes) {
       indexes.add(index);
-      const name = file.names[index] ?? '';
-      if (name !== given && name !== '')
-        warnings.push(`The column ${quote(name)} is skipped for --ignore ${quote(given)}`);
+      const header = file.names[index] ?? '';
+      if (header !== givenName && header !== '')
+        warnings.push(`The column ${quote(header)} is skipped for --ignore ${quote(givenName)}`);
     }
   }
-  const written = file.names.filter((name, index) => !indexes.has(index) && headers.isWritten(name));
-  for (const given of lacking) {
-    const message = `The file has no column ${quote(given)} to ignore`;
-    const meant = written.find((name) => isNearlySpelled(given, name));
-    if (meant !== undefined) {
-      const advice = `correct the name if it means ${quote(meant)}, or leave it out`;
+
+  const writtenHeaders = file.names.filter((name, index) => !indexes.has(index) && headers.isWritten(name));
+  for (const givenName of unmatchedNames) {
+    const message = `The file has no column ${quote(givenName)} to ignore`;
+    const similarHeader = writtenHeaders.find((header) => isLikelyTypo(givenName, header));
+    if (similarHeader !== undefined) {
+      const advice = `correct the name if it means ${quote(similarHeader)}, or leave it out`;
       throw new UnreadableFileError([
-        { line: file.headerLine, column: meant, message: `${message}: ${advice}` },
+        { line: file.headerLine, column: similarHeader, message: `${message}: ${advice}` },
       ]);
     }
     warnings.push(message);
@@ -53,52 +62,66 @@ export function findIgnored(ignore: readonly string[], file: FileColumns, header
   return { indexes, warnings };
 }
 
-/** The option is split at commas, also at those within a header such as `Price, net`. */
-function rejoinNames(parts: readonly string[], names: readonly string[]): readonly string[] {
-  const joined: string[] = [];
+/**
+ * The option was split at all commas, also within a header such as `Price, net`. This joins neighboring parts again where they spell
+ * a header of the file. The longest match wins.
+ */
+function rejoinNames(parts: readonly string[], fileHeaders: readonly string[]): readonly string[] {
+  const joinParts = (start: number, end: number) => parts.slice(start, end).join(',').trim();
+
+  const names: string[] = [];
   let start = 0;
   while (start < parts.length) {
     let end = parts.length;
-    const nameUpToEnd = () => parts.slice(start, end).join(',').trim();
-    while (end > start + 1 && !names.includes(nameUpToEnd())) end -= 1;
-    joined.push(nameUpToEnd());
+    while (end > start + 1 && !fileHeaders.includes(joinParts(start, end))) end -= 1;
+    names.push(joinParts(start, end));
     start = end;
   }
-  return joined.filter((name) => name !== '');
+  return names.filter((name) => name !== '');
 }
 
-/** The indexes of the columns whose spelling is closest to the given name. */
-function findColumns(given: string, { names, headerLine }: FileColumns, headers: Headers): readonly number[] {
-  if (headerLine !== null && isPositionName(given)) {
-    const index = Number(given.slice(1)) - 1;
+/** Returns the indexes of the columns that match the name, by the strictest comparison that finds any. */
+function findColumnIndexes(
+  givenName: string,
+  { names, headerLine }: FileColumns,
+  headers: HeaderMatcher,
+): readonly number[] {
+  if (headerLine !== null && isPositionName(givenName)) {
+    const index = Number(givenName.slice(1)) - 1;
     return index < names.length ? [index] : [];
   }
-  const target = headers.find(given);
-  const comparisons = [
-    (name: string) => name === given,
-    (name: string) => name.toLowerCase() === given.toLowerCase(),
-    (name: string) =>
-      looseName(name) !== '' && looseName(name) === looseName(given) && keepsSymbols(name, given),
-    (name: string) =>
-      typeof target === 'object' && headers.find(name) === target && keepsSymbols(name, given),
-  ];
-  for (const isMeant of comparisons) {
-    const found = names.flatMap((name, index) => (isMeant(name) ? index : []));
-    if (found.length > 0) return found;
+
+  const normalizedName = normalizeHeader(givenName);
+  const target = headers.find(givenName);
+  const namesField = typeof target === 'object';
+
+  const isEqual = (header: string) => header === givenName;
+  const isEqualIgnoringCase = (header: string) => header.toLowerCase() === givenName.toLowerCase();
+  const isEqualIgnoringPunctuation = (header: string) =>
+    normalizedName !== '' && normalizeHeader(header) === normalizedName && hasAllSymbols(header, givenName);
+  const isSameField = (header: string) =>
+    namesField && headers.find(header) === target && hasAllSymbols(header, givenName);
+
+  for (const matches of [isEqual, isEqualIgnoringCase, isEqualIgnoringPunctuation, isSameField]) {
+    const indexes = names.flatMap((header, index) => (matches(header) ? [index] : []));
+    if (indexes.length > 0) return indexes;
   }
   return [];
 }
 
-/** `Discount %` does not mean the column `Discount`, even if the file lacks the longer name. */
-function keepsSymbols(name: string, given: string): boolean {
-  const symbols = given.match(/[%#\p{S}]/gu) ?? [];
-  return symbols.every((symbol) => name.includes(symbol));
+/** True if the header has each symbol of the given name. So `Discount %` never selects the column `Discount`. */
+function hasAllSymbols(header: string, givenName: string): boolean {
+  const symbols = givenName.match(/[%#\p{S}]/gu) ?? [];
+  return symbols.every((symbol) => header.includes(symbol));
 }
 
-function isNearlySpelled(given: string, name: string): boolean {
-  if (isPositionName(given)) return false;
-  const spelling = looseName(given);
-  const wanted = looseName(name);
-  const maxEdits = wanted.length < 6 ? 1 : 2;
-  return Math.abs(spelling.length - wanted.length) <= maxEdits && countEdits(spelling, wanted) <= maxEdits;
+/** True if the names differ by at most two edits, or by at most one edit for a short header. */
+function isLikelyTypo(givenName: string, header: string): boolean {
+  if (isPositionName(givenName)) return false;
+
+  const normalizedName = normalizeHeader(givenName);
+  const normalizedHeader = normalizeHeader(header);
+  const maxEdits = normalizedHeader.length < 6 ? 1 : 2;
+  if (Math.abs(normalizedName.length - normalizedHeader.length) > maxEdits) return false;
+  return countEdits(normalizedName, normalizedHeader) <= maxEdits;
 }

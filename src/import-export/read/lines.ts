@@ -1,32 +1,41 @@
-import { maxRowLength, unreadable } from './row-file.js';
+import { maxRowLength, createUnreadableError } from './row-file.js';
 
-export interface Line {
-  /** From 1. */
+interface NumberedLine {
+  /** The line number, from 1. */
   readonly line: number;
   readonly text: string;
 }
 
-/** All lines, in a list for each chunk. `lineBreak` must not match a CR at the end of a chunk. @throws UnreadableFileError */
+/** Matches LF, CRLF and CR, but no CR at the end of the text: the next chunk can begin with its LF. */
+export const anyLineBreak = /\r?\n|\r(?!$)/;
+
+/**
+ * Splits streamed text into lines, and yields the lines that each chunk completes. `lineBreak` must not match a CR at the end of the text.
+ * @throws UnreadableFileError if a line is too long
+ */
 export async function* splitLines(
   chunks: AsyncIterable<string>,
   lineBreak: RegExp,
-): AsyncGenerator<readonly Line[]> {
-  let line = 1;
-  let rest = '';
+): AsyncGenerator<readonly NumberedLine[]> {
+  let nextLine = 1;
+  let pendingText = '';
+
   for await (const chunk of chunks) {
-    if (rest.length > maxRowLength)
-      throw unreadable(
-        line,
+    if (pendingText.length > maxRowLength)
+      throw createUnreadableError(
+        nextLine,
         `The line has more than ${maxRowLength} characters: write each row on a line of its own`,
       );
-    rest += chunk;
-    if (!lineBreak.test(`${chunk} `)) continue;
-    const texts = rest.split(lineBreak);
-    rest = texts.pop() ?? '';
-    yield texts.map((text) => ({ line: line++, text }));
-  }
-  yield [{ line, text: rest }];
-}
+    pendingText += chunk;
 
-/** A CR at the end can be half of a line break. */
-export const anyLineBreak = /\r?\n|\r(?!$)/;
+    // Testing only the new chunk avoids scanning a long line again and again. The added space lets a final CR match.
+    const hasLineBreak = lineBreak.test(`${chunk} `);
+    if (!hasLineBreak) continue;
+
+    const texts = pendingText.split(lineBreak);
+    pendingText = texts.pop() ?? '';
+    yield texts.map((text, index) => ({ line: nextLine + index, text }));
+    nextLine += texts.length;
+  }
+  yield [{ line: nextLine, text: pendingText }];
+}

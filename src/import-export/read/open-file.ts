@@ -1,14 +1,14 @@
 import { inputFieldsOf, type Space } from '../../records/model/space.js';
 import { offsetsOf } from '../../records/values/periods.js';
 import type { Format } from '../file-job.js';
-import { Columns } from './columns.js';
-import type { Doubts } from './convention.js';
+import { ColumnRegistry } from './columns.js';
+import type { Ambiguities } from './convention.js';
 import { findHeader } from './csv-header.js';
-import { csvPass } from './csv.js';
+import { prepareCsvPass } from './csv.js';
 import { openText } from './encoding.js';
-import { Headers } from './headers.js';
-import { jsonLinesPass } from './json-lines.js';
-import type { FileRow, ReadOptions, RowFile, Source } from './row-file.js';
+import { HeaderMatcher } from './headers.js';
+import { prepareJsonLinesPass } from './json-lines.js';
+import type { FilePass, FileRow, ReadOptions, RowFile, Source } from './row-file.js';
 
 interface OpenOptions extends ReadOptions {
   readonly format: Format;
@@ -16,43 +16,62 @@ interface OpenOptions extends ReadOptions {
   readonly readsUpdateTimes?: boolean;
 }
 
-/** Finds the encoding, the delimiter and the header of a file. Rejects with UnreadableFileError. */
+/** Detects the encoding, delimiter and header of a file, so that it can be read as rows of a space. Rejects with UnreadableFileError. */
 export async function openFile(space: Space, source: Source, options: OpenOptions): Promise<RowFile> {
   const text = await openText(source, options.encoding);
-  const updateTimes = space.fields.filter(({ isUpdateTime }) => isUpdateTime && options.readsUpdateTimes);
-  const headers = new Headers(space, [...inputFieldsOf(space), ...updateTimes]);
-  const header = options.format === 'csv' ? await findHeader(text, headers, options) : null;
+  const updateTimeFields = space.fields.filter(
+    ({ isUpdateTime }) => isUpdateTime && options.readsUpdateTimes,
+  );
+  const headers = new HeaderMatcher(space, [...inputFieldsOf(space), ...updateTimeFields]);
+  const csvHeader = options.format === 'csv' ? await findHeader(text, headers, options) : null;
+  const isJsonLines = csvHeader === null;
+
   const zone = options.timezone === undefined ? null : await offsetsOf(options.timezone);
-  // An export has the mark and commas. So has a file of Excel, but only where numbers have points.
-  const hasPoints = header === null || (text.hasUtf8Mark && header.delimiter === ',');
-  const doubts: Doubts = { count: 0, unsettled: new Set() };
-  const columns = new Columns(space, { ...options, zone, hasPoints, doubts });
+  // A file with a byte order mark and commas is our export, or comes from Excel in a locale with decimal points.
+  const prefersDecimalPoint = isJsonLines || (text.hasUtf8Mark && csvHeader.delimiter === ',');
+  const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };
+  const columns = new ColumnRegistry(space, { ...options, zone, prefersDecimalPoint, ambiguities });
   if (text.warning !== undefined) columns.warnings.add(text.warning);
-  const scope = { headers, columns, options };
-  const pass = await (header === null ? jsonLinesPass(text, scope) : csvPass(text, header, scope));
 
-  let hasSeenAll = false;
+  const context = { headers, columns, options };
+  const startPass = isJsonLines
+    ? await prepareJsonLinesPass(text, context)
+    : await prepareCsvPass(text, csvHeader, context);
+  return {
+    columns: columns.headersByField,
+    headerLine: csvHeader?.line ?? null,
+    warnings: columns.warnings,
+    rows: createReaderWithLookahead(startPass, ambiguities),
+  };
+}
 
-  /** Reads ahead, with a pass of its own, until other cells have settled the ambiguous ones. */
-  async function settle(): Promise<void> {
-    for await (const read of pass()) {
-      if (doubts.unsettled.size === 0) return;
-      read();
+/**
+ * A cell such as `03/04/2025` is ambiguous until another cell of its column, such as `24/03/2025`, settles the format. So when a
+ * chunk has an ambiguous cell, the returned reader looks ahead in the file, and then parses that chunk again.
+ */
+function createReaderWithLookahead(startPass: FilePass, ambiguities: Ambiguities): RowFile['rows'] {
+  let hasSeenWholeFile = false;
+
+  async function readAheadUntilSettled(): Promise<void> {
+    for await (const parseChunk of startPass()) {
+      if (ambiguities.unsettledColumns.size === 0) return;
+      // Parsing updates `ambiguities`. The rows are not needed.
+      parseChunk();
     }
-    hasSeenAll = true;
+    hasSeenWholeFile = true;
   }
 
-  async function* rows(): AsyncGenerator<readonly FileRow[]> {
-    for await (const read of pass()) {
-      const { count } = doubts;
-      let chunk = read();
-      if (doubts.count > count && !hasSeenAll) {
-        await settle();
-        chunk = read();
+  return async function* readRows(): AsyncGenerator<readonly FileRow[]> {
+    for await (const parseChunk of startPass()) {
+      const ambiguousCellsBefore = ambiguities.cellCount;
+      let rows = parseChunk();
+
+      const hasAmbiguousCell = ambiguities.cellCount > ambiguousCellsBefore;
+      if (hasAmbiguousCell && !hasSeenWholeFile) {
+        await readAheadUntilSettled();
+        rows = parseChunk();
       }
-      if (chunk.length > 0) yield chunk;
+      if (rows.length > 0) yield rows;
     }
-  }
-
-  return { columns: columns.headers, headerLine: header?.line ?? null, warnings: columns.warnings, rows };
+  };
 }

@@ -1,6 +1,6 @@
 import { BadInputError } from '../../base/errors.js';
 import { offsetsOf } from '../../records/values/periods.js';
-import { readChoices, type Choice, type ReadOptions } from './row-file.js';
+import { readChoices, type ReadChoice, type ReadOptions } from './row-file.js';
 
 export const readOptionNames = [
   'encoding',
@@ -14,30 +14,41 @@ export const readOptionNames = [
   'ignore',
 ] as const satisfies readonly (keyof ReadOptions)[];
 
-/** `given` returns the text of a flag or a query parameter. `ignore` is a list with commas. @throws BadInputError */
-export function parseReadOptions(given: (name: keyof ReadOptions) => string | null | undefined): ReadOptions {
-  function choose<Name extends keyof typeof readChoices>(name: Name): Choice<Name> | undefined {
-    const text = given(name)?.toLowerCase();
-    const choices: readonly Choice<Name>[] = readChoices[name];
-    const choice = choices.find((each) => each === text);
+/**
+ * Parses the options that say how an imported file is read. `getOption` returns the value of a flag or a query parameter.
+ * @throws BadInputError
+ */
+export function parseReadOptions(
+  getOption: (name: keyof ReadOptions) => string | null | undefined,
+): ReadOptions {
+  /** Returns undefined if the option is missing or empty. */
+  function parseChoice<Name extends keyof typeof readChoices>(name: Name): ReadChoice<Name> | undefined {
+    const text = getOption(name)?.toLowerCase();
+    const choices: readonly ReadChoice<Name>[] = readChoices[name];
+    const choice = choices.find((candidate) => candidate === text);
     if (text && !choice) throw new BadInputError(name, `must be one of ${choices.join(', ')}`);
     return choice;
   }
-  const timezone = given('timezone') || undefined;
-  if (timezone !== undefined && offsetsOf(timezone) === null)
+
+  const timezone = getOption('timezone') || undefined;
+  const isUnknownZone = timezone !== undefined && offsetsOf(timezone) === null;
+  if (isUnknownZone)
     throw new BadInputError(
       'timezone',
       'must be UTC, a name such as Europe/Berlin, or an offset such as +05:30',
     );
+
   return {
-    encoding: choose('encoding'),
-    delimiter: choose('delimiter'),
-    escapes: choose('escapes'),
-    null: given('null') ?? undefined,
-    decimal: choose('decimal'),
-    dates: choose('dates'),
-    century: choose('century'),
+    encoding: parseChoice('encoding'),
+    delimiter: parseChoice('delimiter'),
+    escapes: parseChoice('escapes'),
+    null: getOption('null') ?? undefined,
+    decimal: parseChoice('decimal'),
+    dates: parseChoice('dates'),
+    century: parseChoice('century'),
     timezone,
-    ignore: given('ignore')?.match(/[^,]+/g) ?? [],
+    ignore: splitAtCommas(getOption('ignore') ?? ''),
   };
 }
+
+const splitAtCommas = (list: string): readonly string[] => list.split(',').filter((item) => item !== '');

@@ -1,12 +1,15 @@
 import type { SpaceField } from '../../records/model/space.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 
-/* What reading a file takes, and what it gives. */
+/*
+ * The types shared by all code that reads an imported file: options, rows and problems. Where a file is ambiguous, the import does
+ * not guess. It reports a problem with a "question", which the user answers by repeating the import with an option.
+ */
 
-/** Opens the same bytes from their beginning, each time it is called. */
+/** Streams the bytes of a file. Each call starts again at the beginning. */
 export type Source = () => AsyncIterable<Uint8Array>;
 
-/** The options that answer a question, by the names of their flags and query parameters. `ReadOptions` has those without fixed choices. */
+/** The allowed values of each option that has a fixed set of them, by the name of its flag and query parameter. */
 export const readChoices = {
   encoding: ['utf-8', 'utf-16le', 'utf-16be', 'windows-1252', 'windows-1250', 'windows-1251', 'macintosh'],
   delimiter: ['comma', 'semicolon', 'tab', 'pipe'],
@@ -17,10 +20,13 @@ export const readChoices = {
   century: ['1900', '1930', '1970', '2000'],
 } as const;
 
-export type Choice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
+export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
 
-export type ReadOptions = { readonly [Name in keyof typeof readChoices]?: Choice<Name> | undefined } & {
-  /** For times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
+type OptionsWithChoices = { readonly [Name in keyof typeof readChoices]?: ReadChoice<Name> | undefined };
+
+/** How to read a file. What is undefined here is detected, or asked about. */
+export type ReadOptions = OptionsWithChoices & {
+  /** The time zone of times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
   readonly timezone?: string | undefined;
   /** The cell that stands for null. The empty string says that only an empty cell does. */
   readonly null?: string | undefined;
@@ -29,23 +35,24 @@ export type ReadOptions = { readonly [Name in keyof typeof readChoices]?: Choice
 };
 
 /** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`. */
-export interface Question {
+export interface OptionQuestion {
   readonly option: keyof ReadOptions | 'reformatted' | 'repeated';
   readonly choices: readonly string[];
 }
 
 export interface Problem {
-  /** From 1, as an editor counts. Null for the file as a whole. */
+  /** The line number, from 1. Null if the problem concerns the whole file. */
   readonly line: number | null;
-  /** The header as the file spells it, or the key in JSON Lines. */
+  /** The header as the file spells it, or the key in JSON Lines. Null if the problem concerns no single column. */
   readonly column: string | null;
   /** Names the value and the fix, but neither line nor column. */
   readonly message: string;
-  readonly question?: Question;
-  /** The key by which an upsert would avoid it. No question: the row can also be skipped. */
+  readonly question?: OptionQuestion;
+  /** The unique key with which an upsert would avoid the problem. Unlike a question, this needs no answer: the row can be skipped. */
   readonly upsertBy?: string;
 }
 
+/** Ends the message about a cell that has a name, such as `Sales`, in place of the id of another row. */
 export const idAdvice = 'a reference takes the id of a row, not its label';
 
 /** The file cannot be read, or not any further. */
@@ -59,58 +66,73 @@ export class UnreadableFileError extends Error {
   }
 }
 
-export const unreadable = (line: number | null, message: string, question?: Question): UnreadableFileError =>
-  new UnreadableFileError([{ line, column: null, message, ...(question && { question }) }]);
+export function createUnreadableError(
+  line: number | null,
+  message: string,
+  question?: OptionQuestion,
+): UnreadableFileError {
+  const problem: Problem = { line, column: null, message };
+  return new UnreadableFileError([question ? { ...problem, question } : problem]);
+}
 
-export const incompleteFile = (line: number): UnreadableFileError =>
-  unreadable(
+/** Creates the error for the marker with which a failed export ends its file. */
+export const createIncompleteExportError = (line: number): UnreadableFileError =>
+  createUnreadableError(
     line,
     'The export that wrote this file has failed here: export again, or remove this line to import a part',
   );
 
-/** What is wrong with a cell. No Error: a file can have millions, and stack traces are slow. */
-export class Mistake {
+/** Says why a cell is invalid. It does not extend Error: a file can have millions of invalid cells, and stack traces are slow. */
+export class CellMistake {
   /** `reason` completes a sentence that begins with the value. */
   constructor(
     readonly reason: string,
-    readonly question?: Question,
+    readonly question?: OptionQuestion,
   ) {}
 }
 
-/** A text of the file for a message: short, and without characters that a terminal would obey. */
-export const quote = (text: string): string =>
-  JSON.stringify(text.length > 50 ? `${text.slice(0, 50)}…` : text).replace(/[\p{Cc}\p{Cf}]/gu, '\uFFFD');
+const maxQuotedLength = 50;
+const controlCharacters = /[\p{Cc}\p{Cf}]/gu;
 
-/** Bounds the memory for a quote that is never closed, or a file without line breaks. Nodes take far less. */
+/** Quotes text of the file for a message. Shortens it, and replaces the characters that a terminal would interpret. */
+export function quote(text: string): string {
+  const excerpt = text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text;
+  return JSON.stringify(excerpt).replace(controlCharacters, '\uFFFD');
+}
+
+/** Bounds the memory for a quote that is never closed, or a file without line breaks. Rows that can be stored are far shorter. */
 export const maxRowLength = 8 * 2 ** 20;
 
-/** More of one line would tell nothing new, and a line can have millions of cells. */
-export const maxProblemsOfLine = 100;
+/** A line can have millions of cells, and reporting more of their problems would tell nothing new. */
+export const maxProblemsPerLine = 100;
 
 export interface FileRow {
-  /** Where the row begins. */
+  /** The number of the line in which the row begins. */
   readonly line: number;
   /**
-   * By `field.index`, checked and as the nodes take them. Null for an empty cell, also if the field is not nullable. Undefined if the
-   * file has no such column or key, or the value is hidden or invalid.
+   * The validated values in their stored form, by `field.index`. Null for an empty cell, also if the field is not nullable.
+   * Undefined if the file has no such column or key, or the value is hidden or invalid.
    */
   readonly values: readonly (StoredValue | undefined)[];
   readonly problems: readonly Problem[];
 }
 
-/** A pass over a file. Each function reads the rows of a chunk, and can do so again when more is known about the columns. */
-export type Pass = () => AsyncIterable<() => readonly FileRow[]>;
+/**
+ * Starts a pass over a file, and yields for each chunk a function that parses its rows. That function can be called again after
+ * later cells have shown how an ambiguous column is meant.
+ */
+export type FilePass = () => AsyncIterable<() => readonly FileRow[]>;
 
 /** The rows of a file, or a part of them. */
-export type Rows = Pick<RowFile, 'rows'>;
+export type RowSequence = Pick<RowFile, 'rows'>;
 
 export interface RowFile {
   /** The header of each field that the file has. For JSON Lines, where each line has its own keys, it grows while rows are read. */
   readonly columns: ReadonlyMap<SpaceField, string>;
-  /** Null for JSON Lines. */
+  /** The line number of the CSV header. Null for JSON Lines. */
   readonly headerLine: number | null;
-  /** What was skipped or guessed. It grows while rows are read. */
+  /** Messages about what was skipped or guessed. The set grows while rows are read. */
   readonly warnings: ReadonlySet<string>;
-  /** One pass over the rows, in chunks of any size but 0. @throws UnreadableFileError */
+  /** Reads all rows from the beginning, in chunks that are never empty. @throws UnreadableFileError */
   rows(): AsyncIterable<readonly FileRow[]>;
 }

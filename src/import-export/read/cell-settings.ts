@@ -1,0 +1,19 @@
+import type { Offsets } from '../../records/values/periods.js';
+import type { Ambiguities } from './convention.js';
+import type { ReadOptions } from './row-file.js';
+
+/** What the parsers of cells know about an imported file: the user's options, and what was detected. */
+export interface CellSettings extends ReadOptions {
+  /** The UTC offsets of the zone that the option `timezone` names. Null without that option. */
+  readonly zone: Offsets | null;
+  /** True if this kind of file normally has decimal points, so that `1.234` is read as a fraction without asking the user. */
+  readonly prefersDecimalPoint: boolean;
+  /** Where the parsers record cells that can be read in several ways. Shared by all columns. */
+  readonly ambiguities: Ambiguities;
+}
+
+/**
+ * Parses the text of a cell, which is trimmed and not empty. Returns a CellMistake, or the value as a client of the API would give
+ * it. That value is not yet checked against the limits of its field.
+ */
+export type CellParser = (text: string) => unknown;

@@ -1,0 +1,78 @@
+import { parseLocalizedNumber } from '../../base/localized-numbers.js';
+import type { SpaceField } from '../../records/model/space.js';
+import { plainNumber } from '../../records/values/exact-number.js';
+import { fieldTypes } from '../../records/values/field-types.js';
+import type { CellParser, CellSettings } from './cell-settings.js';
+import { ColumnConvention } from './convention.js';
+import { CellMistake, readChoices } from './row-file.js';
+
+/*
+ * Parsers for the numbers in an imported file, such as `1,234.50` or `1.234,50 €`. Each column gets its own parser, which learns from
+ * the cells whether the column has decimal points or decimal commas. A parser returns a CellMistake for an invalid cell.
+ */
+
+const plainInteger = /^-?\d+$/;
+/** Up to 15 digits always fit into a JavaScript number. */
+const shortInteger = /^\d{1,15}$/;
+/** Matches `4.00638E+12`, which is how a spreadsheet rounds a long integer. */
+const fractionWithExponent = /\..*e/i;
+/** Matches `12` and `12.00`, and captures `12`. */
+const wholeNumber = /^(-?\d+)(?:\.0+)?$/;
+
+export function createIntegerParser(settings: CellSettings): CellParser {
+  return createNumberParser(toInteger, 'a whole number', settings);
+}
+
+export function createFloatParser(settings: CellSettings, field: SpaceField): CellParser {
+  const holdsIds = field.isKey || field.references !== null;
+
+  function toFloat(number: string): unknown {
+    // An id must keep all digits of a long integer, which `Number` would round.
+    const id = holdsIds ? fieldTypes[field.type].parseId?.(number) : null;
+    return id ?? Number(number);
+  }
+
+  return createNumberParser(toFloat, 'a number', settings);
+}
+
+export function createDecimalParser(settings: CellSettings): CellParser {
+  return createNumberParser((number) => plainNumber(number) ?? number, 'a number', settings);
+}
+
+/** `convert` gets the number in the notation of JavaScript, such as `1234.50`. `noun` names the expected value in messages. */
+function createNumberParser(
+  convert: (number: string) => unknown,
+  noun: string,
+  { decimal, prefersDecimalPoint, ambiguities }: CellSettings,
+): CellParser {
+  const separators = decimal ? [decimal] : readChoices.decimal;
+  const convention = new ColumnConvention('decimal', separators, ambiguities);
+  const separatorHint = decimal ? ` with a decimal ${decimal}` : '';
+  const notANumber = new CellMistake(`must be ${noun}${separatorHint}, without words or units`);
+
+  return (text) => {
+    if (plainInteger.test(text)) return convert(text);
+
+    const preferredSeparator = prefersDecimalPoint && text.includes('.') ? 'point' : undefined;
+    const number = convention.parseAndNarrow(
+      (separator) => parseLocalizedNumber(text, separator),
+      preferredSeparator,
+    );
+    if (number === null) return notANumber;
+    return number instanceof CellMistake ? number : convert(number);
+  };
+}
+
+/** Returns a string of digits if the integer is too large for a JavaScript number. */
+function toInteger(number: string): number | string | CellMistake {
+  if (shortInteger.test(number)) return Number(number);
+  if (fractionWithExponent.test(number))
+    return new CellMistake(
+      'can have lost digits in a spreadsheet: format the column as text, and enter them again',
+    );
+
+  const withoutExponent = plainNumber(number) ?? '';
+  const digits = wholeNumber.exec(withoutExponent)?.[1];
+  if (digits === undefined) return new CellMistake('must be a whole number');
+  return Number.isSafeInteger(Number(digits)) ? Number(digits) : digits;
+}
