@@ -1,97 +1,160 @@
 import { createHash } from 'node:crypto';
-import { idOf } from '../../records/model/row.js';
+import { idOf, type Row } from '../../records/model/row.js';
 import type { Write } from '../../records/query/write.js';
 import type { FileRow, Problem } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
 import { batchTimeoutMs } from './batches.js';
-import type { Check } from './check.js';
-import { sendInParts, type Item, type Refusal } from './parts.js';
-import type { Plan } from './plan.js';
-import type { Batch, Run } from './run.js';
+import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
+import type { ImportPlan } from './plan.js';
+import type { Batch, ImportRun } from './run.js';
 import { StoredRows } from './stored-rows.js';
 
-type Compared = Pick<Check, 'hasCompared'>;
+interface BatchWriterOptions {
+  readonly job: Transfer;
+  readonly plan: ImportPlan;
+  readonly run: ImportRun;
+  /** True if the check before the import has compared the ids in the file with the ids of the stored rows. */
+  readonly hasComparedIds: boolean;
+}
+
+interface BatchResult {
+  added: number;
+  updated: number;
+  readonly problems: Problem[];
+}
+
+/** What to do with a row: send its step (an add, update or upsert), report a problem, or nothing. */
+type RowDecision = RowStep | { readonly problem: Problem } | 'nothingToChange';
 
 /**
- * Writes one batch, in parts if the nodes refuse it whole, and without the rows that they refuse. The nodes store refusals like any
- * outcome. So another attempt sends the same parts under the same keys, and writes only those that are missing.
+ * Writes one batch of an imported file, normally as one transaction. If the database nodes refuse it, it is sent again in parts, and
+ * without the refused rows. The nodes remember each outcome by its idempotency key, also a refusal. So a resumed import gets the same
+ * replies, sends the same parts under the same keys, and writes only the parts that are missing.
  */
 export class BatchWriter {
-  readonly #transfer: Transfer;
-  readonly #plan: Plan;
-  readonly #run: Run;
+  readonly #job: Transfer;
+  readonly #plan: ImportPlan;
+  readonly #run: ImportRun;
   readonly #batch: Batch;
-  readonly #result: { added: number; updated: number; problems: Problem[] } = {
-    added: 0,
-    updated: 0,
-    problems: [],
-  };
-  #writes = 0;
+  readonly #hasComparedIds: boolean;
+  /** True in the last pass over the file, which only sets the references between rows that earlier passes have written. */
+  readonly #isReferencePass: boolean;
+  #sentPartCount = 0;
 
-  constructor(batch: Batch, { transfer, plan, run }: { transfer: Transfer; plan: Plan; run: Run }) {
-    [this.#batch, this.#transfer, this.#plan, this.#run] = [batch, transfer, plan, run];
+  constructor(batch: Batch, { job, plan, run, hasComparedIds }: BatchWriterOptions) {
+    this.#batch = batch;
+    this.#job = job;
+    this.#plan = plan;
+    this.#run = run;
+    this.#hasComparedIds = hasComparedIds;
+    this.#isReferencePass = batch.pass === 'references';
   }
 
-  /** Rejects like `Transfer.nextBatch` and `Store.write`, except for what is wrong with a row. */
-  async write(rows: readonly FileRow[], check: Compared) {
-    const items = await this.#itemsOf(rows, check);
-    const refusals = await sendInParts(items, (write, part) => this.#commit(write, part));
-    this.#result.problems.push(...refusals.map((refusal) => this.#explain(refusal)));
-    return this.#result;
+  /** Writes the rows. A refused row becomes a problem in the result. Any other failure rejects. */
+  async write(rows: readonly FileRow[]): Promise<BatchResult> {
+    const result: BatchResult = { added: 0, updated: 0, problems: [] };
+
+    const rowSteps: RowStep[] = [];
+    for (const decision of await this.#decideRows(rows)) {
+      if (decision === 'nothingToChange') result.updated += 1;
+      else if ('problem' in decision) result.problems.push(decision.problem);
+      else rowSteps.push(decision);
+    }
+
+    const refusals = await sendInParts(rowSteps, async (write, part) => {
+      const addedCount = await this.#commitPart(write, part);
+      result.added += addedCount;
+      result.updated += part.length - addedCount;
+    });
+    for (const refusal of refusals) result.problems.push(this.#explainRefusal(refusal));
+    return result;
   }
 
   /**
-   * An update needs the id of the stored row. The nodes ignore the id of an upsert, so it is compared here unless the check has done
-   * that. No import changes the result, so each attempt leaves out the same rows.
+   * Looks up the stored rows that are needed, and decides what to do with each row. The import's own writes do not change these
+   * decisions, so each attempt leaves out the same rows.
    */
-  async #itemsOf(rows: readonly FileRow[], { hasCompared }: Compared): Promise<readonly Item[]> {
+  async #decideRows(rows: readonly FileRow[]): Promise<readonly RowDecision[]> {
     const plan = this.#plan;
-    const [isLinking, key] = [this.#batch.pass === 'references', plan.by ?? plan.space.key];
-    const isUpdate = (row: FileRow) => isLinking || plan.omittedIn(row).length > 0;
-    const wanted = rows.map((row) =>
-      isUpdate(row) || (!hasCompared && plan.idFieldsIn(row).length > 0) ? plan.partsOf(row, key) : null,
-    );
-    const stored = wanted.some((parts) => parts !== null)
-      ? await new StoredRows(await this.#transfer.nextBatch(batchTimeoutMs), plan.space).find(key, wanted)
-      : [];
-    return rows.flatMap((row, at): Item | [] => {
-      if (wanted[at] === null) return { row, step: plan.stepOf(row) };
-      const target = stored[at];
-      const contradiction = target && plan.contradictionOf(row, target);
-      const changes = isLinking ? plan.changesOf(row, plan.deferredIn(row)) : plan.changesOf(row);
-      if (contradiction) this.#result.problems.push(contradiction);
-      else if (!isUpdate(row)) return { row, step: plan.stepOf(row) };
-      else if (!target) this.#result.problems.push(plan.notFound(row));
-      else if (Object.keys(changes).length === 0) this.#result.updated += 1;
-      else if (!isLinking) return { row, step: plan.stepAgainst(row, target) };
-      else return { row, step: plan.updateOf(row, idOf(plan.space, target), changes) };
-      return [];
+    const key = plan.upsertKey ?? plan.space.key;
+    const lookups = rows.map((row) => (this.#needsStoredRow(row) ? plan.getKeyParts(row, key) : null));
+
+    let storedRows: readonly (Row | null)[] = [];
+    if (lookups.some((lookup) => lookup !== null)) {
+      const store = await this.#job.nextBatch(batchTimeoutMs);
+      storedRows = await new StoredRows(store, plan.space).find(key, lookups);
+    }
+
+    return rows.map((row, index) => {
+      if (lookups[index] === null) return { row, step: plan.buildAddOrUpsert(row) };
+      return this.#decideAfterLookup(row, storedRows[index] ?? null);
     });
   }
 
-  async #commit(write: Write, items: readonly Item[]): Promise<void> {
-    const run = this.#run;
-    const batch = this.#batch;
-    const key = `${run.id}:${batch.pass}:${batch.from}:${this.#writes++}`;
-    // After a bucket has moved, a part can have other rows. It is then refused, not taken for written.
-    const lines = items.map(({ row }) => row.line).join();
-    const digest = createHash('sha1').update(`${run.digest} ${lines}`).digest('base64');
-    const store = await this.#transfer.nextBatch(batchTimeoutMs);
-    run.onSending?.(batch);
-    const advancesIds = run.isByOperator && batch.pass === 'withIds';
-    const keepsTimes = run.isByOperator && batch.pass === 'references';
-    const written = await store.write({ ...write, digest, advancesIds, keepsTimes }, key, 'import');
-    const added = written.added.length + items.filter(({ step }) => step.kind === 'add').length;
-    this.#result.added += added;
-    this.#result.updated += items.length - added;
+  #needsStoredRow(row: FileRow): boolean {
+    // An update needs the id of the stored row.
+    if (this.#canOnlyUpdate(row)) return true;
+    // In an upsert by another key, the nodes ignore the given id of a row that exists. So a wrong id must be noticed here.
+    return !this.#hasComparedIds && this.#plan.listIdFieldsToVerify(row).length > 0;
   }
 
-  #explain(refusal: Refusal): Problem {
+  #canOnlyUpdate(row: FileRow): boolean {
+    return this.#isReferencePass || this.#plan.omitsRequiredField(row);
+  }
+
+  /** `stored` is null if no stored row has the key of the row. */
+  #decideAfterLookup(row: FileRow, stored: Row | null): RowDecision {
+    const plan = this.#plan;
+    const idConflict = stored === null ? null : plan.findIdConflict(row, stored);
+    if (idConflict !== null) return { problem: idConflict };
+
+    if (!this.#canOnlyUpdate(row)) return { row, step: plan.buildAddOrUpsert(row) };
+    if (stored === null) return { problem: plan.createNotFoundProblem(row) };
+
+    const changes = this.#isReferencePass
+      ? plan.collectChanges(row, plan.listDeferredReferences(row))
+      : plan.collectChanges(row);
+    if (Object.keys(changes).length === 0) return 'nothingToChange';
+
+    const step = plan.buildUpdate(row, idOf(plan.space, stored), changes);
+    return { row, step };
+  }
+
+  /** Sends one transaction. Resolves to the number of rows that it has added; it has updated the other rows. */
+  async #commitPart(write: Write, part: readonly RowStep[]): Promise<number> {
+    const run = this.#run;
+    const batch = this.#batch;
+    const idempotencyKey = `${run.id}:${batch.pass}:${batch.from}:${this.#sentPartCount}`;
+    this.#sentPartCount += 1;
+
+    // After data has moved between shards, a resumed import can send other rows under the same key. The digest makes the nodes
+    // refuse that part, which they would otherwise report as written.
+    const lines = part.map(({ row }) => row.line).join();
+    const digest = createHash('sha1').update(`${run.digest} ${lines}`).digest('base64');
+
+    // Only the command line may move the id sequence past the file's ids, and keep the file's times of the last update.
+    const advancesIds = run.isByOperator && batch.pass === 'withIds';
+    const keepsTimes = run.isByOperator && this.#isReferencePass;
+
+    const store = await this.#job.nextBatch(batchTimeoutMs);
+    run.onSending?.(batch);
+    const outcome = await store.write(
+      { ...write, digest, advancesIds, keepsTimes },
+      idempotencyKey,
+      'import',
+    );
+
+    const addedByUpserts = outcome.added.length;
+    const addedDirectly = part.filter(({ step }) => step.kind === 'add').length;
+    return addedByUpserts + addedDirectly;
+  }
+
+  #explainRefusal(refusal: RowRefusal): Problem {
     const { row } = refusal;
-    if ('limit' in refusal) return { line: row.line, column: null, message: refusal.limit.message };
+    if ('limitError' in refusal) return { line: row.line, column: null, message: refusal.limitError.message };
+
     const { fields, reason } = refusal.mistake;
-    const suffix =
-      this.#batch.pass === 'references' ? ': the row was written without its references to other lines' : '';
-    return this.#plan.problemOf(row, fields, reason + suffix);
+    const suffix = this.#isReferencePass ? ': the row was written without its references to other lines' : '';
+    return this.#plan.createProblem(row, fields, reason + suffix);
   }
 }

@@ -1,33 +1,52 @@
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import type { FileRow, Rows } from '../read/row-file.js';
+import type { FileRow, RowSequence } from '../read/row-file.js';
 
-/** One transaction. Other clients wait while the leader applies it. */
+// A batch is one transaction. It is kept small, because other clients wait while the leader applies it.
 const maxRows = 500;
 const maxCharacters = 2 ** 18;
 
-/** A batch waits so long for a leader. A failover takes seconds. */
+/** How long a batch may wait for a leader. A failover takes only seconds. */
 export const batchTimeoutMs = 60_000;
 
-/** One pass over the rows that `keeps` selects. The next batch is read while the nodes work on this one. */
-export function batchesOf(
-  file: Rows,
-  keeps: (row: FileRow) => boolean = () => true,
+/** Yields the selected rows of a file in batches. It reads ahead, so the next batch is parsed while the database works. */
+export function readBatches(
+  file: RowSequence,
+  isSelected: (row: FileRow) => boolean = () => true,
 ): AsyncIterable<readonly FileRow[]> {
-  async function* cut(): AsyncGenerator<readonly FileRow[]> {
-    let [batch, characters]: [FileRow[], number] = [[], 0];
-    for await (const chunk of file.rows()) {
-      for (const row of chunk) {
-        if (!keeps(row)) continue;
-        for (const value of row.values) if (typeof value === 'string') characters += value.length;
-        if (batch.push(row) < maxRows && characters < maxCharacters) continue;
-        yield batch;
-        // Other requests, and the one for this batch, go first.
-        await setImmediate();
-        [batch, characters] = [[], 0];
-      }
+  return Readable.from(cutIntoBatches(file, isSelected), { highWaterMark: 2 });
+}
+
+async function* cutIntoBatches(
+  file: RowSequence,
+  isSelected: (row: FileRow) => boolean,
+): AsyncGenerator<readonly FileRow[]> {
+  let batch: FileRow[] = [];
+  let characterCount = 0;
+
+  for await (const chunk of file.rows()) {
+    for (const row of chunk) {
+      if (!isSelected(row)) continue;
+      batch.push(row);
+      characterCount += countCharacters(row);
+
+      const isFull = batch.length >= maxRows || characterCount >= maxCharacters;
+      if (!isFull) continue;
+
+      yield batch;
+      // Lets the event loop send this batch, and serve other requests, before more rows are parsed.
+      await setImmediate();
+      batch = [];
+      characterCount = 0;
     }
-    if (batch.length > 0) yield batch;
   }
-  return Readable.from(cut(), { highWaterMark: 2 });
+  if (batch.length > 0) yield batch;
+}
+
+function countCharacters({ values }: FileRow): number {
+  let count = 0;
+  for (const value of values) {
+    if (typeof value === 'string') count += value.length;
+  }
+  return count;
 }

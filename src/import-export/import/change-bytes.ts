@@ -1,23 +1,29 @@
 import { Row } from '../../records/model/row.js';
 import type { FileRow } from '../read/row-file.js';
-import type { Plan } from './plan.js';
+import type { ImportPlan } from './plan.js';
 
-/** An entry of changes/log.lua without its rows and the name of its space: position, kind, transaction and author. */
+/** The size of the fixed parts of an entry in the change log (changes/log.lua): position, kind, transaction and author. */
 const entryOverheadBytes = 45;
 
-/** Roughly as MessagePack has it. A generated value counts like a number. */
+/** Estimates the size of a value in MessagePack. A missing value, which the database may generate, counts like a number. */
 function estimateValueBytes(value: unknown): number {
-  if (typeof value === 'string') return Buffer.byteLength(value) + 2;
-  return typeof value === 'boolean' ? 1 : 4;
+  const stringHeaderBytes = 2;
+  const typicalNumberBytes = 4;
+  if (typeof value === 'string') return Buffer.byteLength(value) + stringHeaderBytes;
+  return typeof value === 'boolean' ? 1 : typicalNumberBytes;
 }
 
-/** Estimates the entry that a row gets in the change log. That of an update has the row twice. */
-export function estimateChangeBytes({ space }: Plan, { values }: FileRow, stored: Row | null): number {
+/**
+ * Estimates how many bytes an imported row adds to the database's change log. `stored` is the row that it updates, or null for a new
+ * row. The entry of an update has both the old and the new values.
+ */
+export function estimateChangeBytes({ space }: ImportPlan, { values }: FileRow, stored: Row | null): number {
   let bytes = entryOverheadBytes + space.name.length;
   for (const field of space.fields) {
-    const previous = stored === null ? undefined : Row.raw(stored, field);
-    bytes += estimateValueBytes(values[field.index] ?? previous ?? field.default);
-    if (stored !== null) bytes += estimateValueBytes(previous);
+    const oldValue = stored === null ? undefined : Row.raw(stored, field);
+    const newValue = values[field.index] ?? oldValue ?? field.default;
+    bytes += estimateValueBytes(newValue);
+    if (stored !== null) bytes += estimateValueBytes(oldValue);
   }
   return bytes;
 }

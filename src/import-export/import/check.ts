@@ -1,172 +1,254 @@
-import { UnreadableFileError, type FileRow, type Problem, type Rows } from '../read/row-file.js';
+import { UnreadableFileError, type FileRow, type Problem, type RowSequence } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
-import { batchesOf, batchTimeoutMs } from './batches.js';
+import { readBatches, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
-import { changedFields, findStoredRows, previewOf, targetsOf, type Target } from './differences.js';
-import { assertColumns, assertIdKey, assertPermitted, checkRow } from './file-check.js';
+import {
+  listFieldsChangedByRow,
+  findStoredRows,
+  buildPreviewRow,
+  toUpdateTargets,
+  type UpdateTarget,
+} from './differences.js';
+import {
+  assertCsvHasNeededColumns,
+  assertJsonLinesHaveId,
+  assertPermitted,
+  checkAndIndexRow,
+} from './file-check.js';
 import { maxFileRows, type ImportOptions } from './options.js';
 import type { ForbiddenFields } from './permissions.js';
-import type { Plan } from './plan.js';
-import { askAboutKeys, askAboutValues } from './reformatted.js';
+import type { ImportPlan } from './plan.js';
+import { askAboutReformattedKeys, askAboutReformattedValues } from './reformatted.js';
 import type { ImportPreview, ImportProgress } from './report.js';
-import { isIn, passes, type Pass } from './run.js';
+import { isWrittenInPass, passes, type WritePass } from './run.js';
 import { StoredRows } from './stored-rows.js';
 import { tryRows } from './trial.js';
 import { askAboutTwins } from './repeats/stored-twins.js';
 
-const previewRows = 20;
+const maxPreviewRows = 20;
 
-/** What a pass reports after each batch. */
-export interface Advance {
+/** What checking or writing a file reports after each batch of rows. */
+export interface BatchReport {
   readonly progress: ImportProgress;
   readonly problems: readonly Problem[];
 }
 
 /**
- * How far a check looks. `file`: at no stored row. `questions`: it also compares with the stored rows, but only to ask.
- * `cluster`: it also lists the rows that the nodes would refuse.
+ * How much a check examines:
+ * - `file`: only the file.
+ * - `questions`: also the stored rows, but only for conflicts that the user must settle with an option.
+ * - `cluster`: also which rows the database would refuse, by a trial write that stores nothing.
  */
-export type Depth = 'file' | 'questions' | 'cluster';
+export type CheckDepth = 'file' | 'questions' | 'cluster';
 
 interface CheckOptions {
-  /** The rows of the plan's file that the import is about. */
-  readonly file: Rows;
-  readonly transfer: Transfer;
+  /** The rows to import, which can be fewer than the file has. */
+  readonly file: RowSequence;
+  readonly job: Transfer;
   readonly options: ImportOptions;
   readonly forbidden: ForbiddenFields;
-  /** False if it is settled which rows without an id are added again. */
+  /** True to ask the user before an upsert adds a row without an id that equals a stored row, its "twin". */
   readonly asksAboutTwins: boolean;
 }
 
-/** Reads a whole file before anything is written. Its fields have what it has found so far. */
+interface SampleRow {
+  readonly row: FileRow;
+  /** The stored row that the row updates. Null if the row is new or invalid. */
+  readonly target: UpdateTarget | null;
+}
+
+interface BatchComparison {
+  readonly problems: readonly Problem[];
+  /** For each row of the batch, the stored row that it updates, or null. Empty if no row was looked up. */
+  readonly targets: readonly (UpdateTarget | null)[];
+}
+
+const noComparison: BatchComparison = { problems: [], targets: [] };
+
+/** Validates a whole file before an import writes anything. `run` yields the problems, and fills the counts and the preview. */
 export class Check {
-  readonly plan: Plan;
-  readonly file: Rows;
+  readonly plan: ImportPlan;
+  readonly file: RowSequence;
   readonly counts = { rows: 0, added: 0, updated: 0 };
-  /** The rows that each pass has to write. */
-  readonly work: Record<Pass, number> = { withIds: 0, withoutIds: 0, references: 0 };
+  /** The number of rows to write in each of the import's passes over the file. */
+  readonly work: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
   readonly invalidLines = new Set<number>();
   /** An estimate of what the import adds to the change log. */
   changeBytes = 0;
-  /** True if the rows were checked against the stored ones. */
-  hasCompared = false;
-  readonly #transfer: Transfer;
+  /** True if the check runs with the depth `cluster`. */
+  isFullCheck = false;
+  readonly #job: Transfer;
   readonly #options: ImportOptions;
   readonly #forbidden: ForbiddenFields;
   readonly #asksAboutTwins: boolean;
-  readonly #firstRows: Record<'unchanged' | 'others', [FileRow, Target | null][]> = {
-    unchanged: [],
-    others: [],
-  };
-  /** By the index of a field: the stored rows in which it changes. */
+  /** The first rows that equal their stored rows. The preview shows them last. */
+  readonly #unchangedSamples: SampleRow[] = [];
+  /** The first rows that are new, changed or invalid. */
+  readonly #otherSamples: SampleRow[] = [];
+  /** For the index of each field, the number of stored rows in which the import changes that field. */
   readonly #changeCounts: number[] = [];
-  #unchanged = 0;
+  #unchangedCount = 0;
 
-  constructor(plan: Plan, { file, transfer, options, forbidden, asksAboutTwins }: CheckOptions) {
+  constructor(plan: ImportPlan, { file, job, options, forbidden, asksAboutTwins }: CheckOptions) {
     this.plan = plan;
     this.file = file;
-    this.#transfer = transfer;
+    this.#job = job;
     this.#options = options;
     this.#forbidden = forbidden;
     this.#asksAboutTwins = asksAboutTwins;
   }
 
-  /** As in `ImportSummary`. */
-  get unchanged(): number | undefined {
-    return this.hasCompared && this.plan.by !== null ? this.#unchanged : undefined;
+  /** The number of rows that equal their stored rows. Undefined if that is unknown, or the import only adds. */
+  get unchangedCount(): number | undefined {
+    return this.isFullCheck && this.plan.upsertKey !== null ? this.#unchangedCount : undefined;
   }
 
   get preview(): ImportPreview {
-    const columns = [...this.plan.file.columns];
-    return {
-      columns: columns.map(([field, header]) => ({
-        header,
-        field: field.graphqlName,
-        changeCount: this.#changeCounts[field.index],
-      })),
-      rows: [...this.#firstRows.others, ...this.#firstRows.unchanged]
-        .slice(0, previewRows)
-        .map(([row, target]) => previewOf(this.plan, row, target)),
-    };
+    const columns = Array.from(this.plan.file.columns, ([field, header]) => ({
+      header,
+      field: field.graphqlName,
+      changeCount: this.#changeCounts[field.index],
+    }));
+    const samples = [...this.#otherSamples, ...this.#unchangedSamples].slice(0, maxPreviewRows);
+    const rows = samples.map(({ row, target }) => buildPreviewRow(this.plan, row, target));
+    return { columns, rows };
   }
 
-  /** Rejects with UnreadableFileError, like a read, and like `tryRows`. */
-  async *run(depth: Depth): AsyncGenerator<Advance> {
+  /** Checks the file batch by batch. Rejects with UnreadableFileError if the check cannot go on, or with an error of the database. */
+  async *run(depth: CheckDepth): AsyncGenerator<BatchReport> {
     const { plan, file } = this;
-    const transfer = this.#transfer;
-    assertColumns(plan);
-    this.hasCompared = depth === 'cluster';
-    const total = yield* this.#indexIds();
-    const readsRows = this.hasCompared || (depth === 'questions' && plan.by !== null);
-    const isEmpty = readsRows && (await new StoredRows(await transfer.nextBatch(), plan.space).isEmpty());
-    for await (const rows of batchesOf(file)) {
-      this.#admit((this.counts.rows += rows.length));
+    assertCsvHasNeededColumns(plan);
+    this.isFullCheck = depth === 'cluster';
+    const total = yield* this.#indexIdsIfNeeded();
+
+    const isUpsert = plan.upsertKey !== null;
+    const usesDatabase = depth === 'cluster' || (depth === 'questions' && isUpsert);
+    const isSpaceEmpty = usesDatabase && (await this.#isSpaceEmpty());
+
+    for await (const rows of readBatches(file)) {
+      this.counts.rows += rows.length;
+      this.#assertCanContinue(this.counts.rows);
       for (const row of rows) assertPermitted(plan, row, this.#forbidden);
-      const ofFile = rows.flatMap((row) => checkRow(plan, row));
-      const compared = readsRows ? await this.#compare(rows, { isEmpty }) : { problems: [], targets: [] };
-      const problems = [...ofFile, ...compared.problems];
+
+      const fileProblems = rows.flatMap((row) => checkAndIndexRow(plan, row));
+      const comparison = usesDatabase
+        ? await this.#compareWithDatabase(rows, { isSpaceEmpty })
+        : noComparison;
+      const problems = [...fileProblems, ...comparison.problems];
+
       for (const { line } of problems) this.invalidLines.add(line ?? 0);
-      for (const [at, row] of rows.entries()) this.#count(row, compared.targets[at] ?? null);
+      for (const [index, row] of rows.entries()) this.#recordRow(row, comparison.targets[index] ?? null);
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
-    assertIdKey(plan);
-    const addsInUpsert = plan.by === plan.space.key && this.work.withoutIds > 0;
-    if (!addsInUpsert || !readsRows || isEmpty || !this.#asksAboutTwins) return;
-    const problems = await askAboutTwins(plan, { file, transfer, count: this.work.withoutIds });
-    yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
+    assertJsonLinesHaveId(plan);
+
+    if (usesDatabase && !isSpaceEmpty && this.#mustSearchForTwins()) {
+      const search = { file, job: this.#job, newRowCount: this.work.withoutIds };
+      const problems = await askAboutTwins(plan, search);
+      yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
+    }
   }
 
-  /** Finds the stored row of each row of a batch, and the problems that depend on stored rows. */
-  async #compare(rows: readonly FileRow[], { isEmpty }: { readonly isEmpty: boolean }) {
+  async #isSpaceEmpty(): Promise<boolean> {
+    const store = await this.#job.nextBatch();
+    return new StoredRows(store, this.plan.space).isEmpty();
+  }
+
+  /** An upsert by id adds each row without an id, even if an earlier import has added that row. */
+  #mustSearchForTwins(): boolean {
+    return this.#asksAboutTwins && this.plan.isUpsertById && this.work.withoutIds > 0;
+  }
+
+  /** Finds the stored row for each row of a batch, and the problems that depend on stored rows. */
+  async #compareWithDatabase(
+    rows: readonly FileRow[],
+    { isSpaceEmpty }: { readonly isSpaceEmpty: boolean },
+  ): Promise<BatchComparison> {
     const { plan } = this;
-    const transfer = this.#transfer;
-    const store = await transfer.nextBatch(batchTimeoutMs);
-    const stored = isEmpty ? [] : await findStoredRows(plan, rows, store);
-    const targets = await targetsOf(stored, { transfer, store });
+    const job = this.#job;
+    const store = await job.nextBatch(batchTimeoutMs);
+    const storedRows = isSpaceEmpty ? [] : await findStoredRows(plan, rows, store);
+    const targets = await toUpdateTargets(storedRows, { job, store });
+
     const problems: Problem[] = [];
-    if (!isEmpty && this.#options.reformatted !== 'write') {
-      const unmatched = rows.filter((_, at) => stored[at] === null);
-      problems.push(...askAboutValues(plan, rows, targets), ...(await askAboutKeys(plan, unmatched, store)));
+    // A spreadsheet can have reformatted strings, such as `01581` to `1581`.
+    if (!isSpaceEmpty && this.#options.reformatted !== 'write') {
+      const unmatchedRows = rows.filter((_, index) => storedRows[index] === null);
+      const valueQuestions = askAboutReformattedValues(plan, rows, targets);
+      const keyQuestions = await askAboutReformattedKeys(plan, unmatchedRows, store);
+      problems.push(...valueQuestions, ...keyQuestions);
     }
-    if (this.hasCompared) problems.push(...(await tryRows(rows, stored, { plan, store, isEmpty })));
+    if (this.isFullCheck) {
+      const trialProblems = await tryRows(rows, storedRows, { plan, store, isSpaceEmpty });
+      problems.push(...trialProblems);
+    }
     return { problems, targets };
   }
 
-  /** A pass of its own, if rows can refer to those of later lines. Resolves to their number then. */
-  async *#indexIds(): AsyncGenerator<Advance, number | null> {
+  /**
+   * If rows can refer to later rows of the file, reads the file once in advance to record the line of each id. Returns the number of
+   * rows, or null if the file was not read.
+   */
+  async *#indexIdsIfNeeded(): AsyncGenerator<BatchReport, number | null> {
     const { plan } = this;
     const { columns, headerLine } = plan.file;
-    if (!plan.links.some((field) => headerLine === null || columns.has(field))) return null;
-    let count = 0;
-    for await (const rows of batchesOf(this.file)) {
-      this.#admit((count += rows.length));
+    // JSON Lines has no header, so any field can still appear.
+    const canReferToOwnRows = plan.selfReferences.some((field) => headerLine === null || columns.has(field));
+    if (!canReferToOwnRows) return null;
+
+    let rowCount = 0;
+    for await (const rows of readBatches(this.file)) {
+      rowCount += rows.length;
+      this.#assertCanContinue(rowCount);
+
       for (const row of rows) {
-        const parts = plan.partsOf(row, plan.space.key);
-        if (parts !== null) plan.ids.add(parts, row.line);
+        const idParts = plan.getKeyParts(row, plan.space.key);
+        if (idParts !== null) plan.idIndex.add(idParts, row.line);
       }
-      yield { problems: [], progress: { phase: 'read', rows: count, total: null } };
+      yield { problems: [], progress: { phase: 'read', rows: rowCount, total: null } };
     }
-    return count;
+    return rowCount;
   }
 
-  #admit(rowCount: number): void {
-    this.#transfer.signal.throwIfAborted();
+  #assertCanContinue(rowCount: number): void {
+    this.#job.signal.throwIfAborted();
     if (rowCount <= maxFileRows) return;
+
     const message = `A file may have ${maxFileRows} rows at most: split it`;
     throw new UnreadableFileError([{ line: null, column: null, message }]);
   }
 
-  #count(row: FileRow, target: Target | null): void {
-    const isValid = !this.invalidLines.has(row.line);
-    const changed = isValid && target !== null ? changedFields(this.plan, row, target) : null;
-    for (const { index } of changed ?? []) this.#changeCounts[index] = (this.#changeCounts[index] ?? 0) + 1;
-    const isEqual = changed?.length === 0;
-    const first = this.#firstRows[isEqual ? 'unchanged' : 'others'];
-    if (first.length < previewRows) first.push([row, isValid ? target : null]);
-    if (!isValid) return;
-    if (isEqual) this.#unchanged += 1;
+  /** Adds a row to the preview and, if it is valid, to the counts. `target` is the stored row that it updates, or null. */
+  #recordRow(row: FileRow, target: UpdateTarget | null): void {
+    if (this.invalidLines.has(row.line)) {
+      addSample(this.#otherSamples, row, null);
+      return;
+    }
+
+    if (target === null) {
+      this.counts.added += 1;
+      addSample(this.#otherSamples, row, null);
+    } else {
+      this.#recordUpdate(row, target);
+    }
+
     this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
-    this.counts[target === null ? 'added' : 'updated'] += 1;
-    for (const pass of passes) if (isIn(pass, this.plan, row)) this.work[pass] += 1;
+    for (const pass of passes) {
+      if (isWrittenInPass(pass, this.plan, row)) this.work[pass] += 1;
+    }
   }
+
+  #recordUpdate(row: FileRow, target: UpdateTarget): void {
+    const fields = listFieldsChangedByRow(this.plan, row, target);
+    for (const { index } of fields) this.#changeCounts[index] = (this.#changeCounts[index] ?? 0) + 1;
+    this.counts.updated += 1;
+
+    const isUnchanged = fields.length === 0;
+    if (isUnchanged) this.#unchangedCount += 1;
+    addSample(isUnchanged ? this.#unchangedSamples : this.#otherSamples, row, target);
+  }
+}
+
+function addSample(samples: SampleRow[], row: FileRow, target: UpdateTarget | null): void {
+  if (samples.length < maxPreviewRows) samples.push({ row, target });
 }

@@ -6,89 +6,107 @@ import type { Store } from '../../records/store/store.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
-import type { Plan } from './plan.js';
+import type { ImportPlan } from './plan.js';
 import type { PreviewRow } from './report.js';
 import { StoredRows } from './stored-rows.js';
 
+/* Compares the rows of an imported file with the stored rows that they update, without disclosing values that the caller may not read. */
+
 /** The stored row that a row of a file updates. */
-export interface Target {
+export interface UpdateTarget {
   readonly stored: Row;
-  /** The fields that the caller may not read in it. */
-  readonly hidden: readonly SpaceField[];
+  /** The fields of the stored row that the caller may not read. */
+  readonly hiddenFields: readonly SpaceField[];
 }
 
-/** Rejects like a read. */
-export async function targetsOf(
+/** Finds the fields of each stored row that permissions or row-level rules hide from the caller. Null entries stay null. */
+export async function toUpdateTargets(
   rows: readonly (MaskedRow | null)[],
-  { transfer, store }: { readonly transfer: Transfer; readonly store: Store },
-): Promise<readonly (Target | null)[]> {
-  const { space } = transfer;
-  const denied = space.fields.filter(
-    ({ graphqlName }) => !transfer.allows(`${space.names.type}.${graphqlName}`),
+  { job, store }: { readonly job: Transfer; readonly store: Store },
+): Promise<readonly (UpdateTarget | null)[]> {
+  const { space } = job;
+  const deniedFields = space.fields.filter(
+    ({ graphqlName }) => !job.allows(`${space.names.type}.${graphqlName}`),
   );
-  const toTarget = async (row: MaskedRow): Promise<Target> => {
+
+  async function toTarget(row: MaskedRow | null): Promise<UpdateTarget | null> {
+    if (row === null) return null;
     const stored = await store.reveal(space, row);
-    return {
-      stored,
-      hidden: space.fields.filter((field) => denied.includes(field) || Row.hides(stored, field)),
-    };
-  };
-  return Promise.all(rows.map(async (row) => row && toTarget(row)));
+    const hiddenFields = space.fields.filter(
+      (field) => deniedFields.includes(field) || Row.hides(stored, field),
+    );
+    return { stored, hiddenFields };
+  }
+
+  return Promise.all(rows.map(toTarget));
 }
 
-/** The stored row that each row of a file updates, or null. Rejects like a read. */
+/** Resolves to the stored row that each row of a file updates, or null for a new row. The list is empty if the import only adds. */
 export async function findStoredRows(
-  plan: Plan,
+  plan: ImportPlan,
   rows: readonly FileRow[],
   store: Store,
 ): Promise<readonly (MaskedRow | null)[]> {
-  const { space, by } = plan;
-  if (by === null) return [];
-  return new StoredRows(store, space).find(
-    by,
-    rows.map((row) => plan.knownPartsOf(row, by)),
-  );
+  const { space, upsertKey } = plan;
+  if (upsertKey === null) return [];
+
+  const lookups = rows.map((row) => plan.getCertainKeyParts(row, upsertKey));
+  return new StoredRows(store, space).find(upsertKey, lookups);
 }
 
-/** Undefined if the value is hidden or invalid. */
-export const knownValueOf = ({ stored, hidden }: Target, field: SpaceField): StoredValue | undefined =>
-  hidden.includes(field) ? undefined : readStored(stored, field);
+/** Returns the stored value of a field. Returns undefined if it is hidden from the caller, or does not fit the field's type. */
+export const readVisibleValue = (
+  { stored, hiddenFields }: UpdateTarget,
+  field: SpaceField,
+): StoredValue | undefined => (hiddenFields.includes(field) ? undefined : readValidValue(stored, field));
 
-/** Undefined if the value is invalid. It can be hidden from the caller. */
-export function readStored(stored: Row, field: SpaceField): StoredValue | undefined {
+/** Returns the stored value of a field, or undefined if it does not fit the field's type. Does not check the caller's permissions. */
+export function readValidValue(stored: Row, field: SpaceField): StoredValue | undefined {
   const value = Row.read(stored, field);
   if (value === null) return field.default;
   return fits(value, field) ? toStored(Row.raw(stored, field)) : undefined;
 }
 
-/** A hidden value differs from any other: otherwise a dry run would confirm a guess. */
-export function differs({ values }: FileRow, target: Target, field: SpaceField): boolean {
-  const value = values[field.index];
-  if (value === undefined || (value === null && !field.isNullable)) return false;
-  const known = knownValueOf(target, field);
-  if (value === known) return false;
+/** True if the row changes the stored value of a field. A hidden value counts as changed: otherwise a dry run would confirm a guess. */
+export function changesStoredValue({ values }: FileRow, target: UpdateTarget, field: SpaceField): boolean {
+  const newValue = values[field.index];
+  const keepsStoredValue = newValue === undefined || (newValue === null && !field.isNullable);
+  if (keepsStoredValue) return false;
+
+  const oldValue = readVisibleValue(target, field);
+  if (newValue === oldValue) return false;
   // A decimal keeps its zeros at the end, so 11.5 changes 11.50.
   if (field.type === 'decimal') return true;
-  // The usual difference in spelling, without the cost of parsing both times.
-  if (field.type === 'datetime' && String(value).replace('.000Z', 'Z') === known) return false;
-  return value === null || known == null || keyOfValue(value, field) !== keyOfValue(known, field);
+  // Equal times mostly differ only by `.000`. This shortcut saves parsing both.
+  if (field.type === 'datetime' && String(newValue).replace('.000Z', 'Z') === oldValue) return false;
+
+  if (newValue === null || oldValue == null) return true;
+  return keyOfValue(newValue, field) !== keyOfValue(oldValue, field);
 }
 
-export const changedFields = (plan: Plan, row: FileRow, target: Target): readonly SpaceField[] =>
-  plan.space.fields.filter((field) => plan.canChange(field) && differs(row, target, field));
+export const listFieldsChangedByRow = (
+  plan: ImportPlan,
+  row: FileRow,
+  target: UpdateTarget,
+): readonly SpaceField[] =>
+  plan.space.fields.filter((field) => plan.canChange(field) && changesStoredValue(row, target, field));
 
-const textOf = (value: StoredValue, field: SpaceField): string | null =>
-  (field.type === 'decimal' ? value : toNormal(value, field))?.toString() ?? null;
+function formatForPreview(value: StoredValue, field: SpaceField): string | null {
+  // Normalizing a decimal would drop its zeros at the end.
+  const displayValue = field.type === 'decimal' ? value : toNormal(value, field);
+  return displayValue?.toString() ?? null;
+}
 
-export function previewOf(plan: Plan, row: FileRow, target: Target | null): PreviewRow {
+/** Shows how a row was understood and, if it has a target, which stored values it replaces. */
+export function buildPreviewRow(plan: ImportPlan, row: FileRow, target: UpdateTarget | null): PreviewRow {
   const fields = [...plan.file.columns.keys()];
-  const values = fields.map((field) => textOf(row.values[field.index] ?? null, field));
+  const values = fields.map((field) => formatForPreview(row.values[field.index] ?? null, field));
   if (target === null) return { line: row.line, values };
-  const changes = changedFields(plan, row, target).map((field) => {
-    const known = knownValueOf(target, field);
-    return known === undefined
-      ? { field: field.graphqlName }
-      : { field: field.graphqlName, from: textOf(known, field) };
+
+  const changes = listFieldsChangedByRow(plan, row, target).map((field) => {
+    const oldValue = readVisibleValue(target, field);
+    if (oldValue === undefined) return { field: field.graphqlName };
+    return { field: field.graphqlName, from: formatForPreview(oldValue, field) };
   });
   return { line: row.line, values, changes };
 }

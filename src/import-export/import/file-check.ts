@@ -1,76 +1,111 @@
-import { hasDefault } from '../../records/model/space.js';
+import { hasDefault, type SpaceField } from '../../records/model/space.js';
 import { upsertKeysOf } from '../../records/query/upserts.js';
 import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
-import { namesOf } from './options.js';
-import { findForbidden, type ForbiddenFields } from './permissions.js';
-import type { Plan } from './plan.js';
+import { formatKeyNames } from './options.js';
+import { findForbiddenFields, type ForbiddenFields } from './permissions.js';
+import type { ImportPlan } from './plan.js';
 
-/* The problems that follow from the file alone. */
+/* The checks of an import that need only the file, and no stored row. In JSON Lines, which has no header, `file.headerLine` is null. */
 
-/** A missing column is one problem, not one in each row. @throws UnreadableFileError */
-export function assertColumns({ space, file, by, required }: Plan): void {
-  const { columns, headerLine: line } = file;
-  const missing = (by?.filter((field) => field.preset === null && !hasDefault(field)) ?? required).filter(
-    (field) => !columns.has(field),
-  );
-  if (line === null || missing.length === 0) return;
-  const reason = by
-    ? `an upsert finds rows by ${namesOf(by)}. Add it, or name another unique key with --by`
+/** True if the field has neither a default nor a preset, which is a value from the caller's token. */
+const lacksFallback = (field: SpaceField): boolean => field.preset === null && !hasDefault(field);
+
+/**
+ * Checks that a CSV header has the key of an upsert, or else all required fields. So a missing column is reported once, and not in each row.
+ * @throws UnreadableFileError
+ */
+export function assertCsvHasNeededColumns({ space, file, upsertKey, requiredFields }: ImportPlan): void {
+  const { columns, headerLine } = file;
+  if (headerLine === null) return;
+
+  const neededFields = upsertKey === null ? requiredFields : upsertKey.filter(lacksFallback);
+  const missingFields = neededFields.filter((field) => !columns.has(field));
+  if (missingFields.length === 0) return;
+
+  const reason = upsertKey
+    ? `an upsert finds rows by ${formatKeyNames(upsertKey)}. Add it, or name another unique key with --by`
     : `every new row of ${space.name} needs it. Add it, or change stored rows with --upsert`;
-  const key = upsertKeysOf(space).find((each) => each.every((field) => columns.has(field)));
+  const message = `The column is missing: ${reason}`;
+  const keyInFile = upsertKeysOf(space).find((key) => key.every((field) => columns.has(field)));
+  const suggestion = keyInFile === undefined ? {} : { upsertBy: formatKeyNames(keyInFile) };
   throw new UnreadableFileError(
-    missing.map(({ graphqlName }) => ({
-      line,
+    missingFields.map(({ graphqlName }) => ({
+      line: headerLine,
       column: graphqlName,
-      message: `The column is missing: ${reason}`,
-      ...(key && { upsertBy: namesOf(key) }),
+      message,
+      ...suggestion,
     })),
   );
 }
 
-/** JSON Lines has no header, so only its end tells that no row has the id of an upsert. @throws UnreadableFileError */
-export function assertIdKey({ space, file, by }: Plan): void {
-  if (file.headerLine !== null || by !== space.key || file.columns.size === 0) return;
-  const missing = by.find((field) => field.preset === null && !hasDefault(field) && !file.columns.has(field));
-  if (missing === undefined) return;
-  const message = `No line has this key: an upsert finds rows by ${namesOf(by)}. Add it, or name another unique key with --by`;
-  throw new UnreadableFileError([{ line: null, column: missing.graphqlName, message }]);
+/**
+ * For an upsert by id from JSON Lines, checks that at least one line has the id. Call it after the last line, when all keys are known.
+ * @throws UnreadableFileError
+ */
+export function assertJsonLinesHaveId({ space, file, isUpsertById }: ImportPlan): void {
+  const isJsonLines = file.headerLine === null;
+  if (!isJsonLines || !isUpsertById || file.columns.size === 0) return;
+
+  const missingField = space.key.find((field) => lacksFallback(field) && !file.columns.has(field));
+  if (missingField === undefined) return;
+
+  const message = `No line has this key: an upsert finds rows by ${formatKeyNames(space.key)}. Add it, or name another unique key with --by`;
+  throw new UnreadableFileError([{ line: null, column: missingField.graphqlName, message }]);
 }
 
-/** @throws UnreadableFileError */
-export function assertPermitted(plan: Plan, row: FileRow, forbidden: ForbiddenFields): void {
-  const [field] = findForbidden(row, forbidden);
+/** @throws UnreadableFileError if the row sets a field that the caller may not write */
+export function assertPermitted(plan: ImportPlan, row: FileRow, forbidden: ForbiddenFields): void {
+  const [field] = findForbiddenFields(row, forbidden);
   if (field === undefined) return;
-  const column = plan.columnOf(field);
+
+  const column = plan.getColumnName(field);
   const message = `Your token does not allow writing this column: skip it with --ignore ${JSON.stringify(column)}`;
   throw new UnreadableFileError([
     { line: row.line, column, message, question: { option: 'ignore', choices: [column] } },
   ]);
 }
 
-/** Adds the row to the indexes of the plan. Call it once for each row, in their order. */
-export function checkRow(plan: Plan, row: FileRow): readonly Problem[] {
+/**
+ * Returns the problems of a row. Also adds its unique keys to the indexes of the plan, by which duplicates in later rows are found.
+ * Call it once for each row, in the order of the file.
+ */
+export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly Problem[] {
   const problems = [...row.problems];
-  const isNew = plan.isNew(row);
-  const missing = plan.required.filter(
-    ({ index }) => row.values[index] === null || (isNew && row.values[index] === undefined),
-  );
-  const unknown = isNew ? [] : (plan.by ?? []).filter((field) => plan.valueOf(row, field) === null);
-  for (const field of [...missing, ...unknown]) {
-    const reason = missing.includes(field) ? 'is required' : 'is required to find the row';
-    const problem = plan.problemOf(row, [field], reason);
-    // An invalid value is missing too.
-    if (!problems.some(({ column }) => column === problem.column || column === null)) problems.push(problem);
+  reportMissingValues(problems, plan, row);
+
+  for (const index of plan.uniqueIndexes) {
+    const keyParts = plan.getCertainKeyParts(row, index.key);
+    if (keyParts === null) continue;
+
+    const firstLine = index.add(keyParts, row.line);
+    if (firstLine !== row.line)
+      problems.push(plan.createProblem(row, index.key, `is also in line ${firstLine}, and must be unique`));
   }
-  for (const index of plan.indexes) {
-    const parts = plan.knownPartsOf(row, index.key);
-    const first = parts === null ? row.line : index.add(parts, row.line);
-    if (first !== row.line)
-      problems.push(plan.problemOf(row, index.key, `is also in line ${first}, and must be unique`));
-  }
-  for (const field of plan.deferredIn(row).filter((each) => !plan.canChange(each)))
+
+  // A reference to a later row is set by an update at the end of the import.
+  for (const field of plan.listDeferredReferences(row)) {
+    if (plan.canChange(field)) continue;
     problems.push(
-      plan.problemOf(row, [field], 'refers to a later row, but cannot be set later: move that row up'),
+      plan.createProblem(row, [field], 'refers to a later row, but cannot be set later: move that row up'),
     );
+  }
   return problems;
+}
+
+function reportMissingValues(problems: Problem[], plan: ImportPlan, row: FileRow): void {
+  const isAlwaysAdded = plan.isAlwaysAdded(row);
+  // An update may omit a required field (undefined), but not empty it (null).
+  const missingFields = plan.requiredFields.filter(
+    ({ index }) => row.values[index] === null || (isAlwaysAdded && row.values[index] === undefined),
+  );
+  const lookupFields = isAlwaysAdded ? [] : (plan.upsertKey ?? []);
+  const missingLookupFields = lookupFields.filter((field) => plan.getValueOrFallback(row, field) === null);
+
+  for (const field of [...missingFields, ...missingLookupFields]) {
+    const reason = missingFields.includes(field) ? 'is required' : 'is required to find the row';
+    const problem = plan.createProblem(row, [field], reason);
+    // An invalid cell or line leaves the value missing too, and needs no second message.
+    const isReported = problems.some(({ column }) => column === problem.column || column === null);
+    if (!isReported) problems.push(problem);
+  }
 }

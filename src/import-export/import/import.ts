@@ -2,131 +2,156 @@ import { createHash } from 'node:crypto';
 import { openFile } from '../read/open-file.js';
 import { UnreadableFileError, type Problem, type Source } from '../read/row-file.js';
 import type { Format, Transfer } from '../file-job.js';
-import { Check, type Advance, type Depth } from './check.js';
-import { withKeptValues } from './kept-values.js';
+import { Check, type BatchReport, type CheckDepth } from './check.js';
+import { preserveStoredValues } from './kept-values.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
-import { Plan } from './plan.js';
+import { ImportPlan } from './plan.js';
 import type { Repeats } from './repeats/repeats.js';
 import type { ImportEvent, ImportSummary } from './report.js';
-import type { Run } from './run.js';
-import { writeFile } from './write-file.js';
+import type { ImportRun } from './run.js';
+import { writeCheckedFile } from './write-file.js';
 
 const progressIntervalMs = 200;
-/** A header can have thousands of skipped columns. */
+/** Limits the warnings, because a header can have thousands of skipped columns. */
 const maxWarnings = 100;
 
-/** Gets the problems and the progress. The import waits for it. */
+/** Receives the problems and the progress of an import. The import waits for a returned promise. */
 export type Listener = (
   event: Extract<ImportEvent, { type: 'problem' | 'progress' }>,
 ) => Promise<unknown> | void;
 
-/** What the command has, and a request lacks. */
+/** The callbacks of an import from the command line. An import over HTTP does not have them. */
 export interface Operator {
   /** Called after a check without an open question, and before the first write. */
   readonly onChecked: (check: Check) => Promise<void>;
   readonly onWarning: (message: string) => void;
 }
 
-/** One attempt at an import: it checks the whole file, and then writes it in batches. */
+/** A check is complete if it has read the whole file, and no question is open. `check` is null if it could not even start. */
+type CheckResult =
+  | { readonly isComplete: true; readonly check: Check }
+  | { readonly isComplete: false; readonly check: Check | null };
+
+/**
+ * One attempt at importing a file: it checks the whole file, and then writes it in batches. A "question" is a problem that the user
+ * must settle with an option, such as an ambiguous date. Any question prevents the writing, even with `--skip-invalid`.
+ */
 export class Import {
   readonly options: ImportOptions;
-  readonly #transfer: Transfer;
+  readonly #job: Transfer;
   readonly #format: Format;
   readonly #listener: Listener;
   readonly #operator: Operator | undefined;
   readonly #forbidden: ForbiddenFields;
   readonly #warnings = new Set<string>();
-  /** Each is asked once for a column. */
+  /** The questions reported so far, each as JSON with its column. A question is reported only once for a column. */
   readonly #questions = new Set<string>();
   #problemCount = 0;
 
-  /** Refuses what needs no look at the file. Throws like `parseImportOptions` and `authorizeImport`. */
+  /** @throws BadInputError for an invalid option, GraphQLHttpError if the caller may not import */
   constructor(
-    transfer: Transfer,
+    job: Transfer,
     { format, listener, operator }: { format: Format; listener: Listener; operator?: Operator },
   ) {
-    this.#transfer = transfer;
+    this.#job = job;
     this.#format = format;
     this.#listener = listener;
     this.#operator = operator;
-    this.options = parseImportOptions(transfer);
-    this.#forbidden = authorizeImport(transfer, this.options);
+    this.options = parseImportOptions(job);
+    this.#forbidden = authorizeImport(job, this.options);
   }
 
-  /** Equal for attempts that write the same. */
+  /** Hashes the file and the options that affect the written rows. An attempt can resume an earlier one only with an equal digest. */
   async digestOf(source: Source): Promise<string> {
     const { by, read, reformatted } = this.options;
-    // Undefined options are left out, so a run of version 0.5 keeps its digest.
-    const settings = [
-      this.#transfer.space.name,
-      this.#format,
-      by?.map(({ name }) => name),
-      { ...read, reformatted },
-    ];
+    const upsertKeyNames = by?.map(({ name }) => name);
+    // JSON leaves out undefined options. So an import that version 0.5 has begun, with its fewer options, keeps its digest.
+    const settings = [this.#job.space.name, this.#format, upsertKeyNames, { ...read, reformatted }];
+
     const hash = createHash('sha256').update(JSON.stringify(settings));
     for await (const chunk of source()) hash.update(chunk);
     return hash.digest('hex');
   }
 
-  /** Rejects like a read. */
+  /** Checks the file, and reports what an import would do. `repeats` leaves out the rows that a previous import has written. */
   async dryRun(source: Source, repeats?: Repeats): Promise<ImportSummary> {
-    const { check, isComplete } = await this.#check(source, { depth: 'cluster', repeats });
-    if (check !== null && isComplete) await this.#operator?.onChecked(check);
-    const summary = this.#summaryOf('checked', check);
-    return {
-      ...summary,
-      ...(isComplete && { ...check?.counts, unchanged: check?.unchanged }),
-      ...(check && { preview: check.preview }),
-    };
+    const { check, isComplete } = await this.#checkFile(source, { depth: 'cluster', repeats });
+    if (isComplete) await this.#operator?.onChecked(check);
+
+    const summary = this.#summarize('checked', check);
+    if (check === null) return summary;
+    if (!isComplete) return { ...summary, preview: check.preview };
+    return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
   }
 
-  /** Rejects like a read, and like `writeFile`. */
-  async write(source: Source, run: Run, repeats?: Repeats): Promise<ImportSummary> {
-    const { skipsInvalid } = this.options;
-    // Which rows are sent must not depend on stored rows: those of an earlier attempt are among them.
-    const firstDepth = skipsInvalid ? 'questions' : 'cluster';
-    const { check, isComplete } = await this.#check(source, {
-      depth: run.hasBegun ? 'file' : firstDepth,
-      repeats,
-    });
-    if (check === null || !isComplete || (this.#problemCount > 0 && !skipsInvalid))
-      return this.#summaryOf('refused', check);
+  /** Checks the file and writes its rows. `run` tells how far earlier attempts have come. Rejects if the database fails. */
+  async write(source: Source, run: ImportRun, repeats?: Repeats): Promise<ImportSummary> {
+    const depth = this.#chooseCheckDepth(run);
+    const { check, isComplete } = await this.#checkFile(source, { depth, repeats });
+    const hasBlockingProblems = this.#problemCount > 0 && !this.options.skipsInvalid;
+    if (!isComplete || hasBlockingProblems) return this.#summarize('refused', check);
+
     if (!run.hasBegun) await this.#operator?.onChecked(check);
-    const counts = await this.#follow(writeFile(check, { transfer: this.#transfer, run }));
-    repeats?.noteSkipped(check.invalidLines);
-    // A row that the nodes have refused can be any of them.
-    const unchanged = counts.updated === check.counts.updated ? check.unchanged : undefined;
-    return { ...this.#summaryOf('imported', check), ...counts, unchanged };
+    const counts = await this.#runAndReport(writeCheckedFile(check, { job: this.#job, run }));
+    repeats?.recordSkippedLines(check.invalidLines);
+
+    // If the database has refused some updates, it is unknown whether those were among the unchanged rows.
+    const unchanged = counts.updated === check.counts.updated ? check.unchangedCount : undefined;
+    return { ...this.#summarize('imported', check), ...counts, unchanged };
   }
 
-  /** It is complete if the file was read to its end, and no question is open. */
-  async #check(source: Source, { depth, repeats }: { depth: Depth; repeats: Repeats | undefined }) {
-    const { options } = this;
-    const transfer = this.#transfer;
-    const forbidden = this.#forbidden;
-    const reading = { ...options.read, format: this.#format, readsUpdateTimes: this.#operator !== undefined };
+  /**
+   * Each attempt must send the same batches. So which rows are skipped must not depend on the stored rows, which an earlier attempt
+   * has changed. Only a first attempt that stops at any problem gets the full check against the cluster.
+   */
+  #chooseCheckDepth(run: ImportRun): CheckDepth {
+    if (run.hasBegun) return 'file';
+    return this.options.skipsInvalid ? 'questions' : 'cluster';
+  }
+
+  async #checkFile(
+    source: Source,
+    { depth, repeats }: { depth: CheckDepth; repeats: Repeats | undefined },
+  ): Promise<CheckResult> {
     let check: Check | null = null;
     try {
-      const opened = await openFile(transfer.space, source, reading);
-      this.#warn(opened.warnings);
-      const plan = new Plan(transfer, opened, options.by);
-      const selected = (await repeats?.select(plan)) ?? opened;
-      const file = withKeptValues(selected, { plan, transfer, options, forbidden });
-      const asksAboutTwins = options.repeated !== 'add' && repeats?.hasOmitted !== true;
-      check = new Check(plan, { file, transfer, options, forbidden, asksAboutTwins });
-      await this.#follow(check.run(depth));
+      check = await this.#prepareCheck(source, repeats);
+      await this.#runAndReport(check.run(depth));
       return { check, isComplete: this.#questions.size === 0 };
     } catch (error) {
       if (!(error instanceof UnreadableFileError)) throw error;
-      await this.#report(error.problems);
+      await this.#reportProblems(error.problems);
       return { check, isComplete: false };
     } finally {
-      this.#warn(check?.plan.file.warnings ?? []);
+      this.#reportWarnings(check?.plan.file.warnings ?? []);
     }
   }
 
-  #warn(messages: Iterable<string>): void {
+  /** Opens the file, and selects the rows and values to import. Rejects with UnreadableFileError. */
+  async #prepareCheck(source: Source, repeats: Repeats | undefined): Promise<Check> {
+    const { options } = this;
+    const job = this.#job;
+    const forbidden = this.#forbidden;
+
+    const readOptions = {
+      ...options.read,
+      format: this.#format,
+      readsUpdateTimes: this.#operator !== undefined,
+    };
+    const wholeFile = await openFile(job.space, source, readOptions);
+    this.#reportWarnings(wholeFile.warnings);
+
+    const plan = new ImportPlan(job, wholeFile, options.by);
+    const selectedRows = repeats === undefined ? wholeFile : await repeats.selectAndTrackRows(plan);
+    const file = preserveStoredValues(selectedRows, { plan, job, options, forbidden });
+
+    // A twin is a stored row that equals a row without an id. There is no need to ask if the user has decided about repeated rows.
+    const asksAboutTwins = options.repeated !== 'add' && !repeats?.hasOmittedRows;
+    return new Check(plan, { file, job, options, forbidden, asksAboutTwins });
+  }
+
+  #reportWarnings(messages: Iterable<string>): void {
     for (const message of messages) {
       if (this.#warnings.has(message) || this.#warnings.size === maxWarnings) continue;
       this.#warnings.add(message);
@@ -134,31 +159,41 @@ export class Import {
     }
   }
 
-  async #follow<Result>(advances: AsyncGenerator<Advance, Result>): Promise<Result> {
-    const { clock } = this.#transfer.context;
-    for (let progressAt = -Infinity; ;) {
-      const { done, value } = await advances.next();
+  /** Runs a generator to its end, and resolves to its return value. The listener gets all problems, and the progress at intervals. */
+  async #runAndReport<Result>(reports: AsyncGenerator<BatchReport, Result>): Promise<Result> {
+    const { clock } = this.#job.context;
+    let lastProgressAt = -Infinity;
+    while (true) {
+      const { done, value } = await reports.next();
       if (done) return value;
-      await this.#report(value.problems);
-      if (clock.now() < progressAt + progressIntervalMs) continue;
-      progressAt = clock.now();
-      await this.#listener({ type: 'progress', ...value.progress });
+
+      await this.#reportProblems(value.problems);
+      if (clock.now() >= lastProgressAt + progressIntervalMs) {
+        lastProgressAt = clock.now();
+        await this.#listener({ type: 'progress', ...value.progress });
+      }
     }
   }
 
-  async #report(problems: readonly Problem[]): Promise<void> {
-    for (const problem of problems.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))) {
-      const question = problem.question && JSON.stringify([problem.question, problem.column]);
-      if (question !== undefined && this.#questions.has(question)) continue;
-      if (question !== undefined) this.#questions.add(question);
+  async #reportProblems(problems: readonly Problem[]): Promise<void> {
+    const sortedProblems = problems.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0));
+    for (const problem of sortedProblems) {
+      if (problem.question !== undefined) {
+        const questionKey = JSON.stringify([problem.question, problem.column]);
+        if (this.#questions.has(questionKey)) continue;
+        this.#questions.add(questionKey);
+      }
+
       this.#problemCount += 1;
       await this.#listener({ type: 'problem', ...problem });
     }
   }
 
-  #summaryOf(outcome: ImportSummary['outcome'], check: Check | null): ImportSummary {
-    const [rows, skipped] = [check?.counts.rows ?? 0, check?.invalidLines.size ?? 0];
-    const warnings = this.#warnings.size > 0 && { warnings: [...this.#warnings] };
-    return { outcome, rows, added: 0, updated: 0, skipped, problemCount: this.#problemCount, ...warnings };
+  /** Builds a summary in which no row is added or updated. Callers that know these counts replace them. */
+  #summarize(outcome: ImportSummary['outcome'], check: Check | null): ImportSummary {
+    const rows = check?.counts.rows ?? 0;
+    const skipped = check?.invalidLines.size ?? 0;
+    const summary = { outcome, rows, added: 0, updated: 0, skipped, problemCount: this.#problemCount };
+    return this.#warnings.size === 0 ? summary : { ...summary, warnings: [...this.#warnings] };
   }
 }

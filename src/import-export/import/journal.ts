@@ -4,76 +4,89 @@ import { z } from 'zod';
 import type { Clock } from '../../base/clock.js';
 import { messageOf, OperatorError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
-import { passes, type Batch, type Checkpoint, type Run } from './run.js';
+import { passes, type Batch, type ImportCheckpoint, type ImportRun } from './run.js';
 
-const batch = z.object({ pass: z.enum(passes), from: z.number(), to: z.number() });
-const importedRows = z.object({
-  /** The digest of the bytes of its file. */
+const batchSchema = z.object({ pass: z.enum(passes), from: z.number(), to: z.number() });
+
+const importedRowsSchema = z.object({
+  /** The digest of the imported file's bytes. */
   content: z.string(),
-  /** A hash of each row that another import would double. */
+  /** The hashes of the rows without an id, which another import would add again. In Base64. */
   hashes: z.string(),
   /** The names of the file's fields, on which the hashes depend. */
   fields: z.array(z.string()).default([]),
   /** The lines that were not written. */
   skipped: z.array(z.number()),
-  /** The parts of the highest id afterwards. If that row is gone, a restore or an undo can have taken back the import. */
+  /** The parts of the highest id after the import. If that row is gone, a restore or an undo can have taken back the import. */
   lastId: z.array(z.union([z.string(), z.number()])).optional(),
 });
-const entry = z.discriminatedUnion('is', [
+
+/** One line of a journal. The order is `begun`, then `sent` and `written` for each batch of rows, then `complete`. */
+const entrySchema = z.discriminatedUnion('is', [
   z.object({
     is: z.literal('begun'),
     id: z.string(),
     digest: z.string(),
     omitted: z.array(z.number()).optional(),
   }),
-  batch.extend({ is: z.literal('sent'), at: z.number() }),
-  batch.extend({
+  batchSchema.extend({ is: z.literal('sent'), at: z.number() }),
+  batchSchema.extend({
     is: z.literal('written'),
     added: z.number(),
     updated: z.number(),
     refused: z.array(z.number()),
   }),
-  // Version 0.5 has recorded no rows.
-  z.object({ is: z.literal('complete'), rows: importedRows.optional() }),
+  // A journal of version 0.5 lacks `rows`.
+  z.object({ is: z.literal('complete'), rows: importedRowsSchema.optional() }),
 ]);
-type Entry = z.output<typeof entry>;
+type JournalEntry = z.output<typeof entrySchema>;
 
 /** What a complete import has written. */
-export type ImportedRows = z.output<typeof importedRows>;
+export type ImportedRows = z.output<typeof importedRowsSchema>;
 
 /**
- * The run of a command, as JSON lines in a file. Each is appended before the import goes on, so after a kill only the outcome of the
- * last batch must still be on the nodes.
+ * Records the progress of the command `import` as JSON lines in a file, so that the command can resume. A "run" is one import with all
+ * its attempts. Each line is appended before the import goes on, so after a kill only the outcome of the last batch is unknown.
+ * Methods that access the file throw OperatorError.
  */
-export class Journal implements Run {
+export class Journal implements ImportRun {
   readonly path: string;
+  /** Identifies the file contents, the options and the cluster of the current command. */
   readonly digest: string;
   readonly isByOperator = true;
   /** The lines that the run leaves out, because the previous import has written them. Set it before `begin`. */
   omitted: readonly number[];
   readonly #clock: Clock;
-  #entries: Entry[];
+  #entries: JournalEntry[];
   /** The id of an earlier run, whose file stays until this run begins. */
   #supersededId: string | null = null;
 
-  /** @throws OperatorError, like all methods that write */
+  /** Loads a journal. A missing or empty file gives a journal that has not begun. */
   static read(path: string, digest: string, clock: Clock): Journal {
-    const lines = access(path, () => readText(path)).split('\n');
-    // A full disk can have cut a line.
-    const entries = lines.flatMap((line) => entry.safeParse(parseJson(line)).data ?? []);
-    if (lines.length > 1 ? entries[0]?.is !== 'begun' : lines[0] !== '')
+    const text = accessJournalFile(path, () => readText(path));
+    const lines = text.split('\n');
+    // Invalid lines are skipped: a full disk can have cut a line.
+    const entries = lines.flatMap((line) => entrySchema.safeParse(parseJson(line)).data ?? []);
+
+    // Each entry follows a line break, so a journal has at least two lines.
+    const isJournal = lines.length > 1 && entries[0]?.is === 'begun';
+    if (text !== '' && !isJournal)
       throw new OperatorError(`${path} is not the state of an import`, ['name another file with --state']);
     return new Journal(entries, { path, digest, clock });
   }
 
   private constructor(
-    entries: Entry[],
+    entries: JournalEntry[],
     { path, digest, clock }: { path: string; digest: string; clock: Clock },
   ) {
-    [this.#entries, this.path, this.digest, this.#clock] = [entries, path, digest, clock];
-    this.omitted = this.#all('begun')[0]?.omitted ?? [];
+    this.#entries = entries;
+    this.path = path;
+    this.digest = digest;
+    this.#clock = clock;
+    this.omitted = this.#listEntries('begun')[0]?.omitted ?? [];
   }
 
+  /** The id of the recorded run, or the empty string if no run has begun. */
   get id(): string {
     const [first] = this.#entries;
     return first?.is === 'begun' ? first.id : '';
@@ -83,46 +96,52 @@ export class Journal implements Run {
     return this.#entries.length > 0;
   }
 
-  /** True if it was begun with other contents or options, or for another cluster. */
+  /** True if the recorded run had other file contents, other options or another cluster than the current command. */
   get isForeign(): boolean {
-    return this.#all('begun').some(({ digest }) => digest !== this.digest);
+    return this.#listEntries('begun').some(({ digest }) => digest !== this.digest);
   }
 
-  /** The digest of the run that it records. */
+  /** The digest of the recorded run, or the empty string if no run has begun. */
   get recordedDigest(): string {
-    return this.#all('begun')[0]?.digest ?? '';
+    return this.#listEntries('begun')[0]?.digest ?? '';
   }
 
-  /** The rows that a complete run has written. */
+  /** The rows that a complete run has written. Without such a record, only the refused lines are known. */
   get importedRows(): ImportedRows {
     const refused = this.checkpoints.flatMap((checkpoint) => checkpoint.refused);
-    return this.#all('complete')[0]?.rows ?? { content: '', hashes: '', fields: [], skipped: refused };
+    return (
+      this.#listEntries('complete')[0]?.rows ?? { content: '', hashes: '', fields: [], skipped: refused }
+    );
   }
 
   get isComplete(): boolean {
     return this.#entries.at(-1)?.is === 'complete';
   }
 
-  get checkpoints(): readonly Checkpoint[] {
-    return this.#all('written');
+  get checkpoints(): readonly ImportCheckpoint[] {
+    return this.#listEntries('written');
   }
 
-  /** The batch that was sent without a known outcome, and when that was first. */
+  /** The batch that was sent but has no recorded outcome, or null. `at` is the time of its first sending, in epoch milliseconds. */
   get doubt(): (Batch & { readonly at: number }) | null {
-    const next = this.#entries[this.#entries.findLastIndex(({ is }) => is !== 'sent') + 1];
-    return next?.is === 'sent' ? next : null;
+    const lastSettledIndex = this.#entries.findLastIndex((entry) => entry.is !== 'sent');
+    const nextEntry = this.#entries[lastSettledIndex + 1];
+    return nextEntry?.is === 'sent' ? nextEntry : null;
   }
 
-  /** Starts over. The file stays until the new run begins, so a refused import forgets nothing. */
+  /** Forgets the recorded run, to start over. The file stays until `begin`, so its record survives if the new import is refused. */
   supersede(): void {
     this.#supersededId = this.id;
     this.#entries = [];
     this.omitted = [];
   }
 
-  /** Fails if another command has begun meanwhile. */
+  /** Creates the file for a new run, in place of the file of a superseded run. Fails if another command has begun meanwhile. */
   begin(): void {
-    if (this.#supersededId === Journal.read(this.path, this.digest, this.#clock).id) this.remove();
+    const journalOnDisk = Journal.read(this.path, this.digest, this.#clock);
+    if (journalOnDisk.id === this.#supersededId) this.remove();
+
+    // The flag `wx` fails if the file exists.
     this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, omitted: [...this.omitted] }, 'wx');
   }
 
@@ -130,7 +149,7 @@ export class Journal implements Run {
     if (this.doubt === null) this.#append({ is: 'sent', ...sent, at: this.#clock.date().getTime() });
   }
 
-  onWritten(checkpoint: Checkpoint): void {
+  onWritten(checkpoint: ImportCheckpoint): void {
     this.#append({ is: 'written', ...checkpoint, refused: [...checkpoint.refused] });
   }
 
@@ -139,23 +158,24 @@ export class Journal implements Run {
   }
 
   remove(): void {
-    access(this.path, () => rmSync(this.path, { force: true }));
+    accessJournalFile(this.path, () => rmSync(this.path, { force: true }));
     this.#entries = [];
   }
 
-  #all<Kind extends Entry['is']>(kind: Kind) {
-    return this.#entries.filter((each): each is Extract<Entry, { is: Kind }> => each.is === kind);
+  #listEntries<Kind extends JournalEntry['is']>(kind: Kind) {
+    return this.#entries.filter((entry): entry is Extract<JournalEntry, { is: Kind }> => entry.is === kind);
   }
 
-  #append(added: Entry, flag = 'a'): void {
-    access(this.path, () => writeFileSync(this.path, `\n${JSON.stringify(added)}`, { flag }));
-    this.#entries.push(added);
+  #append(entry: JournalEntry, flag: 'a' | 'wx' = 'a'): void {
+    accessJournalFile(this.path, () => writeFileSync(this.path, `\n${JSON.stringify(entry)}`, { flag }));
+    this.#entries.push(entry);
   }
 }
 
 const readText = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
-function access<T>(path: string, action: () => T): T {
+/** Runs a file operation, and turns its failure into a message for the user. */
+function accessJournalFile<T>(path: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {

@@ -1,68 +1,104 @@
 import type { SpaceField } from '../../records/model/space.js';
 import { keyOfValue } from '../../records/model/values.js';
-import type { FileRow, Rows } from '../read/row-file.js';
+import type { FileRow, RowSequence } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
 import { batchTimeoutMs } from './batches.js';
-import { differs, findStoredRows, knownValueOf, targetsOf, type Target } from './differences.js';
+import {
+  changesStoredValue,
+  findStoredRows,
+  readVisibleValue,
+  toUpdateTargets,
+  type UpdateTarget,
+} from './differences.js';
 import type { ImportOptions } from './options.js';
-import { findForbidden, type ForbiddenFields } from './permissions.js';
-import type { Plan } from './plan.js';
-import { findReformatted } from './reformatted.js';
+import { findForbiddenFields, type ForbiddenFields } from './permissions.js';
+import type { ImportPlan } from './plan.js';
+import { findReformattedFields } from './reformatted.js';
 
-interface Scope {
-  readonly plan: Plan;
-  readonly transfer: Transfer;
+interface ImportContext {
+  readonly plan: ImportPlan;
+  readonly job: Transfer;
   readonly options: ImportOptions;
   readonly forbidden: ForbiddenFields;
 }
 
 /**
- * The rows as the import sends them. A value that the caller may not write is left out if it changes nothing, so that an export
- * goes back in. With `--reformatted keep`, a string that a spreadsheet has changed is the stored one again.
- * The import changes none of these stored values, so each attempt gets the same rows.
+ * Adjusts the rows of a file before they are checked and written:
+ * - A value that the caller may not write is left out if it changes nothing, so that callers can import their own exports.
+ * - With `--reformatted keep`, a string that a spreadsheet has changed, such as `1581` for `01581`, is replaced by the stored string.
+ *
+ * The import changes none of the stored values on which this depends, so a resumed import gets the same rows.
  */
-export function withKeptValues(file: Rows, scope: Scope): Rows {
-  const { plan, transfer, options, forbidden } = scope;
-  const keepsStrings = options.reformatted === 'keep';
-  if (!keepsStrings && forbidden.forValues.length + forbidden.forNulls.length === 0) return file;
+export function preserveStoredValues(file: RowSequence, context: ImportContext): RowSequence {
+  const { options, forbidden } = context;
+  const hasForbiddenFields = forbidden.forValues.length > 0 || forbidden.forNulls.length > 0;
+  if (options.reformatted !== 'keep' && !hasForbiddenFields) return file;
+
   return {
     async *rows() {
       for await (const rows of file.rows()) {
-        const isCompared =
-          plan.by !== null && (keepsStrings || rows.some((row) => findForbidden(row, forbidden).length > 0));
-        const targets = isCompared ? await findTargets(plan, rows, transfer) : [];
-        yield rows.map((row, at) => keepValues(row, targets[at] ?? null, scope));
+        const targets = needsStoredRows(rows, context) ? await findTargets(rows, context) : [];
+        yield rows.map((row, index) => {
+          const target = targets[index] ?? null;
+          const restoredRow = restoreReformattedStrings(row, target, context);
+          return omitRedundantForbiddenValues(restoredRow, target, context);
+        });
       }
     },
   };
 }
 
-async function findTargets(plan: Plan, rows: readonly FileRow[], transfer: Transfer) {
-  const store = await transfer.nextBatch(batchTimeoutMs);
-  return targetsOf(await findStoredRows(plan, rows, store), { transfer, store });
+function needsStoredRows(rows: readonly FileRow[], { plan, options, forbidden }: ImportContext): boolean {
+  if (plan.upsertKey === null) return false;
+  return options.reformatted === 'keep' || rows.some((row) => findForbiddenFields(row, forbidden).length > 0);
 }
 
-function keepValues(given: FileRow, target: Target | null, { plan, options, forbidden }: Scope): FileRow {
-  let row = given;
-  if (target !== null && options.reformatted === 'keep')
-    for (const field of findReformatted(plan, given, target))
-      row = { ...row, values: row.values.with(field.index, knownValueOf(target, field)) };
-  // A field that no update changes, such as the key, also tells where the stored row is.
-  const changesNothing = (field: SpaceField) =>
-    target !== null && plan.canChange(field) ? !differs(row, target, field) : isFallback(plan, row, field);
-  return leaveOut(row, findForbidden(row, forbidden).filter(changesNothing));
+/** Resolves to the "target" of each row: the stored row that it updates, or null if it is new. */
+async function findTargets(
+  rows: readonly FileRow[],
+  { plan, job }: ImportContext,
+): Promise<readonly (UpdateTarget | null)[]> {
+  const store = await job.nextBatch(batchTimeoutMs);
+  const storedRows = await findStoredRows(plan, rows, store);
+  return toUpdateTargets(storedRows, { job, store });
 }
 
-/** True if a new row gets the same value without this cell. */
-function isFallback(plan: Plan, { values }: FileRow, field: SpaceField): boolean {
-  const value = values[field.index];
-  const fallback = plan.fallbackFor(field);
-  return value == null || (fallback !== null && keyOfValue(value, field) === keyOfValue(fallback, field));
-}
+function restoreReformattedStrings(
+  row: FileRow,
+  target: UpdateTarget | null,
+  { plan, options }: ImportContext,
+): FileRow {
+  if (target === null || options.reformatted !== 'keep') return row;
+  const reformattedFields = findReformattedFields(plan, row, target);
+  if (reformattedFields.length === 0) return row;
 
-function leaveOut(row: FileRow, fields: readonly SpaceField[]): FileRow {
-  if (fields.length === 0) return row;
   const values = [...row.values];
-  for (const { index } of fields) values[index] = undefined;
+  for (const field of reformattedFields) values[field.index] = readVisibleValue(target, field);
   return { ...row, values };
+}
+
+function omitRedundantForbiddenValues(
+  row: FileRow,
+  target: UpdateTarget | null,
+  { plan, forbidden }: ImportContext,
+): FileRow {
+  const redundantFields = findForbiddenFields(row, forbidden).filter((field) => {
+    if (target !== null && plan.canChange(field)) return !changesStoredValue(row, target, field);
+    // The row is new, or the field helps to find the stored row, as a key does. Then the fallback must supply the same value.
+    return equalsFallback(plan, row, field);
+  });
+  if (redundantFields.length === 0) return row;
+
+  const values = [...row.values];
+  for (const { index } of redundantFields) values[index] = undefined;
+  return { ...row, values };
+}
+
+/** True if a new row gets the same value without this cell, from the field's default or from the caller's token. */
+function equalsFallback(plan: ImportPlan, { values }: FileRow, field: SpaceField): boolean {
+  const value = values[field.index];
+  if (value == null) return true;
+
+  const fallback = plan.getFallback(field);
+  return fallback !== null && keyOfValue(value, field) === keyOfValue(fallback, field);
 }

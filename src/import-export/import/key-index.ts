@@ -2,82 +2,122 @@ import type { Fields, SpaceField } from '../../records/model/space.js';
 import { keyOfValue } from '../../records/model/values.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 
-/** Two halves of a hash, and a line. Line 0 marks a free slot. */
+// A slot is three consecutive 32-bit numbers: the two halves of a hash, and a line number.
+const highOffset = 0;
+const lowOffset = 1;
+const lineOffset = 2;
 const slotSize = 3;
 
+/** The line number of a free slot. Real lines count from 1. */
+const noLine = 0;
+const initialSlotCount = 1024;
+const maxLoadFactor = 0.75;
+
 /**
- * The first line of a file that has each value of a unique key. It keeps 64 bits of a hash in place of the value: 12 bytes for each slot,
- * where a Map takes 80 and more. With 5 million rows, the chance that two values count as equal is below one in a million.
+ * Maps each value of a unique key to the first line of a file that has it. It is a hash table with linear probing that keeps a 64-bit
+ * hash in place of the value: 12 bytes for each slot, where a Map takes 80 and more. With 5 million rows, the chance that two values
+ * count as equal is below one in a million.
  */
 export class KeyIndex {
   readonly key: Fields;
-  #slots = new Uint32Array(1024 * slotSize);
-  #size = 0;
+  #slots = new Uint32Array(initialSlotCount * slotSize);
+  #usedSlotCount = 0;
 
   constructor(key: Fields) {
     this.key = key;
   }
 
-  /** Returns the first line with these values, in the order of the key. */
+  /** Records the line unless the key value is known, and returns the first line with that value. `parts` has one value per key field. */
   add(parts: readonly StoredValue[], line: number): number {
-    if (this.#size * slotSize > 0.75 * this.#slots.length) this.#grow();
-    const [high, low] = hashOf(this.#textOf(parts));
-    const at = this.#find(high, low);
-    const first = this.#slots[at + 2];
-    if (first) return first;
-    this.#slots.set([high, low, line], at);
-    this.#size += 1;
+    if (this.#usedSlotCount > maxLoadFactor * this.#slotCount) this.#grow();
+
+    const { high, low } = this.#hashKey(parts);
+    const slot = this.#findSlot(high, low);
+    const firstLine = this.#readLine(slot);
+    if (firstLine !== null) return firstLine;
+
+    this.#slots.set([high, low, line], slot);
+    this.#usedSlotCount += 1;
     return line;
   }
 
+  /** Returns the first line with this key value, or null if no such line was added. */
   lineOf(parts: readonly StoredValue[]): number | null {
-    return this.#slots[this.#find(...hashOf(this.#textOf(parts))) + 2] || null;
+    const { high, low } = this.#hashKey(parts);
+    return this.#readLine(this.#findSlot(high, low));
   }
 
-  #textOf(parts: readonly StoredValue[]): string {
-    return this.key.map((field, at) => comparable(parts[at] ?? null, field)).join('\0');
+  get #slotCount(): number {
+    return this.#slots.length / slotSize;
   }
 
-  #find(high: number, low: number): number {
+  #hashKey(parts: readonly StoredValue[]): Hash64 {
+    const texts = this.key.map((field, index) => toComparableText(parts[index] ?? null, field));
+    return computeHash64(texts.join('\0'));
+  }
+
+  /** Returns null for a free slot. */
+  #readLine(slot: number): number | null {
+    const line = this.#slots[slot + lineOffset] ?? noLine;
+    return line === noLine ? null : line;
+  }
+
+  /** Returns the array position of the slot with this hash, or of the free slot in which the hash belongs. */
+  #findSlot(high: number, low: number): number {
     const slots = this.#slots;
-    let at = (low % (slots.length / slotSize)) * slotSize;
-    while (slots[at + 2] !== 0 && (slots[at] !== high || slots[at + 1] !== low))
-      at = (at + slotSize) % slots.length;
-    return at;
+    let slot = (low % this.#slotCount) * slotSize;
+    while (slots[slot + lineOffset] !== noLine) {
+      if (slots[slot + highOffset] === high && slots[slot + lowOffset] === low) break;
+      slot = (slot + slotSize) % slots.length;
+    }
+    return slot;
   }
 
   #grow(): void {
-    const old = this.#slots;
-    this.#slots = new Uint32Array(2 * old.length);
-    for (let at = 0; at < old.length; at += slotSize) {
-      const [high = 0, low = 0, line = 0] = [old[at], old[at + 1], old[at + 2]];
-      if (line !== 0) this.#slots.set([high, low, line], this.#find(high, low));
+    const oldSlots = this.#slots;
+    this.#slots = new Uint32Array(2 * oldSlots.length);
+
+    for (let slot = 0; slot < oldSlots.length; slot += slotSize) {
+      const high = oldSlots[slot + highOffset] ?? 0;
+      const low = oldSlots[slot + lowOffset] ?? 0;
+      const line = oldSlots[slot + lineOffset] ?? noLine;
+      if (line !== noLine) this.#slots.set([high, low, line], this.#findSlot(high, low));
     }
   }
 }
 
-/** JavaScript has no sort keys. Case and the accents of Latin letters cover most of `unicode_ci`; the node finds the other duplicates. */
-function comparable(value: StoredValue, field: SpaceField): string {
+const accentsOfLatinLetters = /(?<=[a-z])[\u0300-\u0362]+/g;
+
+/**
+ * Returns equal strings for values that the database treats as equal. JavaScript has no collation keys, so the collation `unicode_ci`
+ * is approximated by removing case and Latin accents. The database finds the remaining duplicates when the rows are written.
+ */
+function toComparableText(value: StoredValue, field: SpaceField): string {
   const text = keyOfValue(value, field);
   if (field.collation === null) return text;
-  return text
-    .toLowerCase()
-    .normalize('NFD')
-    .replaceAll(/(?<=[a-z])[\u0300-\u0362]+/g, '');
+  return text.toLowerCase().normalize('NFD').replaceAll(accentsOfLatinLetters, '');
 }
 
-/** Two lanes with the multipliers and the shifts of MurmurHash3. */
-export function hashOf(text: string): [high: number, low: number] {
-  let [high, low] = [1, 2];
-  for (let at = 0; at < text.length; at++) {
-    const code = text.charCodeAt(at);
-    high = mix((high ^ code) + low);
-    low = mix(low + code) ^ high;
+/** A 64-bit hash, as two unsigned 32-bit halves. */
+interface Hash64 {
+  readonly high: number;
+  readonly low: number;
+}
+
+/** Computes a fast hash, which is not cryptographic. The journals of imports store such hashes, so the algorithm must not change. */
+export function computeHash64(text: string): Hash64 {
+  let high = 1;
+  let low = 2;
+  for (let position = 0; position < text.length; position++) {
+    const code = text.charCodeAt(position);
+    high = mixBits((high ^ code) + low);
+    low = mixBits(low + code) ^ high;
   }
-  return [high >>> 0, low >>> 0];
+  return { high: high >>> 0, low: low >>> 0 };
 }
 
-function mix(value: number): number {
+/** Scrambles 32 bits with the finalizer of MurmurHash3 (`fmix32`). */
+function mixBits(value: number): number {
   const first = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   const second = Math.imul(first ^ (first >>> 13), 0xc2b2ae35);
   return second ^ (second >>> 16);

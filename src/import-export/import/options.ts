@@ -7,9 +7,9 @@ import type { ReadOptions } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
 import type { ImportParameters } from './report.js';
 
-/** As much as a node has in `memtx.memory` by default. */
+/** The largest file to import. It equals the default memory of a Tarantool node (`memtx.memory`). */
 export const maxFileBytes = 256 * 2 ** 20;
-/** Each unique key of so many rows takes 100 MB in the check. */
+/** The most rows in one file. Checking so many rows for duplicates takes 100 MB for each unique key. */
 export const maxFileRows = 5_000_000;
 
 export const tooLargeMessage = `A file may have ${maxFileBytes / 2 ** 20} MiB at most: split it`;
@@ -24,15 +24,26 @@ export const importParameters = [
   ...readOptionNames,
 ] as const satisfies readonly (keyof ImportParameters)[];
 
-/** Messages name options as flags. Over HTTP, `--dates dmy` is `the parameter dates=dmy`. Quoted texts are the file's, and stay. */
-export const withParameters = (message: string): string =>
-  message
-    .replaceAll(/"(?:[^"\\]|\\.)*"|--([a-z]+)( ?)/g, (text, name: unknown, space: unknown) =>
-      importParameters.some((each) => each === name)
-        ? `the parameter ${String(name)}${space ? '=' : ''}`
-        : text,
-    )
-    .replaceAll(/(?<=the parameter null=)'([^']*)'/g, '$1');
+/** Matches a string in double quotes, or a flag. Of a flag, it captures the name, and the space before a value. */
+const quotedStringOrFlag = /"(?:[^"\\]|\\.)*"|--([a-z]+)( ?)/g;
+/** Matches the value in `the parameter null='\N'`, whose quotes only a shell needs. */
+const shellQuotedNullValue = /(?<=the parameter null=)'([^']*)'/g;
+
+/**
+ * Rewrites a message for an HTTP client: `--dates dmy` becomes `the parameter dates=dmy`. Strings in double quotes come from the
+ * imported file, and stay as they are.
+ */
+export function withParameters(message: string): string {
+  const rewritten = message.replaceAll(
+    quotedStringOrFlag,
+    (match, flagName: unknown, spaceBeforeValue: unknown) => {
+      const parameter = importParameters.find((name) => name === flagName);
+      if (parameter === undefined) return match;
+      return spaceBeforeValue ? `the parameter ${parameter}=` : `the parameter ${parameter}`;
+    },
+  );
+  return rewritten.replaceAll(shellQuotedNullValue, '$1');
+}
 
 export const reformattedChoices = ['keep', 'write'] as const;
 export const repeatedChoices = ['skip', 'add'] as const;
@@ -49,44 +60,60 @@ export interface ImportOptions {
   readonly read: ReadOptions;
 }
 
-/** @throws BadInputError */
+/** Parses the flags of the command, or the parameters of the URL. @throws BadInputError */
 export function parseImportOptions({ space, parameters }: Transfer): ImportOptions {
-  function isOn(name: keyof ImportParameters): boolean {
+  function parseSwitch(name: keyof ImportParameters): boolean {
     const text = parameters.get(name) ?? 'false';
     if (!['', 'true', 'false'].includes(text)) throw new BadInputError(name, 'must be true, false or empty');
     return text !== 'false';
   }
-  function choose<Choice extends string>(name: keyof ImportParameters, choices: readonly Choice[]) {
+
+  /** Returns undefined if the option is missing or empty. */
+  function parseChoice<Choice extends string>(name: keyof ImportParameters, choices: readonly Choice[]) {
     const text = parameters.get(name);
-    const choice = choices.find((each) => each === text);
+    const choice = choices.find((candidate) => candidate === text);
     if (text && !choice) throw new BadInputError(name, `must be ${choices.join(' or ')}`);
     return choice;
   }
-  const [isUpsert, by] = [isOn('upsert'), parameters.get('by')];
+
+  const defaultKey = parseSwitch('upsert') ? space.key : null;
+  const givenKey = parameters.get('by');
   return {
-    isDryRun: isOn('dry-run'),
-    skipsInvalid: isOn('skip-invalid'),
-    by: by === undefined ? (isUpsert ? space.key : null) : parseKey(space, by),
-    reformatted: choose('reformatted', reformattedChoices),
-    repeated: choose('repeated', repeatedChoices),
+    isDryRun: parseSwitch('dry-run'),
+    skipsInvalid: parseSwitch('skip-invalid'),
+    by: givenKey === undefined ? defaultKey : parseUpsertKey(space, givenKey),
+    reformatted: parseChoice('reformatted', reformattedChoices),
+    repeated: parseChoice('repeated', repeatedChoices),
     read: parseReadOptions((name) => parameters.get(name)),
   };
 }
 
-export const namesOf = (key: Fields): string => key.map(({ graphqlName }) => graphqlName).join(',');
+/** Formats a key as the option `by` takes it, such as `tenantId,email`. */
+export const formatKeyNames = (key: Fields): string => key.map(({ graphqlName }) => graphqlName).join(',');
 
-const simplify = (names: string): string => names.toLowerCase().replaceAll(/[\s_]/g, '');
-
-function parseKey(space: Space, text: string): Fields {
+/** Finds the unique key that the option `by` names. @throws BadInputError */
+function parseUpsertKey(space: Space, text: string): Fields {
   const keys = upsertKeysOf(space);
-  const spellingsOf = (key: Fields) => [
-    namesOf(key),
-    key.map(({ name }) => name).join(','),
-    key === space.key ? 'id' : key.map(orderNameOf).join('_AND_'),
-  ];
-  const isSpelled = (key: Fields) => spellingsOf(key).map(simplify).includes(simplify(text));
-  const presentNames = text.split(',').map((name) => findFieldByAnyName(space, name.trim())?.graphqlName);
-  const found = keys.find(isSpelled) ?? keys.find((key) => namesOf(key) === presentNames.join(','));
-  if (found !== undefined) return found;
-  throw new BadInputError('by', `must be a unique key of ${space.name}: ${keys.map(namesOf).join(' or ')}`);
+  const spelling = normalizeSpelling(text);
+  const keyBySpelling = keys.find((key) => listNormalizedSpellings(space, key).includes(spelling));
+  if (keyBySpelling !== undefined) return keyBySpelling;
+
+  // The option can have the former names of renamed fields.
+  const currentNames = text.split(',').map((name) => findFieldByAnyName(space, name.trim())?.graphqlName);
+  const keyByCurrentNames = keys.find((key) => formatKeyNames(key) === currentNames.join(','));
+  if (keyByCurrentNames !== undefined) return keyByCurrentNames;
+
+  throw new BadInputError(
+    'by',
+    `must be a unique key of ${space.name}: ${keys.map(formatKeyNames).join(' or ')}`,
+  );
 }
+
+function listNormalizedSpellings(space: Space, key: Fields): readonly string[] {
+  const graphqlNames = formatKeyNames(key);
+  const declaredNames = key.map(({ name }) => name).join(',');
+  const graphqlEnumValue = key === space.key ? 'id' : key.map(orderNameOf).join('_AND_');
+  return [graphqlNames, declaredNames, graphqlEnumValue].map(normalizeSpelling);
+}
+
+const normalizeSpelling = (names: string): string => names.toLowerCase().replaceAll(/[\s_]/g, '');

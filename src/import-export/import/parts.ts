@@ -9,85 +9,116 @@ import type { SpaceField } from '../../records/model/space.js';
 import { maxSteps, sequenceOf, type Step, type Write } from '../../records/query/write.js';
 import type { FileRow } from '../read/row-file.js';
 
-/* Sends the rows of a batch to the nodes: in parts if they refuse it whole, and again without the rows that they refuse. */
+/*
+ * Sends a batch of imported rows to the database nodes, which apply a transaction completely or not at all. A refused batch is split
+ * into smaller parts, or sent again without the refused rows, until each row is either accepted or refused.
+ */
 
-export interface Item {
+/** A row of the file, with the step that writes it: an add, an update or an upsert. */
+export interface RowStep {
   readonly row: FileRow;
   readonly step: Step;
 }
 
 /** Why the nodes have refused a row: for a mistake in it, or for a limit that it exceeds by itself. */
-export type Refusal = Item & ({ readonly mistake: Mistake } | { readonly limit: Error });
+export type RowRefusal = RowStep & ({ readonly mistake: RowMistake } | { readonly limitError: Error });
 
-export interface Mistake extends Pick<InputError, 'code' | 'reason'> {
+export interface RowMistake extends Pick<InputError, 'code' | 'reason'> {
   /** Empty if the mistake concerns the whole row. */
   readonly fields: readonly SpaceField[];
 }
 
-/** Sends one part. Rejects like `Store.write`. */
-type SendPart = (write: Write, items: readonly Item[]) => Promise<void>;
+/** Sends one part as a transaction, and rejects if the nodes refuse it. */
+type SendPart = (write: Write, rowSteps: readonly RowStep[]) => Promise<void>;
 
-interface Remainder {
-  readonly refusals: readonly Refusal[];
-  /** What to send in place of the refused part. */
-  readonly parts: readonly (readonly Item[])[];
+/** How to go on after the nodes have refused a transaction. */
+interface Recovery {
+  /** The rows to give up. */
+  readonly refusals: readonly RowRefusal[];
+  /** The transactions to send in place of the refused one. */
+  readonly parts: readonly (readonly RowStep[])[];
 }
 
 /**
- * Sends the items, and resolves to the refused rows. A repetition that gets equal replies sends equal parts, in the same order.
- * Rejects with an error of `send` that is not about rows.
+ * Sends the rows, and resolves to the refused ones. It is deterministic: with equal replies, it sends equal parts in the same order.
+ * Rejects if `send` fails for a reason that is not about the rows.
  */
-export async function sendInParts(items: readonly Item[], send: SendPart): Promise<readonly Refusal[]> {
-  if (items.length === 0) return [];
-  const lists = splitIntoLists(items).map((list) => ({ steps: list.map(({ step }) => step) }));
+export async function sendInParts(
+  rowSteps: readonly RowStep[],
+  send: SendPart,
+): Promise<readonly RowRefusal[]> {
+  if (rowSteps.length === 0) return [];
+
+  const stepLists = splitIntoLists(rowSteps).map((list) => ({ steps: list.map(({ step }) => step) }));
   try {
-    await send(sequenceOf(lists), items);
+    await send(sequenceOf(stepLists), rowSteps);
     return [];
   } catch (error) {
-    const remainder = decideRemainder(error, items);
-    const refusals = [...remainder.refusals];
-    for (const part of remainder.parts) refusals.push(...(await sendInParts(part, send)));
+    const recovery = decideRecovery(error, rowSteps);
+    const refusals = [...recovery.refusals];
+    for (const part of recovery.parts) {
+      const partRefusals = await sendInParts(part, send);
+      refusals.push(...partRefusals);
+    }
     return refusals;
   }
 }
 
-function decideRemainder(error: unknown, items: readonly Item[]): Remainder {
+/** Throws the error again if neither splitting nor leaving out rows can help. */
+function decideRecovery(error: unknown, rowSteps: readonly RowStep[]): Recovery {
   if (error instanceof SeveralShardsError && error.groups.length > 1) {
-    const parts = error.groups.map((places) => places.flatMap((place) => items[place] ?? []));
+    // A transaction cannot span shards. Each group has the indexes of the steps for one shard.
+    const parts = error.groups.map((indexes) => indexes.flatMap((index) => rowSteps[index] ?? []));
     return { refusals: [], parts };
   }
-  if (error instanceof BytesExceededError || error instanceof RuleTooExpensiveError) {
-    const half = Math.ceil(items.length / 2);
-    if (items.length > 1) return { refusals: [], parts: [items.slice(0, half), items.slice(half)] };
-    return { refusals: items.map((item) => ({ ...item, limit: error })), parts: [] };
-  }
-  if (!(error instanceof RecordError || error instanceof BadInputError)) throw error;
-  // The rows of a refused list are missing for the later lists, whose errors can follow from that.
-  const lists = splitIntoLists(items);
-  if (lists.length > 1) return { refusals: [], parts: lists };
-
-  const errors = error instanceof RecordError ? error.details.errors : error.errors;
-  const refusals = items.flatMap((item) => findRefusals(item, errors));
-  if (refusals.length === 0) throw error;
-  const refusedRows = new Set(refusals.map(({ row }) => row));
-  return { refusals, parts: [items.filter(({ row }) => !refusedRows.has(row))] };
+  if (error instanceof BytesExceededError || error instanceof RuleTooExpensiveError)
+    return recoverFromLimit(error, rowSteps);
+  if (error instanceof RecordError || error instanceof BadInputError)
+    return recoverFromInvalidRows(error, rowSteps);
+  throw error;
 }
 
-function findRefusals({ row, step }: Item, errors: readonly InputError[]): readonly Refusal[] {
-  const own = errors.filter(({ field }) => field.split('.', 1)[0] === step.path);
-  return own.map(({ field: path, code, reason }) => {
+/** Halves a transaction that is too large. A single row that is too large is given up. */
+function recoverFromLimit(limitError: Error, rowSteps: readonly RowStep[]): Recovery {
+  if (rowSteps.length === 1)
+    return { refusals: rowSteps.map((rowStep) => ({ ...rowStep, limitError })), parts: [] };
+
+  const half = Math.ceil(rowSteps.length / 2);
+  return { refusals: [], parts: [rowSteps.slice(0, half), rowSteps.slice(half)] };
+}
+
+/** Gives up the rows that the error names, and retries the other rows. */
+function recoverFromInvalidRows(error: RecordError | BadInputError, rowSteps: readonly RowStep[]): Recovery {
+  // A row can fail only because it needs a row of an earlier, refused list. So the lists are first retried one by one.
+  const lists = splitIntoLists(rowSteps);
+  if (lists.length > 1) return { refusals: [], parts: lists };
+
+  const inputErrors = error instanceof RecordError ? error.details.errors : error.errors;
+  const refusals = rowSteps.flatMap((rowStep) => findRefusals(rowStep, inputErrors));
+  if (refusals.length === 0) throw error;
+
+  const refusedRows = new Set(refusals.map(({ row }) => row));
+  const remainingSteps = rowSteps.filter(({ row }) => !refusedRows.has(row));
+  return { refusals, parts: [remainingSteps] };
+}
+
+/** Returns a refusal for each error about this row. An error names the path of a step, such as `17`, or of a field: `17.email`. */
+function findRefusals({ row, step }: RowStep, errors: readonly InputError[]): readonly RowRefusal[] {
+  const rowErrors = errors.filter(({ field: path }) => path.split('.', 1)[0] === step.path);
+  return rowErrors.map(({ field: path, code, reason }) => {
     const fields = step.space.fields.filter(({ graphqlName }) => path === `${step.path}.${graphqlName}`);
     return { row, step, mistake: { fields, code, reason } };
   });
 }
 
-/** A list of a sequence has steps of one kind. */
-function splitIntoLists(items: readonly Item[]): readonly (readonly Item[])[] {
-  const lists: Item[][] = [];
-  for (const item of items) {
-    const last = lists.at(-1);
-    if (last?.[0]?.step.kind === item.step.kind && last.length < maxSteps) last.push(item);
-    else lists.push([item]);
+/** The nodes take a transaction as a sequence of lists. Each list has up to `maxSteps` consecutive steps of one kind. */
+function splitIntoLists(rowSteps: readonly RowStep[]): readonly (readonly RowStep[])[] {
+  const lists: RowStep[][] = [];
+  for (const rowStep of rowSteps) {
+    const lastList = lists.at(-1);
+    const hasSameKind = lastList?.[0]?.step.kind === rowStep.step.kind;
+    if (hasSameKind && lastList.length < maxSteps) lastList.push(rowStep);
+    else lists.push([rowStep]);
   }
   return lists;
 }

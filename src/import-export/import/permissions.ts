@@ -4,16 +4,18 @@ import { inputFieldsOf, type Fields, type SpaceField } from '../../records/model
 import { upsertKeysOf } from '../../records/query/upserts.js';
 import type { FileRow } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
-import { namesOf, type ImportOptions } from './options.js';
+import { formatKeyNames, type ImportOptions } from './options.js';
 
-/** The fields that the input of the mutation refuses for this caller. */
+/** The fields that the caller of an import lacks the permission to write. */
 export interface ForbiddenFields {
+  /** The fields that the caller may not set to a value. */
   readonly forValues: readonly SpaceField[];
+  /** The fields that the caller may not set to null. */
   readonly forNulls: readonly SpaceField[];
 }
 
-/** The fields whose value in this row the caller may not write. */
-export const findForbidden = (
+/** Returns the fields whose value in this row the caller may not write. */
+export const findForbiddenFields = (
   { values }: FileRow,
   { forValues, forNulls }: ForbiddenFields,
 ): readonly SpaceField[] => [
@@ -22,35 +24,48 @@ export const findForbidden = (
 ];
 
 /**
- * An import needs the permissions of `addEmployee` or `upsertEmployee`, and those of the input fields that the file has values for.
+ * Requires the permissions of the equivalent GraphQL mutation, such as `addEmployee` or `upsertEmployee`. Returns the input fields
+ * of that mutation that the caller may not use, so that each row can be checked against them.
  * @throws GraphQLHttpError with the code FORBIDDEN
  */
-export function authorizeImport(transfer: Transfer, { by }: ImportOptions): ForbiddenFields {
-  const { space, schema } = transfer;
-  const wantedName = `${by === null ? 'add' : 'upsert'}${space.names.type}`;
-  const mutation = Object.values(schema.getMutationType()?.getFields() ?? {}).find(
-    ({ extensions }) => extensions.wantedName === wantedName,
-  );
-  const input = getNamedType(mutation?.args[0]?.type);
-  if (mutation === undefined || input === undefined) {
-    const message = `${space.name} takes no import: it has ${space.isReadOnly ? 'read_only: true' : 'mutations: false'}`;
+export function authorizeImport(job: Transfer, options: ImportOptions): ForbiddenFields {
+  const { space, schema } = job;
+  const verb = options.by === null ? 'add' : 'upsert';
+  const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
+  // `wantedName` is the regular name of a mutation. Its actual name can differ after a conflict of names.
+  const mutation = mutations.find(({ extensions }) => extensions.wantedName === `${verb}${space.names.type}`);
+  const inputType = getNamedType(mutation?.args[0]?.type);
+  if (mutation === undefined || inputType === undefined) {
+    const setting = space.isReadOnly ? 'read_only: true' : 'mutations: false';
+    const message = `${space.name} takes no import: it has ${setting}`;
     throw new GraphQLHttpError(message, { code: 'FORBIDDEN' }, { status: 403, headers: {} });
   }
-  transfer.require(`Mutation.${mutation.name}`);
-  if (by !== null) requireKey(transfer, input, by);
-  const denied = (suffix: string) =>
-    inputFieldsOf(space).filter((field) => !transfer.allows(`${input.name}.${field.graphqlName}${suffix}`));
-  return { forValues: denied(''), forNulls: denied(': null').filter(({ isNullable }) => isNullable) };
+
+  job.require(`Mutation.${mutation.name}`);
+  if (options.by !== null) requireKeyPermission(job, inputType, options.by);
+
+  const maySetValue = (field: SpaceField) => job.allows(`${inputType.name}.${field.graphqlName}`);
+  const maySetNull = (field: SpaceField) => job.allows(`${inputType.name}.${field.graphqlName}: null`);
+  const fields = inputFieldsOf(space);
+  return {
+    forValues: fields.filter((field) => !maySetValue(field)),
+    forNulls: fields.filter((field) => field.isNullable && !maySetNull(field)),
+  };
 }
 
-/** Requires the value of the enum by which the mutation names the key. That input field comes first, and the enum has the order of the keys. */
-function requireKey(transfer: Transfer, input: GraphQLNamedType, by: Fields): void {
-  const [field] = isInputObjectType(input) ? Object.values(input.getFields()) : [];
-  const keyType = getNamedType(field?.type);
-  const names = isEnumType(keyType)
-    ? keyType.getValues().filter((each) => each.deprecationReason == null)
-    : [];
-  const name = names[upsertKeysOf(transfer.space).map(namesOf).indexOf(namesOf(by))]?.name;
-  if (name === undefined) throw new TypeError(`${input.name} has no value for the key ${namesOf(by)}`);
-  transfer.require(`${keyType?.name}.${name}`);
+/** Requires the permission to find rows by this key. The upsert mutation selects its key by an enum value, which carries that permission. */
+function requireKeyPermission(job: Transfer, inputType: GraphQLNamedType, key: Fields): void {
+  // The enum is the type of the first input field.
+  const inputFields = isInputObjectType(inputType) ? Object.values(inputType.getFields()) : [];
+  const keyEnum = getNamedType(inputFields[0]?.type);
+  const enumValues = isEnumType(keyEnum) ? keyEnum.getValues() : [];
+
+  // Without its deprecated aliases, the enum has one value for each key, in the order of the keys.
+  const currentValues = enumValues.filter(({ deprecationReason }) => deprecationReason == null);
+  const keyNames = formatKeyNames(key);
+  const keyIndex = upsertKeysOf(job.space).map(formatKeyNames).indexOf(keyNames);
+  const enumValue = currentValues[keyIndex];
+  if (enumValue === undefined) throw new TypeError(`${inputType.name} has no value for the key ${keyNames}`);
+
+  job.require(`${keyEnum?.name}.${enumValue.name}`);
 }

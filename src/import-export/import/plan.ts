@@ -10,188 +10,242 @@ import {
   type Space,
   type SpaceField,
 } from '../../records/model/space.js';
-import { keyMakerOf } from '../../records/model/values.js';
 import type { FieldValues, Step } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow, Problem, RowFile } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
 import { KeyIndex } from './key-index.js';
-import type { KeyParts } from './stored-rows.js';
+import { createKeyNormalizer, type KeyParts } from './stored-rows.js';
 
-/** What each row of a file becomes. It depends on no stored row, so a resumed import has the same batches. */
-export class Plan {
+/**
+ * Turns each row of an imported file into a "step" for the database: an add, an upsert or an update. The plan keeps no state about
+ * stored rows, so a resumed import has the same batches.
+ *
+ * In `row.values`, null is an empty cell, and undefined is a value that the file does not give. A new row then gets the field's
+ * "fallback": its preset, which is a value from the caller's token, or else its default.
+ */
+export class ImportPlan {
   readonly space: Space;
   readonly file: RowFile;
-  /** Null if all rows are added. */
-  readonly by: Fields | null;
-  /** Filled by the check. */
-  readonly ids: KeyIndex;
-  /** Those of all unique keys, `ids` first. One has `by` itself as its key. */
-  readonly indexes: readonly KeyIndex[];
-  /** The fields that a new row must have. */
-  readonly required: readonly SpaceField[];
-  /** The fields that can refer to other rows of the file. */
-  readonly links: readonly SpaceField[];
-  readonly #changeable: readonly SpaceField[];
-  /** What a new row has in a field without a value. */
+  /** The unique key by which an upsert finds stored rows. Null if all rows are added. */
+  readonly upsertKey: Fields | null;
+  readonly isUpsertById: boolean;
+  /** The line of each id in the file. It is filled while the file is checked. */
+  readonly idIndex: KeyIndex;
+  /** An index for each unique key, beginning with `idIndex`. The check of the file fills them to find duplicates. */
+  readonly uniqueIndexes: readonly KeyIndex[];
+  /** The fields that the file must give for a new row. */
+  readonly requiredFields: readonly SpaceField[];
+  /** The fields that refer to rows of the same space, and so possibly to other rows of the file. */
+  readonly selfReferences: readonly SpaceField[];
+  readonly #changeableFields: readonly SpaceField[];
+  /** The fallback of each field, by `field.index`. */
   readonly #fallbacks: readonly StoredValue[];
 
-  constructor({ space, context }: Transfer, file: RowFile, by: Fields | null) {
-    [this.space, this.file, this.by] = [space, file, by];
+  constructor({ space, context }: Transfer, file: RowFile, upsertKey: Fields | null) {
+    this.space = space;
+    this.file = file;
+    this.upsertKey = upsertKey;
+    this.isUpsertById = upsertKey === space.key;
+
     const presets = space.fields.map((field) => context.store.presetOf(field));
-    const lacksPreset = (field: SpaceField) =>
-      field.preset !== null && presets[field.index] === null && !field.isNullable;
-    this.required = inputFieldsOf(space).filter(
-      (field) => isRequired(space, field) || (lacksPreset(field) && !canBeGenerated(space, field)),
-    );
-    this.ids = new KeyIndex(space.key);
-    const keys = [space.key, by ?? space.key, ...uniqueKeysOf(space)];
-    const others = keys.filter((key, at) => at > 0 && keys.findIndex((each) => isSameKey(each, key)) === at);
-    this.indexes = [this.ids, ...others.map((key) => new KeyIndex(key))];
-    this.links = space.fields.filter(({ references }) => references === (space.renamedTo ?? space.name));
-    this.#changeable = changeableFieldsOf(space).filter((field) => !by?.includes(field));
+    this.requiredFields = listRequiredFields(space, presets);
     this.#fallbacks = space.fields.map((field) => presets[field.index] ?? field.default);
+
+    this.idIndex = new KeyIndex(space.key);
+    const secondaryIndexes = listSecondaryKeys(space, upsertKey).map((key) => new KeyIndex(key));
+    this.uniqueIndexes = [this.idIndex, ...secondaryIndexes];
+
+    const currentSpaceName = space.renamedTo ?? space.name;
+    this.selfReferences = space.fields.filter(({ references }) => references === currentSpaceName);
+    this.#changeableFields = changeableFieldsOf(space).filter((field) => !upsertKey?.includes(field));
   }
 
-  /** The value that a new row gets. */
-  valueOf({ values }: FileRow, field: SpaceField): StoredValue {
-    return values[field.index] ?? this.fallbackFor(field);
+  /** Returns the value that the field gets if the row is added. */
+  getValueOrFallback({ values }: FileRow, field: SpaceField): StoredValue {
+    return values[field.index] ?? this.getFallback(field);
   }
 
-  /** The preset or the default. */
-  fallbackFor({ index }: SpaceField): StoredValue {
+  /** Returns the preset or the default of a field, or null if it has neither. */
+  getFallback({ index }: SpaceField): StoredValue {
     return this.#fallbacks[index] ?? null;
   }
 
-  partsOf(row: FileRow, key: Fields): KeyParts {
-    const parts = key.map((field) => this.valueOf(row, field));
+  /** Returns the value or fallback for each field of a key. Returns null if any is missing. */
+  getKeyParts(row: FileRow, key: Fields): KeyParts {
+    const parts = key.map((field) => this.getValueOrFallback(row, field));
     return parts.includes(null) ? null : parts;
   }
 
-  /** The same, but null if a stored row would keep a value that the file does not tell. */
-  knownPartsOf(row: FileRow, key: Fields): KeyParts {
-    const isKept = (field: SpaceField) => row.values[field.index] == null && this.canChange(field);
-    return !this.isNew(row) && key.some(isKept) ? null : this.partsOf(row, key);
+  /** Like `getKeyParts`, but also returns null if the row can be an update that keeps a stored, and so unknown, part of the key. */
+  getCertainKeyParts(row: FileRow, key: Fields): KeyParts {
+    const canKeepStoredValue = (field: SpaceField) =>
+      row.values[field.index] == null && this.canChange(field);
+    if (!this.isAlwaysAdded(row) && key.some(canKeepStoredValue)) return null;
+    return this.getKeyParts(row, key);
   }
 
   hasId(row: FileRow): boolean {
-    return this.space.key.every((field) => this.valueOf(row, field) !== null);
+    return this.space.key.every((field) => this.getValueOrFallback(row, field) !== null);
   }
 
-  /** True if the row is added whatever is stored. An upsert by id adds the rows without one. */
-  isNew(row: FileRow): boolean {
-    return this.by === null || (this.by === this.space.key && !this.hasId(row));
+  /** True if the row is added without a search for a stored row. An upsert by id does that with rows that have no id. */
+  isAlwaysAdded(row: FileRow): boolean {
+    return this.upsertKey === null || (this.isUpsertById && !this.hasId(row));
   }
 
-  /** True if each import of the row adds another one. */
-  canDouble(row: FileRow): boolean {
-    return this.isNew(row) && !this.hasId(row);
+  /** True if each import of the row adds another copy, with a generated id. */
+  canBeAddedTwice(row: FileRow): boolean {
+    return this.isAlwaysAdded(row) && !this.hasId(row);
   }
 
-  /** The required fields that the file lacks or hides in this row. With any, an upsert can only update. */
-  omittedIn({ values }: FileRow): readonly SpaceField[] {
-    return this.required.filter(({ index }) => values[index] === undefined);
+  /** True if the file does not give all required fields of the row. Such a row can update a stored row, but cannot be added. */
+  omitsRequiredField({ values }: FileRow): boolean {
+    return this.requiredFields.some(({ index }) => values[index] === undefined);
   }
 
-  /** The references that are set after all rows were written: to later rows, and with shards also to earlier ones of the same batch. */
-  deferredIn(row: FileRow): readonly SpaceField[] {
-    if (this.links.length === 0 || !this.hasId(row)) return [];
-    return this.links.filter((field) => {
-      const value = row.values[field.index] ?? null;
-      const line = (value !== null && this.ids.lineOf([value])) || row.line;
-      return line > row.line || (line < row.line && this.space.shardingKey !== null && this.canChange(field));
-    });
-  }
-
+  /** True if an update by this import can change the field. The id, the sharding key and the upsert key never change. */
   canChange(field: SpaceField): boolean {
-    return this.#changeable.includes(field);
+    return this.#changeableFields.includes(field);
   }
 
-  /** The step of a row without its deferred references. A required one refers to the row itself meanwhile. */
-  stepOf(row: FileRow): Step<'add' | 'upsert'> {
-    const [{ space, by }, path] = [this, String(row.line)];
+  /** Returns the references that must be set after all rows are written, because the referenced row may not exist before that. */
+  listDeferredReferences(row: FileRow): readonly SpaceField[] {
+    // Rows without an id are written after all rows to which they can refer.
+    if (this.selfReferences.length === 0 || !this.hasId(row)) return [];
+    return this.selfReferences.filter((field) => this.#isDeferred(row, field));
+  }
+
+  #isDeferred(row: FileRow, reference: SpaceField): boolean {
+    const referencedId = row.values[reference.index] ?? null;
+    if (referencedId === null) return false;
+
+    const referencedLine = this.idIndex.lineOf([referencedId]);
+    if (referencedLine === null || referencedLine === row.line) return false;
+    if (referencedLine > row.line) return true;
+
+    // With shards, a batch becomes several transactions, so even an earlier row can be written later.
+    return this.space.shardingKey !== null && this.canChange(reference);
+  }
+
+  /** Builds the step that writes a row without its deferred references. */
+  buildAddOrUpsert(row: FileRow): Step<'add' | 'upsert'> {
+    const { space, upsertKey } = this;
+    // Errors of the database name a step by its path.
+    const path = String(row.line);
+
     const values = space.fields.map(({ index }) => row.values[index] ?? null);
-    for (const field of this.deferredIn(row))
-      values[field.index] = field.isNullable ? null : this.valueOf(row, space.key[0]);
-    if (by === null || this.isNew(row)) return { kind: 'add', space, path, values };
-    return { kind: 'upsert', space, path, values, by, changes: this.changesOf(row) };
+    for (const field of this.listDeferredReferences(row)) {
+      // A reference that cannot be null points to the row itself for now.
+      values[field.index] = field.isNullable ? null : this.getValueOrFallback(row, space.key[0]);
+    }
+
+    if (upsertKey === null || this.isAlwaysAdded(row)) return { kind: 'add', space, path, values };
+    return { kind: 'upsert', space, path, values, by: upsertKey, changes: this.collectChanges(row) };
   }
 
-  /** A stored row keeps what the file lacks or hides. An empty cell removes a value if the field is nullable. */
-  changesOf(row: FileRow, fields = this.#immediateIn(row)): FieldValues {
+  buildUpdate({ line }: FileRow, id: Id, changes: FieldValues): Step<'update'> {
+    return { kind: 'update', space: this.space, path: String(line), id, changes, expected: {} };
+  }
+
+  /** Builds an update if the row is too incomplete for an upsert, and otherwise an add or upsert. `stored` is null for a new row. */
+  buildStep(row: FileRow, stored: Row | null): Step {
+    if (stored === null || !this.omitsRequiredField(row)) return this.buildAddOrUpsert(row);
+    return this.buildUpdate(row, idOf(this.space, stored), this.collectChanges(row));
+  }
+
+  /** Returns the values that an update sets. It keeps what the file does not give. An empty cell clears only a nullable field. */
+  collectChanges(row: FileRow, fields = this.#listUndeferredFields(row)): FieldValues {
     const changes: Record<string, StoredValue> = {};
     for (const { name, index, isNullable } of fields) {
       const value = row.values[index];
-      if (value !== undefined && (value !== null || isNullable)) changes[name] = value;
+      if (value === undefined) continue;
+      if (value !== null || isNullable) changes[name] = value;
     }
     return changes;
   }
 
-  #immediateIn(row: FileRow): readonly SpaceField[] {
-    const deferred = this.deferredIn(row);
-    return deferred.length === 0
-      ? this.#changeable
-      : this.#changeable.filter((each) => !deferred.includes(each));
+  #listUndeferredFields(row: FileRow): readonly SpaceField[] {
+    const deferredFields = this.listDeferredReferences(row);
+    if (deferredFields.length === 0) return this.#changeableFields;
+    return this.#changeableFields.filter((field) => !deferredFields.includes(field));
   }
 
-  /** The step that the first pass sends for a row. `stored` is its stored row, if it has one. */
-  stepAgainst(row: FileRow, stored: Row | null): Step {
-    if (stored === null || this.omittedIn(row).length === 0) return this.stepOf(row);
-    return this.updateOf(row, idOf(this.space, stored), this.changesOf(row));
-  }
-
-  updateOf({ line }: FileRow, id: Id, changes: FieldValues): Step<'update'> {
-    return { kind: 'update', space: this.space, path: String(line), id, changes, expected: {} };
-  }
-
-  columnOf(field: SpaceField): string {
+  /** Returns the header of a field in the file, or its GraphQL name if the file lacks the field. */
+  getColumnName(field: SpaceField): string {
     return this.file.columns.get(field) ?? field.graphqlName;
   }
 
-  /** `reason` completes a sentence that begins with the values of the fields. */
-  problemOf(row: FileRow, fields: readonly SpaceField[], reason: string): Problem {
-    const given = fields.filter(({ index }) => row.values[index] != null);
-    const [field] = [...given, ...fields];
-    const values = given.map(({ index }) => quote(row.values[index])).join(' with ');
-    const subject = values || (field === undefined ? 'This row' : 'A value');
-    return { line: row.line, column: field ? this.columnOf(field) : null, message: `${subject} ${reason}` };
+  /** Creates a problem whose message is the values of the fields, and then `reason`. Without fields, it is about the whole row. */
+  createProblem({ line, values }: FileRow, fields: readonly SpaceField[], reason: string): Problem {
+    const filledFields = fields.filter(({ index }) => values[index] != null);
+    const mainField = filledFields[0] ?? fields[0];
+    if (mainField === undefined) return { line, column: null, message: `This row ${reason}` };
+
+    const quotedValues = filledFields.map(({ index }) => quoteValue(values[index]));
+    const subject = quotedValues.length > 0 ? quotedValues.join(' with ') : 'A value';
+    return { line, column: this.getColumnName(mainField), message: `${subject} ${reason}` };
   }
 
-  /** The fields of the id that a row gives, although it is found by another key. */
-  idFieldsIn({ values }: FileRow): readonly SpaceField[] {
-    return this.space.key.filter(
-      (field) => values[field.index] != null && this.by?.includes(field) === false,
-    );
+  /** Returns the fields of the id that a row gives, although the upsert finds its stored row by another key. */
+  listIdFieldsToVerify({ values }: FileRow): readonly SpaceField[] {
+    const { space, upsertKey } = this;
+    if (upsertKey === null) return [];
+    return space.key.filter((field) => values[field.index] != null && !upsertKey.includes(field));
   }
 
-  /** A stored row keeps its id. With another one, the file can mean another row. */
-  contradictionOf(row: FileRow, stored: Row): Problem | null {
-    for (const field of this.idFieldsIn(row)) {
-      const [given, kept] = [this.valueOf(row, field), Row.idPart(stored, field)];
-      if (given === kept) continue;
-      const keyOf = keyMakerOf([{ ...field, index: 0 }]);
-      if (keyOf([given]) === keyOf([kept])) continue;
-      const by = this.by?.map((each) => this.columnOf(each)).join(' and ');
-      const reason = `contradicts the stored row with this ${by}, which has ${quote(kept)}`;
-      return this.problemOf(row, [field], `${reason}: correct it, or leave the column out`);
+  /** Returns a problem if the row gives another id than its stored row has. An id never changes, so the file can mean another row. */
+  findIdConflict(row: FileRow, stored: Row): Problem | null {
+    for (const field of this.listIdFieldsToVerify(row)) {
+      const givenPart = this.getValueOrFallback(row, field);
+      const storedPart = Row.idPart(stored, field);
+      if (givenPart === storedPart) continue;
+
+      const normalize = createKeyNormalizer(field);
+      if (normalize([givenPart]) === normalize([storedPart])) continue;
+
+      const keyColumns = this.upsertKey?.map((keyField) => this.getColumnName(keyField)).join(' and ');
+      const reason = `contradicts the stored row with this ${keyColumns}, which has ${quoteValue(storedPart)}`;
+      return this.createProblem(row, [field], `${reason}: correct it, or leave the column out`);
     }
     return null;
   }
 
-  /** For a row that can only update, and has no stored row. */
-  notFound(row: FileRow): Problem {
-    const names = this.omittedIn(row).map((field) => this.columnOf(field));
+  /** Creates the problem for a row that can only update, but matches no stored row. */
+  createNotFoundProblem(row: FileRow): Problem {
+    const omittedFields = this.requiredFields.filter(({ index }) => row.values[index] === undefined);
+    const names = omittedFields.map((field) => this.getColumnName(field));
     const advice = names.length > 0 ? `, and a new row needs ${names.join(', ')}` : '';
-    return this.problemOf(row, this.by ?? this.space.key, `matches no stored row${advice}`);
+    return this.createProblem(row, this.upsertKey ?? this.space.key, `matches no stored row${advice}`);
   }
+}
+
+/** `presets` has the value from the caller's token for each field, or null. */
+function listRequiredFields(space: Space, presets: readonly StoredValue[]): readonly SpaceField[] {
+  return inputFieldsOf(space).filter((field) => {
+    if (isRequired(space, field)) return true;
+
+    const tokenLacksPreset = field.preset !== null && presets[field.index] === null;
+    return tokenLacksPreset && !field.isNullable && !canBeGenerated(space, field);
+  });
+}
+
+/** Returns each unique key other than the primary key once, beginning with the upsert key. */
+function listSecondaryKeys(space: Space, upsertKey: Fields | null): readonly Fields[] {
+  const keys: Fields[] = [];
+  for (const key of [upsertKey, ...uniqueKeysOf(space)]) {
+    if (key === null || isSameKey(space.key, key)) continue;
+    if (!keys.some((listedKey) => isSameKey(listedKey, key))) keys.push(key);
+  }
+  return keys;
 }
 
 const isSameKey = (a: Fields, b: Fields): boolean =>
   a.length === b.length && a.every((field) => b.includes(field));
 
-const maxQuoted = 40;
+const maxQuotedLength = 40;
 
-const quote = (value: unknown): string =>
-  JSON.stringify(
-    typeof value === 'string' && value.length > maxQuoted ? `${value.slice(0, maxQuoted)}…` : value,
-  );
+function quoteValue(value: unknown): string {
+  const isTooLong = typeof value === 'string' && value.length > maxQuotedLength;
+  return JSON.stringify(isTooLong ? `${value.slice(0, maxQuotedLength)}…` : value);
+}

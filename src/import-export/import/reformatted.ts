@@ -3,102 +3,156 @@ import type { SpaceField } from '../../records/model/space.js';
 import type { RowFilter } from '../../records/query/filter.js';
 import type { Store } from '../../records/store/store.js';
 import { quote, type FileRow, type Problem } from '../read/row-file.js';
-import { knownValueOf, type Target } from './differences.js';
+import { readVisibleValue, type UpdateTarget } from './differences.js';
 import { reformattedChoices } from './options.js';
-import type { Plan } from './plan.js';
+import type { ImportPlan } from './plan.js';
 import { isReformatted, isScientific } from './spreadsheet-forms.js';
 import { StoredRows } from './stored-rows.js';
 
-/* The questions of an upsert about strings that a spreadsheet has changed, such as `1581` for `01581`. */
+/*
+ * Opening and saving a file in a spreadsheet "reformats" strings that look like numbers or dates: `01581` becomes `1581`. These
+ * functions notice that in an upsert. To "ask" is to return a problem that the user settles with the option `reformatted`.
+ */
 
-/** JSON Lines has not been in a spreadsheet. */
-const canBeReformatted = ({ file }: Plan, field: SpaceField): boolean =>
-  file.headerLine !== null && field.type === 'string' && field.values === null;
+/** True for a free string, not an enum, in a CSV file. JSON Lines has not been in a spreadsheet. */
+function canBeReformatted({ file }: ImportPlan, field: SpaceField): boolean {
+  const isCsv = file.headerLine !== null;
+  return isCsv && field.type === 'string' && field.values === null;
+}
 
-/** The fields in which a row differs from its stored row only so. A hidden value is not compared. */
-export function findReformatted(plan: Plan, { values }: FileRow, target: Target): readonly SpaceField[] {
+/** Returns the fields in which a row has a reformatted version of the stored string. Values hidden from the caller are not compared. */
+export function findReformattedFields(
+  plan: ImportPlan,
+  { values }: FileRow,
+  target: UpdateTarget,
+): readonly SpaceField[] {
   return plan.space.fields.filter((field) => {
-    const given = values[field.index];
-    if (typeof given !== 'string' || !canBeReformatted(plan, field) || !plan.canChange(field)) return false;
-    const stored = knownValueOf(target, field);
-    return typeof stored === 'string' && isReformatted(stored, given.trim());
+    const givenValue = values[field.index];
+    if (typeof givenValue !== 'string') return false;
+    if (!canBeReformatted(plan, field) || !plan.canChange(field)) return false;
+
+    const storedValue = readVisibleValue(target, field);
+    return typeof storedValue === 'string' && isReformatted(storedValue, givenValue.trim());
   });
 }
 
-export function askAboutValues(
-  plan: Plan,
+/** Asks about each reformatted string that would replace its original. `targets` has the stored row for each row, or null. */
+export function askAboutReformattedValues(
+  plan: ImportPlan,
   rows: readonly FileRow[],
-  targets: readonly (Target | null)[],
+  targets: readonly (UpdateTarget | null)[],
 ): readonly Problem[] {
   const question = { option: 'reformatted', choices: reformattedChoices } as const;
   const advice = 'use --reformatted keep to keep such stored values, or --reformatted write to replace them';
-  return rows.flatMap((row, at) => {
-    const target = targets[at];
+
+  return rows.flatMap((row, index) => {
+    const target = targets[index];
     if (target == null) return [];
-    return findReformatted(plan, row, target).map((field) => {
-      const stored = quote(String(knownValueOf(target, field)));
-      return {
-        ...plan.problemOf(row, [field], `is what a spreadsheet makes of the stored ${stored}: ${advice}`),
-        question,
-      };
+
+    return findReformattedFields(plan, row, target).map((field) => {
+      const storedValue = String(readVisibleValue(target, field));
+      const reason = `is what a spreadsheet makes of the stored ${quote(storedValue)}: ${advice}`;
+      return { ...plan.createProblem(row, [field], reason), question };
     });
   });
 }
 
-/** More leading zeros are rare, and each is one more key to look up. */
-const maxLostZeros = 8;
-
 /**
- * Asks about rows whose key matches no stored row, because it has lost digits: the upsert would add them a second time.
- * Rejects like a read.
+ * Asks about rows that match no stored row because their key has lost its last digits or its leading zeros. The upsert would add
+ * these rows a second time. Only the first such row is reported for each field of the key.
  */
-export async function askAboutKeys(
-  plan: Plan,
-  unmatched: readonly FileRow[],
+export async function askAboutReformattedKeys(
+  plan: ImportPlan,
+  unmatchedRows: readonly FileRow[],
   store: Store,
 ): Promise<readonly Problem[]> {
   const question = { option: 'reformatted', choices: ['write'] } as const;
   const advice =
     'format the column as text and enter its values again, or add such rows with --reformatted write';
+
+  function createQuestion(row: FileRow, field: SpaceField, original: string): Problem {
+    const reason = `matches no stored row, and is what a spreadsheet makes of ${original}: ${advice}`;
+    return { ...plan.createProblem(row, [field], reason), question };
+  }
+
   const problems: Problem[] = [];
-  for (const field of (plan.by ?? []).filter((each) => canBeReformatted(plan, each))) {
-    const rounded = unmatched.find(({ values }) => isScientific(String(values[field.index])));
-    const padded = rounded === undefined ? await findPadded(plan, unmatched, { field, store }) : undefined;
-    const row = rounded ?? padded?.row;
-    if (row === undefined) continue;
-    const origin = padded === undefined ? 'a long number' : `the stored ${quote(padded.stored)}`;
-    const reason = `matches no stored row, and is what a spreadsheet makes of ${origin}: ${advice}`;
-    problems.push({ ...plan.problemOf(row, [field], reason), question });
+  for (const field of plan.upsertKey ?? []) {
+    if (!canBeReformatted(plan, field)) continue;
+
+    const roundedRow = unmatchedRows.find(({ values }) => isScientific(String(values[field.index])));
+    if (roundedRow !== undefined) {
+      problems.push(createQuestion(roundedRow, field, 'a long number'));
+      continue;
+    }
+
+    const match = await findRowWithLostZeros(plan, unmatchedRows, { field, store });
+    if (match !== undefined)
+      problems.push(createQuestion(match.row, field, `the stored ${quote(match.storedValue)}`));
   }
   return problems;
 }
 
-/** The first row whose key is stored with zeros in front of this field. */
-async function findPadded(
-  plan: Plan,
+/** Finds the first row that would match a stored row if its value in `field` had leading zeros. */
+async function findRowWithLostZeros(
+  plan: ImportPlan,
   rows: readonly FileRow[],
   { field, store }: { field: SpaceField; store: Store },
-) {
-  const others = (plan.by ?? []).filter((each) => each !== field);
-  const groups = new Map<string, { readonly filter: RowFilter; readonly rows: Map<string, FileRow> }>();
-  for (const row of rows) {
-    const digits = row.values[field.index];
-    if (typeof digits !== 'string' || !/^(0|[1-9]\d{0,14})$/.test(digits)) continue;
-    if (others.some((each) => plan.valueOf(row, each) === null)) continue;
-    const filter = Object.fromEntries(others.map((each) => [each.name, { eq: plan.valueOf(row, each) }]));
-    const group = groups.get(JSON.stringify(filter)) ?? { filter, rows: new Map<string, FileRow>() };
-    groups.set(JSON.stringify(filter), group);
-    for (let zeros = 1; zeros <= maxLostZeros; zeros++) group.rows.set('0'.repeat(zeros) + digits, row);
-  }
+): Promise<{ readonly row: FileRow; readonly storedValue: string } | undefined> {
   const storedRows = new StoredRows(store, plan.space);
-  const searches = Array.from(groups.values(), async (group) => {
-    const found = await storedRows.withValues(field, [...group.rows.keys()], group.filter);
-    return found.flatMap((each) => {
-      const stored = String(Row.raw(each, field));
-      const row = group.rows.get(stored);
-      return row === undefined ? [] : { row, stored };
+
+  async function findMatches({ filter, rowsByPaddedValue }: PaddedKeySearch) {
+    const foundRows = await storedRows.findByValues(field, [...rowsByPaddedValue.keys()], filter);
+    return foundRows.flatMap((storedRow) => {
+      const storedValue = String(Row.raw(storedRow, field));
+      const row = rowsByPaddedValue.get(storedValue);
+      return row === undefined ? [] : [{ row, storedValue }];
     });
-  });
-  const [first] = (await Promise.all(searches)).flat().toSorted((a, b) => a.row.line - b.row.line);
-  return first;
+  }
+
+  const searches = buildPaddedKeySearches(plan, rows, field);
+  const matchesBySearch = await Promise.all(searches.map(findMatches));
+  const matches = matchesBySearch.flat().toSorted((a, b) => a.row.line - b.row.line);
+  return matches[0];
+}
+
+/** One lookup of stored rows, for all rows of the file that agree in the other fields of the upsert key. */
+interface PaddedKeySearch {
+  /** The conditions for the other fields of the key. */
+  readonly filter: RowFilter;
+  /** Maps `01581`, `001581` and so on to the row that has `1581`. */
+  readonly rowsByPaddedValue: Map<string, FileRow>;
+}
+
+/** The most leading zeros to try. More are rare, and each is one more value to look up. */
+const maxLostZeros = 8;
+/** Matches an integer as a spreadsheet writes it: up to 15 digits, without leading zeros. */
+const spreadsheetInteger = /^(0|[1-9]\d{0,14})$/;
+
+function buildPaddedKeySearches(
+  plan: ImportPlan,
+  rows: readonly FileRow[],
+  paddedField: SpaceField,
+): readonly PaddedKeySearch[] {
+  const otherKeyFields = (plan.upsertKey ?? []).filter((field) => field !== paddedField);
+  const searchesByFilter = new Map<string, PaddedKeySearch>();
+
+  for (const row of rows) {
+    const digits = row.values[paddedField.index];
+    if (typeof digits !== 'string' || !spreadsheetInteger.test(digits)) continue;
+    if (otherKeyFields.some((field) => plan.getValueOrFallback(row, field) === null)) continue;
+
+    const filter = Object.fromEntries(
+      otherKeyFields.map((field) => [field.name, { eq: plan.getValueOrFallback(row, field) }]),
+    );
+    const filterJson = JSON.stringify(filter);
+    const search = searchesByFilter.get(filterJson) ?? {
+      filter,
+      rowsByPaddedValue: new Map<string, FileRow>(),
+    };
+    searchesByFilter.set(filterJson, search);
+
+    for (let zeros = 1; zeros <= maxLostZeros; zeros++)
+      search.rowsByPaddedValue.set('0'.repeat(zeros) + digits, row);
+  }
+  return [...searchesByFilter.values()];
 }

@@ -2,12 +2,12 @@
 
 /** A mistake in the file, or a row that the nodes have refused. */
 export interface ImportProblem {
-  /** From 1, as an editor counts. Null for the file as a whole. */
+  /** The line number, from 1. Null if the problem concerns the whole file. */
   readonly line: number | null;
   /** The header as the file spells it. Null for the row as a whole. */
   readonly column: string | null;
   readonly message: string;
-  /** The option that settles it, and its values. */
+  /** The option with which the user can settle the problem, and the values to choose from. */
   readonly question?: { readonly option: string; readonly choices: readonly string[] };
   /** The value of `by` with which the import would update stored rows instead. */
   readonly upsertBy?: string;
@@ -15,23 +15,24 @@ export interface ImportProblem {
 
 export interface ImportProgress {
   readonly phase: 'read' | 'check' | 'write';
+  /** The number of rows that this phase has finished. */
   readonly rows: number;
-  /** Null while the file is read for the first time. */
+  /** The number of rows that this phase has in all. Null while the file is read for the first time. */
   readonly total: number | null;
 }
 
 export interface ImportCounts {
   readonly added: number;
   readonly updated: number;
-  /** Rows with a problem, which were not written. */
+  /** The number of rows that were not written because of a problem. */
   readonly skipped: number;
 }
 
 export interface PreviewRow {
   readonly line: number;
-  /** One for each column. Null if the cell is empty, hidden or invalid. */
+  /** The value in each column. Null if the cell is empty, hidden or invalid. */
   readonly values: readonly (string | null)[];
-  /** Only if it updates a stored row. `from` is missing if the stored value is hidden or invalid. */
+  /** The changed fields, if the row updates a stored row. `from` is the stored value, and is missing if that is hidden or invalid. */
   readonly changes?: readonly { readonly field: string; readonly from?: string | null }[];
 }
 
@@ -49,25 +50,25 @@ export interface ImportPreview {
 export interface ImportSummary extends ImportCounts {
   /** `checked`: a dry run, whose counts say what an import would do. `refused`: nothing was written, because of problems. */
   readonly outcome: 'checked' | 'refused' | 'imported';
-  /** Of the file. */
+  /** The number of rows read from the file. */
   readonly rows: number;
   readonly problemCount: number;
-  /** Those of `updated` that had all their values already. Missing if that is unknown, or if the import only adds. */
+  /** How many of the updated rows had all their values already. Missing if that is unknown, or if the import only adds. */
   readonly unchanged?: number | undefined;
   /** What was skipped or guessed without being a problem. Missing if there is nothing to say. */
   readonly warnings?: readonly string[];
-  /** Only of a dry run. */
+  /** Present only after a dry run. */
   readonly preview?: ImportPreview;
 }
 
-/** A line of a response in JSON Lines. The last is `done` or `failed`; without one, the connection was lost. */
+/** One line of a streamed response. The last event is `done` or `failed`; a response that ends otherwise has lost its connection. */
 export type ImportEvent =
   | ({ readonly type: 'problem' } & ImportProblem)
   | ({ readonly type: 'progress' } & ImportProgress)
   | ({ readonly type: 'done' } & ImportSummary)
   | { readonly type: 'failed'; readonly message: string; readonly code: string };
 
-/** The query parameters of `POST /import/SPACE.csv`. A switch has the empty text, `true` or `false`. */
+/** The query parameters of `POST /import/SPACE.csv`. A boolean parameter is `true`, `false`, or the empty string for true. */
 export interface ImportParameters {
   readonly 'dry-run'?: string;
   readonly upsert?: string;
@@ -79,7 +80,7 @@ export interface ImportParameters {
   readonly encoding?: string;
   readonly delimiter?: string;
   readonly escapes?: string;
-  /** The empty string says that only an empty cell is null. */
+  /** The cell that stands for null. The empty string says that only an empty cell does. */
   readonly null?: string;
   readonly decimal?: string;
   readonly dates?: string;

@@ -1,69 +1,85 @@
 import { KeyUnusedError, type Write } from '../../records/query/write.js';
+import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
-import type { Plan } from './plan.js';
+import type { ImportPlan } from './plan.js';
 import type { ImportCounts } from './report.js';
 
 /**
- * The passes over a file that write, in their order. Rows without an id follow those with one: a generated id could be that of a
- * later row. References to later rows come last.
+ * An import writes in these passes over the file. Rows with an id come first, because a generated id could otherwise take the id of a
+ * later row. The last pass sets the references to rows that did not exist yet.
  */
 export const passes = ['withIds', 'withoutIds', 'references'] as const;
-export type Pass = (typeof passes)[number];
+export type WritePass = (typeof passes)[number];
 
-export const isIn = (pass: Pass, plan: Plan, row: FileRow): boolean =>
-  pass === 'references' ? plan.deferredIn(row).length > 0 : plan.hasId(row) === (pass === 'withIds');
+export function isWrittenInPass(pass: WritePass, plan: ImportPlan, row: FileRow): boolean {
+  if (pass === 'withIds') return plan.hasId(row);
+  if (pass === 'withoutIds') return !plan.hasId(row);
+  return plan.listDeferredReferences(row).length > 0;
+}
 
-/** The first and the last line of the rows that a pass writes together. */
+/** Rows that a pass writes together. `from` and `to` are the line numbers of the first and the last row. */
 export interface Batch {
-  readonly pass: Pass;
+  readonly pass: WritePass;
   readonly from: number;
   readonly to: number;
 }
 
-export interface Checkpoint extends Batch, Omit<ImportCounts, 'skipped'> {
+/** The outcome of a batch that is finished. */
+export interface ImportCheckpoint extends Batch, Omit<ImportCounts, 'skipped'> {
   /** The lines that the nodes have refused. */
   readonly refused: readonly number[];
 }
 
-/** All attempts at one import. A batch that is sent again gets its stored outcome. */
-export interface Run {
-  /** Begins the idempotency keys of its batches. */
+/** The state that all attempts at one import share. A batch that is sent again is not applied twice, because it has an idempotency key. */
+export interface ImportRun {
+  /** The prefix of the idempotency keys of all batches. */
   readonly id: string;
-  /** Of the file and the options. */
+  /** A hash of the file and the options. */
   readonly digest: string;
   /** True if an earlier attempt has passed the check. The space can then have rows of the file. */
   readonly hasBegun: boolean;
-  /** True for the command. It moves the sequence past the ids of the file, and keeps its times. */
+  /** True for an import from the command line. It moves the id sequence past the file's ids, and keeps the file's update times. */
   readonly isByOperator: boolean;
   /** The batches that need not be sent again. */
-  readonly checkpoints?: readonly Checkpoint[];
+  readonly checkpoints?: readonly ImportCheckpoint[];
   /** Called before the first write. */
   begin(): Promise<unknown> | void;
   onSending?(batch: Batch): void;
-  onWritten?(checkpoint: Checkpoint): void;
+  onWritten?(checkpoint: ImportCheckpoint): void;
 }
 
 /**
- * A run that only the nodes remember, so that any gateway can continue it: an empty write marks that it has begun.
+ * Resolves to the run of an import over HTTP. Only the database nodes remember it, so that any gateway can continue it: an empty
+ * write with an idempotency key marks that the run has begun.
  * Rejects like `Store.write`, also if the id was used with another digest, or with other presets.
  */
-export async function findRun(transfer: Transfer, id: string, digest: string): Promise<Run> {
+export async function findRun(job: Transfer, id: string, digest: string): Promise<ImportRun> {
   const origin = { kind: 'operation', name: 'import', args: { digest }, hasFailed: false } as const;
-  const { space, context } = transfer;
-  const presets = new Map(
-    space.fields.flatMap((field) =>
-      field.preset === null ? [] : [[field.preset, context.store.presetOf(field)]],
-    ),
-  );
-  const mark: Write = { origin, spaces: [], steps: [], presets };
-  const send = async (write: Write) => (await transfer.nextBatch()).write(write, `${id}:import`, 'import');
-  const run = { id, digest, isByOperator: false, begin: () => send(mark) };
+  const beginMarker: Write = { origin, spaces: [], steps: [], presets: collectCallerPresets(job) };
+  const idempotencyKey = `${id}:import`;
+
+  async function send(write: Write): Promise<unknown> {
+    const store = await job.nextBatch();
+    return store.write(write, idempotencyKey, 'import');
+  }
+
+  const run = { id, digest, isByOperator: false, begin: () => send(beginMarker) };
   try {
-    await send({ ...mark, isProbe: true });
+    // A probe writes nothing. It succeeds only if the idempotency key was used before.
+    await send({ ...beginMarker, isProbe: true });
     return { ...run, hasBegun: true };
   } catch (error) {
     if (error instanceof KeyUnusedError) return { ...run, hasBegun: false };
     throw error;
   }
+}
+
+/** Returns the "presets": the values that new rows get from the caller's token, such as a tenant, by the names of their claims. */
+function collectCallerPresets({ space, context }: Transfer): ReadonlyMap<string, StoredValue> {
+  const presets = new Map<string, StoredValue>();
+  for (const field of space.fields) {
+    if (field.preset !== null) presets.set(field.preset, context.store.presetOf(field));
+  }
+  return presets;
 }

@@ -1,70 +1,124 @@
-/* What a spreadsheet makes of a string that it takes for a number, a date or a boolean. */
+/*
+ * Recognizes what a spreadsheet makes of a string that it takes for a number, a date or a boolean. In this file, `stored` is the
+ * string in the database, and `given` is the string in the imported file.
+ */
 
-/** `4.00638E+12`, also with a decimal comma. */
-export const isScientific = (text: string): boolean => /^-?\d([.,]\d+)?E[+-]\d{2,3}$/.test(text);
-
+/** Longer strings are not taken for numbers or dates. */
 const maxLength = 60;
 
-/** NaN unless a spreadsheet reads the string as a number. */
+/** True if opening and saving a file in a spreadsheet can turn the stored string into the given, different string. */
+export function isReformatted(stored: string, given: string): boolean {
+  if (stored === given) return false;
+  if (stored.length > maxLength || given.length > maxLength) return false;
+
+  const isReformattedBoolean = /^(TRUE|FALSE)$/.test(given) && stored.toUpperCase() === given;
+  return isReformattedBoolean || isReformattedNumber(stored, given) || isReformattedDate(stored, given);
+}
+
+/** True for a number such as `4.00638E+12`, also with a decimal comma. */
+export const isScientific = (text: string): boolean => /^-?\d([.,]\d+)?E[+-]\d{2,3}$/.test(text);
+
+/** Matches `12`, `+012`, `1,5`, `.5` and `1e3`. */
+const numberPattern = /^[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d+)?$/i;
+
+/** Returns NaN unless a spreadsheet reads the string as a number. */
 function toNumber(text: string): number {
-  return /^[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d+)?$/i.test(text)
-    ? Number(text.replace(',', '.'))
-    : Number.NaN;
+  return numberPattern.test(text) ? Number(text.replace(',', '.')) : Number.NaN;
 }
 
-function isSameNumber(stored: string, given: string): boolean {
-  const before = toNumber(stored);
-  const after = toNumber(given);
-  if (!Number.isFinite(before) || !Number.isFinite(after)) return false;
-  if (isScientific(given)) {
-    const digits = given.replace(/E.*|\D/g, '').length;
-    // Half a unit of the last digit, with room for the error of a double.
-    return Math.abs(before - after) <= 0.501 * 10 ** (Number(given.split('E')[1]) - digits + 1);
+/** A spreadsheet keeps so many digits of a number, and writes zeros for the other digits. */
+const keptDigitCount = 15;
+
+function isReformattedNumber(stored: string, given: string): boolean {
+  const storedNumber = toNumber(stored);
+  const givenNumber = toNumber(given);
+  if (!Number.isFinite(storedNumber) || !Number.isFinite(givenNumber)) return false;
+
+  if (isScientific(given)) return Math.abs(storedNumber - givenNumber) <= computeMaxRoundingError(given);
+
+  const isLongInteger = given.length > keptDigitCount && /^\d+$/.test(given);
+  if (isLongInteger) {
+    const storedDigits = stored.replace(/^\+?0*/, '');
+    const truncatedDigits = storedDigits.slice(0, keptDigitCount);
+    const roundedDigits = extractMantissaDigits(storedNumber.toPrecision(keptDigitCount));
+    return [truncatedDigits, roundedDigits].some(
+      (digits) => given === digits.padEnd(storedDigits.length, '0'),
+    );
   }
-  // A spreadsheet keeps 15 digits, and writes zeros for the others.
-  if (/^\d{16,}$/.test(given)) {
-    const digits = stored.replace(/^\+?0*/, '');
-    const kept = [digits.slice(0, 15), before.toPrecision(15).replace(/e.*|\D/g, '')];
-    return kept.some((start) => given === start.padEnd(digits.length, '0'));
-  }
-  // A spreadsheet adds no zeros in front and no plus sign: `1581` to `01581` is a correction.
-  return before === after && !/^(\+|-?0\d)/.test(given);
+
+  // A spreadsheet adds no leading zeros and no plus sign: `1581` to `01581` is the user's correction.
+  const hasPlusOrLeadingZero = /^(\+|-?0\d)/.test(given);
+  return storedNumber === givenNumber && !hasPlusOrLeadingZero;
 }
 
-const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
+/** Returns `400638` for `4.00638E+12`. */
+const extractMantissaDigits = (number: string): string => number.replace(/e.*|\D/gi, '');
 
-/** The numbers of a date, of which a year keeps two digits and a month becomes its number. Null if it is no date. */
-function toDateParts(text: string): readonly number[] | null {
-  const isDate = /^(\d{1,4}|[a-z]{3,9})([-/. ]{1,2}(\d{1,4}|[a-z]{3,9})){1,2}\.?$|^[a-z]{3,9}\d\d?$/i.test(
-    text,
-  );
-  if (!isDate) return null;
-  const parts = (text.toLowerCase().match(/\d+|[a-z]+/g) ?? []).map((part) => {
-    if (/\d/.test(part)) return Number(part) % 100;
-    const isMonth =
-      /^(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?$/.test(
-        part,
-      );
-    return isMonth ? months.indexOf(part.slice(0, 3)) + 1 : Number.NaN;
-  });
+/** Returns half a unit of the last digit of a number such as `4.00638E+12`, and slightly more for the error of floating point. */
+function computeMaxRoundingError(scientific: string): number {
+  const exponent = Number(scientific.split('E')[1]);
+  const fractionLength = extractMantissaDigits(scientific).length - 1;
+  const unitOfLastDigit = 10 ** (exponent - fractionLength);
+  return 0.501 * unitOfLastDigit;
+}
+
+/** True for `1-2` and `2-Jan`, or `2025-03-04` and `3/4/2025`. */
+function isReformattedDate(stored: string, given: string): boolean {
+  const storedParts = parseDateParts(stored);
+  const givenParts = parseDateParts(given);
+  if (storedParts === null || givenParts === null) return false;
+  // A date in the same layout is the user's edit, even with the same numbers.
+  if (describeLayout(stored) === describeLayout(given)) return false;
+
+  // Each stored part must occur, in any order. A given part may be left over: a spreadsheet adds the year to a date without one.
+  const unmatchedParts = [...givenParts];
+  for (const part of storedParts) {
+    const index = unmatchedParts.indexOf(part);
+    if (index < 0) return false;
+    unmatchedParts.splice(index, 1);
+  }
+  return true;
+}
+
+/** Replaces each number by `0` and each word by `a`: `24-Jan` becomes `0-a`. */
+const describeLayout = (date: string): string => date.replace(/\d+/g, '0').replace(/[a-z]+/gi, 'a');
+
+/** Matches two or three numbers or words with separators: `1-2`, `2-Jan` or `4. 3. 2025`. */
+const separatedDate = /^(\d{1,4}|[a-z]{3,9})([-/. ]{1,2}(\d{1,4}|[a-z]{3,9})){1,2}\.?$/i;
+/** Matches a word that a number follows directly: `MARCH1`. */
+const wordWithDay = /^[a-z]{3,9}\d\d?$/i;
+
+/** Returns the parts of a date as numbers: `[2, 1, 25]` for `2-Jan-2025`. Returns null if the string is not a date. */
+function parseDateParts(text: string): readonly number[] | null {
+  if (!separatedDate.test(text) && !wordWithDay.test(text)) return null;
+
+  const numbersAndWords = text.toLowerCase().match(/\d+|[a-z]+/g) ?? [];
+  const parts = numbersAndWords.map(parseDatePart);
   return parts.some(Number.isNaN) ? null : parts;
 }
 
-const describeForm = (text: string) => text.replace(/\d+/g, '0').replace(/[a-z]+/gi, 'a');
+const monthAbbreviations = [
+  'jan',
+  'feb',
+  'mar',
+  'apr',
+  'may',
+  'jun',
+  'jul',
+  'aug',
+  'sep',
+  'oct',
+  'nov',
+  'dec',
+];
+/** Matches what can follow the first three letters in the name of a month. */
+const monthEnding = /^(uary|ruary|ch|il|e|y|ust|t|tember|ober|ember)?$/;
 
-/** True for `1-2` and `2-Jan`, or `2025-03-04` and `3/4/2025`. A date in the same form is an edit, even with the same numbers. */
-function isSameDate(stored: string, given: string): boolean {
-  const before = toDateParts(stored);
-  const after = toDateParts(given);
-  if (before === null || after === null || describeForm(stored) === describeForm(given)) return false;
-  // A date without a year gets the present one.
-  const left = [...after];
-  return before.every((part) => left.includes(part) && left.splice(left.indexOf(part), 1));
-}
+/** Returns the last two digits of a number, so that 2025 equals 25, or the number of a named month. Returns NaN for any other word. */
+function parseDatePart(part: string): number {
+  if (/\d/.test(part)) return Number(part) % 100;
 
-/** True if opening and saving a file turns the stored string into the given one. */
-export function isReformatted(stored: string, given: string): boolean {
-  if (stored === given || stored.length > maxLength || given.length > maxLength) return false;
-  const isBoolean = /^(TRUE|FALSE)$/.test(given) && stored.toUpperCase() === given;
-  return isBoolean || isSameNumber(stored, given) || isSameDate(stored, given);
+  const monthIndex = monthAbbreviations.indexOf(part.slice(0, 3));
+  const isMonth = monthIndex >= 0 && monthEnding.test(part.slice(3));
+  return isMonth ? monthIndex + 1 : Number.NaN;
 }

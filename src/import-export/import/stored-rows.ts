@@ -13,9 +13,16 @@ import type { StoredValue } from '../../records/values/stored-value.js';
 /** The values of a row in the fields of a key. Null if one is missing: such a row equals no other. */
 export type KeyParts = readonly StoredValue[] | null;
 
-const idOfParts = (parts: readonly StoredValue[]): Id => (parts.length > 1 ? parts : (parts[0] ?? null));
+/** A composite id is the list of its parts. Any other id is its only part. */
+const toId = (parts: readonly StoredValue[]): Id => (parts.length > 1 ? parts : (parts[0] ?? null));
 
-/** The rows of a space that a caller can see, by their unique keys. The store batches the reads. */
+/** For a key of one field, returns a function that maps `[value]` to a string. Values that the database treats as equal get equal strings. */
+export function createKeyNormalizer(field: SpaceField): (parts: readonly StoredValue[]) => string | null {
+  // The function is made for whole rows. With the index 0, `[value]` counts as a row.
+  return keyMakerOf([{ ...field, index: 0 }]);
+}
+
+/** Looks up rows of a space by unique keys, on the leader. It finds only rows that the caller may read. The store batches concurrent reads. */
 export class StoredRows {
   readonly #store: Store;
   readonly #space: Space;
@@ -26,50 +33,63 @@ export class StoredRows {
   }
 
   async isEmpty(): Promise<boolean> {
-    return (await this.#read(everyRow, 1)).length === 0;
+    const rows = await this.#read(everyRow, 1);
+    return rows.length === 0;
   }
 
-  /** The row that has each of the values, or null. */
-  async find(key: Fields, wanted: readonly KeyParts[]): Promise<readonly (MaskedRow | null)[]> {
-    if (key.length > 1 || key === this.#space.key || key[0].type === 'boolean')
-      return Promise.all(wanted.map(async (parts) => parts && this.#findOne(key, parts)));
+  /** Resolves to the row for each entry of `lookups`, in the same order. Null if there is no such row, or the entry is null. */
+  async find(key: Fields, lookups: readonly KeyParts[]): Promise<readonly (MaskedRow | null)[]> {
     const [field] = key;
-    const found = await this.withValues(
-      field,
-      wanted.flatMap((parts) => parts ?? []),
-    );
-    const keyOf = keyMakerOf([{ ...field, index: 0 }]);
-    const rows = new Map(found.map((row) => [keyOf([Row.idPart(row, field)]), row]));
-    return wanted.map((parts) => (parts && rows.size > 0 ? (rows.get(keyOf(parts)) ?? null) : null));
+    const usesInFilter = key.length === 1 && key !== this.#space.key && field.type !== 'boolean';
+    if (!usesInFilter)
+      return Promise.all(lookups.map(async (parts) => (parts === null ? null : this.#findOne(key, parts))));
+
+    const values = lookups.flatMap((parts) => parts ?? []);
+    const rows = await this.findByValues(field, values);
+    if (rows.length === 0) return lookups.map(() => null);
+
+    const normalize = createKeyNormalizer(field);
+    const rowsByKey = new Map<string | null, MaskedRow>();
+    for (const row of rows) rowsByKey.set(normalize([Row.idPart(row, field)]), row);
+
+    return lookups.map((parts) => {
+      if (parts === null) return null;
+      return rowsByKey.get(normalize(parts)) ?? null;
+    });
   }
 
-  /** The rows with one of the values in a field. Together with the conditions of `filter`, that field must be unique. */
-  async withValues(
+  /** Resolves to the rows that match `filter` and have one of the values in a field. Each value must match one row at most. */
+  async findByValues(
     field: SpaceField,
     values: readonly StoredValue[],
     filter: RowFilter = {},
   ): Promise<readonly MaskedRow[]> {
-    const pages: Promise<readonly MaskedRow[]>[] = [];
-    for (let at = 0; at < values.length; at += maxListLength)
-      pages.push(
-        this.#read({ ...filter, [field.name]: { in: values.slice(at, at + maxListLength) } }, maxListLength),
-      );
-    return (await Promise.all(pages)).flat();
+    // The operator `in` takes only `maxListLength` values at once.
+    const reads: Promise<readonly MaskedRow[]>[] = [];
+    for (let start = 0; start < values.length; start += maxListLength) {
+      const condition = { in: values.slice(start, start + maxListLength) };
+      reads.push(this.#read({ ...filter, [field.name]: condition }, maxListLength));
+    }
+
+    const pages = await Promise.all(reads);
+    return pages.flat();
   }
 
   async #findOne(key: Fields, parts: readonly StoredValue[]): Promise<MaskedRow | null> {
     if (key === this.#space.key) {
-      const row = await this.#store.read(rowById(this.#space, idOfParts(parts), leaderMode));
-      return row && this.#store.reveal(this.#space, row);
+      const row = await this.#store.read(rowById(this.#space, toId(parts), leaderMode));
+      return row === null ? null : this.#store.reveal(this.#space, row);
     }
-    const filter = Object.fromEntries(key.map(({ name }, at) => [name, { eq: parts[at] ?? null }]));
-    return (await this.#read(filter, 1))[0] ?? null;
+
+    const filter = Object.fromEntries(key.map(({ name }, index) => [name, { eq: parts[index] ?? null }]));
+    const [row] = await this.#read(filter, 1);
+    return row ?? null;
   }
 
   async #read(filter: RowFilter, limit: number): Promise<readonly MaskedRow[]> {
-    const { rows } = await this.#store.read(
-      firstRows({ space: this.#space, filter, mode: leaderMode }, limit),
-    );
+    const query = firstRows({ space: this.#space, filter, mode: leaderMode }, limit);
+    const { rows } = await this.#store.read(query);
+    // A field with a read rule stays masked until the store has evaluated that rule for the caller.
     return this.#store.revealAll(this.#space, rows);
   }
 }

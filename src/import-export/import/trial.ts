@@ -6,55 +6,78 @@ import { upsertKeysOf } from '../../records/query/upserts.js';
 import { TrialPassedError, type Write } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
 import { idAdvice, type FileRow, type Problem } from '../read/row-file.js';
-import { namesOf } from './options.js';
-import { sendInParts, type Item, type Mistake, type Refusal } from './parts.js';
-import type { Plan } from './plan.js';
+import { formatKeyNames } from './options.js';
+import { sendInParts, type RowStep, type RowMistake, type RowRefusal } from './parts.js';
+import type { ImportPlan } from './plan.js';
 
 /*
- * Asks the leader which rows it would refuse. A trial passes the checks of a write and stores nothing. So it calls no trigger, and
- * its rows do not see each other.
+ * Asks the database which rows of an import it would refuse. A "trial" is a write that runs all checks but stores nothing. So it
+ * calls no trigger, and its rows do not see each other.
  */
 
-interface Scope {
-  readonly plan: Plan;
+interface TrialContext {
+  readonly plan: ImportPlan;
   readonly store: Store;
   /** True if the space had no rows when the check began. */
-  readonly isEmpty: boolean;
+  readonly isSpaceEmpty: boolean;
 }
 
-/** `stored` has the row that each one would update, or null. Rejects like `Store.write`, except for what is wrong with a row. */
+/**
+ * Resolves to the problems that writing the rows would have. `storedRows` has the row that each row would update, or null.
+ * Rejects if the database fails for a reason that is not about the rows.
+ */
 export async function tryRows(
   rows: readonly FileRow[],
-  stored: readonly (Row | null)[],
-  scope: Scope,
+  storedRows: readonly (Row | null)[],
+  context: TrialContext,
 ): Promise<readonly Problem[]> {
-  const { plan, store } = scope;
+  const { plan, store } = context;
   const problems: Problem[] = [];
-  const items: Item[] = [];
-  for (const [at, row] of rows.entries()) {
-    const target = stored[at] ?? null;
-    const contradiction = target && plan.contradictionOf(row, target);
-    const lacksTarget = target === null && !plan.isNew(row) && plan.omittedIn(row).length > 0;
-    if (contradiction !== null) problems.push(contradiction);
-    else if (lacksTarget && row.problems.length === 0) problems.push(plan.notFound(row));
-    else if (canBeSent(plan, row)) items.push({ row, step: plan.stepAgainst(row, target) });
+  const rowSteps: RowStep[] = [];
+  for (const [index, row] of rows.entries()) {
+    const stored = storedRows[index] ?? null;
+    const problem = findLookupProblem(plan, row, stored);
+    if (problem !== null) problems.push(problem);
+    else if (canBeSent(plan, row)) rowSteps.push({ row, step: plan.buildStep(row, stored) });
   }
-  if (!canBeRefused(scope)) return problems;
-  const refusals = await sendInParts(items, (write) => tryWrite(store, write));
-  const certain = refusals.filter((refusal) => isCertain(refusal, scope));
-  return [...problems, ...certain.map((refusal) => explain(plan, refusal))];
+  if (!needsTrial(context)) return problems;
+
+  const refusals = await sendInParts(rowSteps, (write) => tryWrite(store, write));
+  for (const refusal of refusals) {
+    if (wouldRealWriteFail(refusal, context)) problems.push(explainRefusal(plan, refusal));
+  }
+  return problems;
 }
 
-/** A row with an invalid value is tried without that value, unless the nodes need it to find the row. */
-function canBeSent(plan: Plan, row: FileRow): boolean {
-  if (!plan.isNew(row) && plan.partsOf(row, plan.by ?? plan.space.key) === null) return false;
-  const isLacking = (field: SpaceField) => plan.required.includes(field) && plan.valueOf(row, field) === null;
-  return plan.space.shardingKey?.some(isLacking) !== true;
+/** Returns a problem if the stored row has another id, or if a row that can only update has no stored row. */
+function findLookupProblem(plan: ImportPlan, row: FileRow, stored: Row | null): Problem | null {
+  if (stored !== null) return plan.findIdConflict(row, stored);
+
+  const canOnlyUpdate = !plan.isAlwaysAdded(row) && plan.omitsRequiredField(row);
+  // An invalid cell looks like an omitted field, but is reported already.
+  return canOnlyUpdate && row.problems.length === 0 ? plan.createNotFoundProblem(row) : null;
 }
 
-const canBeRefused = ({ plan: { space }, isEmpty }: Scope): boolean =>
-  !isEmpty || space.hasRules || space.fields.some(({ references }) => references !== null);
+/** A row with an invalid value is tried without that value, unless the value is needed to find the stored row or its shard. */
+function canBeSent(plan: ImportPlan, row: FileRow): boolean {
+  const lacksUpsertKey =
+    !plan.isAlwaysAdded(row) && plan.getKeyParts(row, plan.upsertKey ?? plan.space.key) === null;
+  if (lacksUpsertKey) return false;
 
+  const { shardingKey } = plan.space;
+  if (shardingKey === null) return true;
+  const isMissing = (field: SpaceField) =>
+    plan.requiredFields.includes(field) && plan.getValueOrFallback(row, field) === null;
+  return !shardingKey.some(isMissing);
+}
+
+/** A trial finds conflicts with stored rows, violations of row-level rules, and broken references. False if none is possible. */
+function needsTrial({ plan: { space }, isSpaceEmpty }: TrialContext): boolean {
+  const hasReferences = space.fields.some(({ references }) => references !== null);
+  return !isSpaceEmpty || space.hasRules || hasReferences;
+}
+
+/** Resolves if the write passes all checks, which the store signals with TrialPassedError. */
 async function tryWrite(store: Store, write: Write): Promise<void> {
   try {
     await store.write({ ...write, digest: 'trial', isTrial: true }, `trial:${randomUUID()}`, 'import');
@@ -64,50 +87,64 @@ async function tryWrite(store: Store, write: Write): Promise<void> {
 }
 
 /** False if the refusal can be due to what the trial lacks: other rows of the file, or an invalid value of this row. */
-function isCertain(refusal: Refusal, { plan, store }: Scope): boolean {
-  if (!('mistake' in refusal)) return true;
+function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext): boolean {
+  if ('limitError' in refusal) return true;
   const { row, step, mistake } = refusal;
+
   if (mistake.code === 'NOT_FOUND') {
-    const refersToFile = (field: SpaceField) =>
-      plan.links.includes(field) && plan.ids.lineOf([plan.valueOf(row, field)]) !== null;
-    return !mistake.fields.some(refersToFile);
+    const refersToRowInFile = (field: SpaceField) =>
+      plan.selfReferences.includes(field) &&
+      plan.idIndex.lineOf([plan.getValueOrFallback(row, field)]) !== null;
+    return !mistake.fields.some(refersToRowInFile);
   }
-  if (mistake.code !== 'FORBIDDEN') return true;
-  const isIncomplete =
-    row.problems.length > 0 || plan.required.some(({ index }) => row.values[index] === null);
-  const rules = [store.ruleOfStep(step, 'add'), store.ruleOfStep(step, 'update')];
-  const relatesToOwnSpace = rules.flatMap(relationsIn).some(({ space }) => space === plan.space.name);
-  return !isIncomplete && !relatesToOwnSpace;
+
+  if (mistake.code === 'FORBIDDEN') {
+    const isIncomplete =
+      row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
+    const rules = [store.ruleOfStep(step, 'add'), store.ruleOfStep(step, 'update')];
+    const rulesReadImportedSpace = rules.flatMap(relationsIn).some(({ space }) => space === plan.space.name);
+    return !isIncomplete && !rulesReadImportedSpace;
+  }
+  return true;
 }
 
-function explain(plan: Plan, refusal: Refusal): Problem {
+function explainRefusal(plan: ImportPlan, refusal: RowRefusal): Problem {
   const { row } = refusal;
-  if ('limit' in refusal) return { line: row.line, column: null, message: refusal.limit.message };
+  if ('limitError' in refusal) return { line: row.line, column: null, message: refusal.limitError.message };
+
   const { mistake } = refusal;
-  const [field] = mistake.fields;
   if (mistake.code === 'FORBIDDEN')
-    return plan.problemOf(row, [], 'is not allowed: the rules do not let your token write it');
+    return plan.createProblem(row, [], 'is not allowed: the rules do not let your token write it');
+
+  const [field] = mistake.fields;
   if (mistake.code === 'NOT_FOUND' && field?.references != null) {
-    const place = plan.links.includes(field) ? `${field.references} or in this file` : field.references;
+    const place = plan.selfReferences.includes(field)
+      ? `${field.references} or in this file`
+      : field.references;
     const advice = field.type === 'string' ? `: ${idAdvice}` : '';
-    return plan.problemOf(row, [field], `does not exist in ${place}${advice}`);
+    return plan.createProblem(row, [field], `does not exist in ${place}${advice}`);
   }
-  const key = findTakenKey(plan, mistake);
-  return key === undefined
-    ? plan.problemOf(row, mistake.fields, mistake.reason)
-    : explainTaken(plan, row, key);
+
+  const takenKey = findTakenKey(plan, mistake);
+  if (takenKey !== undefined) return explainTakenKey(plan, row, takenKey);
+  return plan.createProblem(row, mistake.fields, mistake.reason);
 }
 
-/** Undefined for another mistake, and if several unique keys have its field. */
-function findTakenKey(plan: Plan, { code, fields }: Mistake): Fields | undefined {
-  const candidates = plan.indexes.filter(({ key }) => fields.some((field) => key.includes(field)));
-  return code === 'EXISTS' && candidates.length === 1 ? candidates[0]?.key : undefined;
+/** Returns the unique key that a row violates. Returns undefined for any other mistake, and if several keys have the reported field. */
+function findTakenKey(plan: ImportPlan, { code, fields }: RowMistake): Fields | undefined {
+  if (code !== 'EXISTS') return undefined;
+
+  const candidates = plan.uniqueIndexes.filter(({ key }) => fields.some((field) => key.includes(field)));
+  return candidates.length === 1 ? candidates[0]?.key : undefined;
 }
 
-function explainTaken(plan: Plan, row: FileRow, key: Fields): Problem {
-  const upsertBy = namesOf(key);
-  if (plan.by !== null || !upsertKeysOf(plan.space).map(namesOf).includes(upsertBy))
-    return plan.problemOf(row, key, 'is already taken by another row');
+function explainTakenKey(plan: ImportPlan, row: FileRow, key: Fields): Problem {
+  const upsertBy = formatKeyNames(key);
+  const canSuggestUpsert =
+    plan.upsertKey === null && upsertKeysOf(plan.space).map(formatKeyNames).includes(upsertBy);
+  if (!canSuggestUpsert) return plan.createProblem(row, key, 'is already taken by another row');
+
   const flag = key === plan.space.key ? '--upsert' : `--by ${upsertBy}`;
-  return { ...plan.problemOf(row, key, `is already taken: to update its row, use ${flag}`), upsertBy };
+  const problem = plan.createProblem(row, key, `is already taken: to update its row, use ${flag}`);
+  return { ...problem, upsertBy };
 }

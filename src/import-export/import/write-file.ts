@@ -1,55 +1,80 @@
 import type { FileRow } from '../read/row-file.js';
 import type { Transfer } from '../file-job.js';
 import { BatchWriter } from './batch-writer.js';
-import { batchesOf } from './batches.js';
-import type { Advance, Check } from './check.js';
-import type { ImportCounts } from './report.js';
-import { isIn, passes, type Checkpoint, type Pass, type Run } from './run.js';
+import { readBatches } from './batches.js';
+import type { BatchReport, Check } from './check.js';
+import type { ImportCounts, ImportProgress } from './report.js';
+import { isWrittenInPass, passes, type ImportCheckpoint, type WritePass, type ImportRun } from './run.js';
 
 /**
- * Writes the valid rows of a checked file, from the last checkpoint on. One batch is in flight at a time: rows can then refer to
- * earlier ones, generated ids have the order of the file, and one batch at most is in doubt. Rejects like `BatchWriter.write`.
+ * Writes the valid rows of a checked file in up to three passes: rows with ids, rows without ids, and references between rows. Each
+ * finished batch is a "checkpoint", and a resumed import continues behind the last one. Refused rows are added to `check.invalidLines`.
+ *
+ * Only one batch is in flight at a time. So rows can refer to earlier rows, generated ids have the order of the file, and an
+ * interruption leaves at most one batch with an unknown outcome.
  */
-export async function* writeFile(
-  { plan, file, work, invalidLines, hasCompared }: Check,
-  { transfer, run }: { readonly transfer: Transfer; readonly run: Run },
-): AsyncGenerator<Advance, ImportCounts> {
-  const total = passes.reduce((sum, pass) => sum + work[pass], 0);
-  const reached: Record<Pass, number> = { withIds: 0, withoutIds: 0, references: 0 };
-  const counts = { added: 0, updated: 0 };
-  let done = 0;
-  function count({ pass, to, added, updated, refused }: Checkpoint): void {
-    reached[pass] = to;
-    done += added + updated + refused.length;
-    if (pass === 'references') return;
-    counts.added += added;
-    counts.updated += updated;
-    for (const line of refused) invalidLines.add(line);
-  }
-
+export async function* writeCheckedFile(
+  check: Check,
+  { job, run }: { readonly job: Transfer; readonly run: ImportRun },
+): AsyncGenerator<BatchReport, ImportCounts> {
+  const { plan, file, invalidLines } = check;
+  const tracker = new WriteTracker(check);
   if (!run.hasBegun) await run.begin();
+
   for (const checkpoint of run.checkpoints ?? []) {
-    count(checkpoint);
+    tracker.record(checkpoint);
     const message = 'The nodes refused this row before the import was interrupted';
     const problems = checkpoint.refused.map((line) => ({ line, column: null, message }));
-    yield { problems, progress: { phase: 'write', rows: done, total } };
+    yield { problems, progress: tracker.progress };
   }
-  for (const pass of passes.filter((each) => work[each] > 0)) {
-    const isOpen = (row: FileRow) =>
-      row.line > reached[pass] && !invalidLines.has(row.line) && isIn(pass, plan, row);
-    for await (const rows of batchesOf(file, isOpen)) {
+
+  for (const pass of passes) {
+    if (check.work[pass] === 0) continue;
+    const isPending = (row: FileRow) =>
+      row.line > tracker.lastLineByPass[pass] &&
+      !invalidLines.has(row.line) &&
+      isWrittenInPass(pass, plan, row);
+
+    for await (const rows of readBatches(file, isPending)) {
       const batch = { pass, from: rows[0]?.line ?? 0, to: rows.at(-1)?.line ?? 0 };
-      const writer = new BatchWriter(batch, { transfer, plan, run });
-      const { problems, ...written } = await writer.write(rows, { hasCompared });
-      const checkpoint = {
-        ...batch,
-        ...written,
-        refused: [...new Set(problems.map(({ line }) => line ?? 0))],
-      };
+      const writer = new BatchWriter(batch, { job, plan, run, hasComparedIds: check.isFullCheck });
+      const { added, updated, problems } = await writer.write(rows);
+
+      const refusedLines = new Set(problems.map(({ line }) => line ?? 0));
+      const checkpoint = { ...batch, added, updated, refused: [...refusedLines] };
       run.onWritten?.(checkpoint);
-      count(checkpoint);
-      yield { problems, progress: { phase: 'write', rows: done, total } };
+      tracker.record(checkpoint);
+      yield { problems, progress: tracker.progress };
     }
   }
-  return { ...counts, skipped: invalidLines.size };
+  return { ...tracker.counts, skipped: invalidLines.size };
+}
+
+/** Adds up the outcomes of finished batches. */
+class WriteTracker {
+  readonly lastLineByPass: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
+  readonly counts = { added: 0, updated: 0 };
+  readonly #invalidLines: Set<number>;
+  readonly #totalRows: number;
+  #finishedRows = 0;
+
+  constructor(check: Check) {
+    this.#invalidLines = check.invalidLines;
+    this.#totalRows = passes.reduce((sum, pass) => sum + check.work[pass], 0);
+  }
+
+  get progress(): ImportProgress {
+    return { phase: 'write', rows: this.#finishedRows, total: this.#totalRows };
+  }
+
+  record({ pass, to, added, updated, refused }: ImportCheckpoint): void {
+    this.lastLineByPass[pass] = to;
+    this.#finishedRows += added + updated + refused.length;
+    // The last pass only completes rows that an earlier pass has written and counted.
+    if (pass === 'references') return;
+
+    this.counts.added += added;
+    this.counts.updated += updated;
+    for (const line of refused) this.#invalidLines.add(line);
+  }
 }

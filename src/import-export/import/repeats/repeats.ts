@@ -1,15 +1,15 @@
 import { formerOf } from '../../../records/model/former-names.js';
 import type { SpaceField } from '../../../records/model/space.js';
-import { UnreadableFileError, type FileRow, type Rows } from '../../read/row-file.js';
+import { UnreadableFileError, type FileRow, type RowSequence } from '../../read/row-file.js';
 import type { ImportedRows, Journal } from '../journal.js';
 import { maxFileRows, repeatedChoices, type ImportOptions } from '../options.js';
-import type { Plan } from '../plan.js';
+import type { ImportPlan } from '../plan.js';
 import { hashValues } from './row-hash.js';
 
 export interface PreviousImport extends ImportedRows {
-  /** The file of its state. */
+  /** The path of the journal that records the previous import. */
   readonly path: string;
-  /** `sameCommand`: its file had the same name, contents and options. `sameFile`: only the same name. */
+  /** What it shares with this import. `sameCommand`: the file name, the contents and the options. `sameFile`: only the file name. */
   readonly relation: 'sameCommand' | 'sameFile' | 'otherFile';
 }
 
@@ -17,7 +17,9 @@ interface RepeatsOptions {
   /** The digest of the bytes of the file. */
   readonly content: string;
   readonly previous: PreviousImport | null;
+  /** The option `--repeated`: whether to `skip` repeated rows, or to `add` them again. Undefined to ask the user. */
   readonly answer: ImportOptions['repeated'];
+  /** Called with the number of rows that are left out, if there are any. */
   readonly onOmitted: (count: number) => void;
 }
 
@@ -25,130 +27,184 @@ const hashRow = (fields: readonly SpaceField[], { values }: FileRow): number =>
   hashValues(fields, ({ index }) => values[index]);
 
 /**
- * Keeps the command from adding a row without an id twice. It finds the rows of a file that the previous import has written, and
- * lists those of this import for the next one.
+ * Keeps the command `import` from adding a row without an id twice, as when a corrected file is imported again. It finds the rows that
+ * the previous import has written, by their hashes in its journal (the file that records an import). It also collects the hashes of
+ * this import for the next one.
  */
 export class Repeats {
   readonly #journal: Journal;
   readonly #options: RepeatsOptions;
-  /** The line of each row that can double, and at the same index its hash. */
+  /** The lines of the rows without an id, in ascending order. `#hashes` has the hash of each row at the same index. */
   readonly #lines: number[] = [];
   readonly #hashes: number[] = [];
   #columns: ReadonlyMap<SpaceField, string> = new Map();
-  #skipped: ReadonlySet<number> = new Set();
+  #skippedLines: ReadonlySet<number> = new Set();
 
   constructor(journal: Journal, options: RepeatsOptions) {
     this.#journal = journal;
     this.#options = options;
   }
 
-  /** The rows to import. Rejects with UnreadableFileError, also to ask what to do with repeated ones. */
-  async select(plan: Plan): Promise<Rows> {
+  /**
+   * Resolves to the rows to import, and stores the omitted lines in the journal. Reading the result collects the hashes of the rows.
+   * Rejects with UnreadableFileError, also to ask the user what to do with repeated rows.
+   */
+  async selectAndTrackRows(plan: ImportPlan): Promise<RowSequence> {
     this.#columns = plan.file.columns;
-    // A resumed run must have the same batches.
-    if (!this.#journal.hasBegun) this.#journal.omitted = await this.#chooseOmitted(plan);
-    const omitted = new Set(this.#journal.omitted);
-    if (omitted.size > 0) this.#options.onOmitted(omitted.size);
-    const remember = (row: FileRow) => {
-      if (row.line <= (this.#lines.at(-1) ?? 0) || !plan.canDouble(row)) return;
-      this.#lines.push(row.line);
-      this.#hashes.push(hashRow(plan.space.fields, row));
-    };
-    return {
-      async *rows() {
-        for await (const rows of plan.file.rows()) {
-          for (const row of rows) remember(row);
-          const selected = rows.filter(({ line }) => !omitted.has(line));
-          if (selected.length > 0) yield selected;
-        }
-      },
-    };
+    // A resumed import keeps its earlier choice, because it must send the same batches.
+    if (!this.#journal.hasBegun) this.#journal.omitted = await this.#chooseOmittedLines(plan);
+
+    const omittedLines = new Set(this.#journal.omitted);
+    if (omittedLines.size > 0) this.#options.onOmitted(omittedLines.size);
+    return { rows: () => this.#readAndTrackRows(plan, omittedLines) };
   }
 
-  /** True if `select` has left out rows of the previous import. */
-  get hasOmitted(): boolean {
+  async *#readAndTrackRows(
+    plan: ImportPlan,
+    omittedLines: ReadonlySet<number>,
+  ): AsyncGenerator<readonly FileRow[]> {
+    for await (const rows of plan.file.rows()) {
+      for (const row of rows) this.#rememberHash(plan, row);
+      const selectedRows = rows.filter(({ line }) => !omittedLines.has(line));
+      if (selectedRows.length > 0) yield selectedRows;
+    }
+  }
+
+  #rememberHash(plan: ImportPlan, row: FileRow): void {
+    // An import reads the file several times.
+    const wasSeenBefore = row.line <= (this.#lines.at(-1) ?? 0);
+    if (wasSeenBefore || !plan.canBeAddedTwice(row)) return;
+
+    this.#lines.push(row.line);
+    this.#hashes.push(hashRow(plan.space.fields, row));
+  }
+
+  /** True if rows are left out because the previous import has written them. */
+  get hasOmittedRows(): boolean {
     return this.#journal.omitted.length > 0;
   }
 
-  /** Takes the lines that the import has not written. */
-  noteSkipped(lines: ReadonlySet<number>): void {
-    this.#skipped = lines;
+  /** Records the lines that this import has not written because of problems. */
+  recordSkippedLines(lines: ReadonlySet<number>): void {
+    this.#skippedLines = lines;
   }
 
-  /** The record for the next import. Null if the nodes would refuse or update every row the second time. */
+  /** Returns what the next import must know about this one. Returns null if no written row could be added a second time. */
   listImported(): ImportedRows | null {
-    const hashes = this.#hashes.filter((_, at) => !this.#skipped.has(this.#lines[at] ?? 0));
-    if (hashes.length === 0) return null;
-    // A row whose references were refused is stored, but not complete.
-    const incomplete = this.#journal.checkpoints.flatMap(({ refused }) => refused);
+    const writtenHashes = this.#hashes.filter((_, index) => !this.#skippedLines.has(this.#lines[index] ?? 0));
+    if (writtenHashes.length === 0) return null;
+
+    // These lines include rows that are stored but incomplete, because only their references were refused.
+    const refusedLines = this.#journal.checkpoints.flatMap(({ refused }) => refused);
+    const unfinishedLines = new Set([...this.#skippedLines, ...refusedLines]);
     return {
       content: this.#options.content,
-      hashes: Buffer.from(Float64Array.from(hashes).buffer).toString('base64'),
+      hashes: encodeHashes(writtenHashes),
       fields: Array.from(this.#columns.keys(), ({ name }) => name),
-      skipped: [...new Set([...this.#skipped, ...incomplete])],
+      skipped: [...unfinishedLines],
     };
   }
 
-  async #chooseOmitted(plan: Plan): Promise<readonly number[]> {
-    const { previous, answer, content } = this.#options;
+  async #chooseOmittedLines(plan: ImportPlan): Promise<readonly number[]> {
+    const { previous, answer } = this.#options;
     if (previous === null) return [];
-    const isRetry = previous.relation === 'sameCommand';
-    if (answer === 'add' && !isRetry) return [];
-    const hasSameBytes = isRetry || previous.content === content;
-    const fields = nameFieldsAsBefore(plan, previous);
-    const lost = previous.fields.filter((name) => !fields.some((field) => field.name === name));
-    if (!hasSameBytes && lost.length > 0 && previous.relation === 'sameFile')
-      throw askAboutLostFields(lost, previous);
-    const isWritten = hasSameBytes ? matchByLine(previous) : matchByValues(fields, previous);
-    const repeated: number[] = [];
-    let count = 0;
-    for await (const rows of plan.file.rows()) {
-      for (const row of rows) {
-        if (!isRetry && !plan.canDouble(row)) continue;
-        count += 1;
-        if (isWritten(row)) repeated.push(row.line);
-      }
-      // The check refuses such a file.
-      if (count > maxFileRows) return [];
+
+    // Repeating the same command only retries the lines that were skipped.
+    if (previous.relation === 'sameCommand') {
+      const { repeatedLines } = await findRepeatedLines(plan.file, {
+        isCandidate: () => true,
+        wasWritten: createLineMatcher(previous),
+      });
+      return repeatedLines;
     }
-    if (isRetry || answer === 'skip' || repeated.length === 0) return repeated;
+    if (answer === 'add') return [];
+
+    const { repeatedLines, candidateCount } = await findRepeatedLines(plan.file, {
+      isCandidate: (row) => plan.canBeAddedTwice(row),
+      wasWritten: this.#chooseMatcher(plan, previous),
+    });
+    if (answer === 'skip' || repeatedLines.length === 0) return repeatedLines;
+
     // Two files can have some equal rows by chance, such as the payments of two days.
-    if (previous.relation === 'otherFile' && repeated.length < count / 2) return [];
-    throw askAboutRepeats(repeated, { count, path: previous.path });
+    const isCoincidence = previous.relation === 'otherFile' && repeatedLines.length < candidateCount / 2;
+    if (isCoincidence) return [];
+    throw askAboutRepeats(repeatedLines, { candidateCount, path: previous.path });
+  }
+
+  /** Returns a test for whether the previous import has written a row. Throws if the same file can no longer be compared. */
+  #chooseMatcher(plan: ImportPlan, previous: PreviousImport): RowPredicate {
+    if (previous.content === this.#options.content) return createLineMatcher(previous);
+
+    const fields = nameFieldsAsBefore(plan, previous);
+    const lostNames = previous.fields.filter((name) => !fields.some((field) => field.name === name));
+    if (lostNames.length > 0 && previous.relation === 'sameFile')
+      throw askAboutLostFields(lostNames, previous);
+    return createHashMatcher(fields, previous);
   }
 }
 
-/** A field that was renamed since the previous import gets the name that it had then. */
-const nameFieldsAsBefore = ({ space }: Plan, previous: ImportedRows): readonly SpaceField[] =>
-  space.fields.map((field) => (previous.fields.includes(formerOf(field).name) ? formerOf(field) : field));
+type RowPredicate = (row: FileRow) => boolean;
 
-/** For the same bytes, whose values other options can read differently. */
-function matchByLine({ skipped }: ImportedRows): (row: FileRow) => boolean {
-  const lines = new Set(skipped);
-  return ({ line }) => !lines.has(line);
+/** Reads the whole file, counts the candidate rows, and lists the lines of the candidates that were written before. */
+async function findRepeatedLines(
+  file: RowSequence,
+  { isCandidate, wasWritten }: { isCandidate: RowPredicate; wasWritten: RowPredicate },
+): Promise<{ readonly repeatedLines: readonly number[]; readonly candidateCount: number }> {
+  const repeatedLines: number[] = [];
+  let candidateCount = 0;
+  for await (const rows of file.rows()) {
+    for (const row of rows) {
+      if (!isCandidate(row)) continue;
+      candidateCount += 1;
+      if (wasWritten(row)) repeatedLines.push(row.line);
+    }
+    // The import will refuse a file with so many rows anyway.
+    if (candidateCount > maxFileRows) return { repeatedLines: [], candidateCount };
+  }
+  return { repeatedLines, candidateCount };
 }
 
-/** Each row of the previous import matches one row: a file can have a third payment that equals two earlier ones. */
-function matchByValues(fields: readonly SpaceField[], { hashes }: ImportedRows): (row: FileRow) => boolean {
-  const bytes = Uint8Array.from(Buffer.from(hashes, 'base64'));
-  const counts = new Map<number, number>();
-  for (const hash of new Float64Array(
-    bytes.buffer,
-    0,
-    Math.floor(bytes.length / Float64Array.BYTES_PER_ELEMENT),
-  ))
-    counts.set(hash, (counts.get(hash) ?? 0) + 1);
+/** Returns the fields with the names that they had in the previous import, because the hash of a row includes these names. */
+const nameFieldsAsBefore = ({ space }: ImportPlan, previous: ImportedRows): readonly SpaceField[] =>
+  space.fields.map((field) => (previous.fields.includes(formerOf(field).name) ? formerOf(field) : field));
+
+/** Matches the rows of an unchanged file by their line numbers. Hashes would fail if other options read the values differently. */
+function createLineMatcher({ skipped }: ImportedRows): RowPredicate {
+  const skippedLines = new Set(skipped);
+  return ({ line }) => !skippedLines.has(line);
+}
+
+/** Matches rows by their values. Each match uses up one hash: if two equal payments were imported, a third one is new. */
+function createHashMatcher(fields: readonly SpaceField[], { hashes }: ImportedRows): RowPredicate {
+  const unusedCounts = new Map<number, number>();
+  for (const hash of decodeHashes(hashes)) unusedCounts.set(hash, (unusedCounts.get(hash) ?? 0) + 1);
+
   return (row) => {
     const hash = hashRow(fields, row);
-    const left = counts.get(hash) ?? 0;
-    if (left === 0 || row.problems.length > 0) return false;
-    counts.set(hash, left - 1);
+    const unusedCount = unusedCounts.get(hash) ?? 0;
+    if (unusedCount === 0 || row.problems.length > 0) return false;
+
+    unusedCounts.set(hash, unusedCount - 1);
     return true;
   };
 }
 
-function askAboutRepeats(lines: readonly number[], { count, path }: { count: number; path: string }): Error {
-  const share = `${lines.length.toLocaleString('en-US')} of ${count.toLocaleString('en-US')}`;
+function encodeHashes(hashes: readonly number[]): string {
+  return Buffer.from(Float64Array.from(hashes).buffer).toString('base64');
+}
+
+function decodeHashes(base64: string): Float64Array {
+  // The bytes are copied, because a Buffer can begin in the middle of a shared ArrayBuffer.
+  const bytes = Uint8Array.from(Buffer.from(base64, 'base64'));
+  const hashCount = Math.floor(bytes.length / Float64Array.BYTES_PER_ELEMENT);
+  return new Float64Array(bytes.buffer, 0, hashCount);
+}
+
+function askAboutRepeats(
+  lines: readonly number[],
+  { candidateCount, path }: { candidateCount: number; path: string },
+): Error {
+  const share = `${lines.length.toLocaleString('en-US')} of ${candidateCount.toLocaleString('en-US')}`;
   const fact = `This row repeats the previous import, which ${path} records (${share} rows without an id do)`;
   const advice = 'use --repeated skip to add only the other rows, or --repeated add to add all of them again';
   const question = { option: 'repeated', choices: repeatedChoices } as const;

@@ -1,18 +1,21 @@
 import type { SpaceField } from '../../../records/model/space.js';
 import { keyOfValue } from '../../../records/model/values.js';
 import type { StoredValue } from '../../../records/values/stored-value.js';
-import { hashOf } from '../key-index.js';
+import { computeHash64 } from '../key-index.js';
 
-/** 53 bits, equal for equal values in any spelling and any order of the fields. A missing value counts as null. */
+/** Hashes the values of a row. The spelling of a value and the order of the fields do not matter. A missing value counts as null. */
 export function hashValues(
   fields: readonly SpaceField[],
-  read: (field: SpaceField) => StoredValue | undefined,
+  readValue: (field: SpaceField) => StoredValue | undefined,
 ): number {
   const parts: string[] = [];
   for (const field of fields) {
-    const value = read(field);
+    const value = readValue(field);
     if (value != null) parts.push(`${field.name}\0${keyOfValue(value, field)}`);
   }
-  const [high, low] = hashOf(parts.toSorted().join('\0'));
-  return (high >>> 11) * 2 ** 32 + low;
+
+  const { high, low } = computeHash64(parts.toSorted().join('\0'));
+  // A JavaScript number holds 53 bits exactly: 21 of the high half, and all 32 of the low half.
+  const high21Bits = high >>> 11;
+  return high21Bits * 2 ** 32 + low;
 }

@@ -6,83 +6,98 @@ import { keyOf, type Key } from '../../../records/query/order.js';
 import { leaderMode } from '../../../records/query/read-mode.js';
 import { firstRows } from '../../../records/query/read.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
-import type { Problem, Rows } from '../../read/row-file.js';
+import type { Problem, RowSequence } from '../../read/row-file.js';
 import type { Transfer } from '../../file-job.js';
 import { batchTimeoutMs } from '../batches.js';
-import { readStored } from '../differences.js';
-import type { Plan } from '../plan.js';
+import { readValidValue } from '../differences.js';
+import type { ImportPlan } from '../plan.js';
 import { hashValues } from './row-hash.js';
 
-/* An upsert by id adds the rows without one, so its repetition would double them. A twin is a stored row with the same values. */
+/*
+ * An import that upserts by id adds each row that has no id, so repeating the import would add these rows again. To notice that, it
+ * searches the newest stored rows for a "twin": a stored row with the same values as a row without an id.
+ */
 
-/** How many rows other clients may have added since the twins. No index finds a twin, so the search must end somewhere. */
+/** How many rows other clients may have added after the twins. No index finds a twin, so the search must end somewhere. */
 const maxLaterRows = 10_000;
-/** Fits the limit of a reply unless the rows are unusually large. */
+/** The number of rows in one read. So many fit the size limit of a reply, unless they are unusually large. */
 const pageRows = 500;
 
-interface Search {
-  readonly file: Rows;
-  readonly transfer: Transfer;
-  /** The number of rows without an id. */
-  readonly count: number;
+interface TwinSearch {
+  readonly file: RowSequence;
+  readonly job: Transfer;
+  /** The number of rows without an id in the file. */
+  readonly newRowCount: number;
 }
 
-/** A question if a row without an id equals one of the stored rows with the highest ids. Rejects like a read. */
+/** Resolves to one problem for the first row that has a twin, which asks the user to confirm. The list is empty without twins. */
 export async function askAboutTwins(
-  plan: Plan,
-  { file, transfer, count }: Search,
+  plan: ImportPlan,
+  { file, job, newRowCount }: TwinSearch,
 ): Promise<readonly Problem[]> {
   const fields = [...plan.file.columns.keys()].filter(isComparable);
   if (fields.length === 0) return [];
-  const ids = new Map<number, string>();
-  for await (const row of readNewest(transfer, count + maxLaterRows))
-    ids.set(
-      hashValues(fields, (field) => readStored(row, field)),
-      formatId(idOf(plan.space, row)),
-    );
-  for await (const rows of file.rows())
+
+  const storedIdsByHash = new Map<number, string>();
+  for await (const storedRow of readNewest(job, newRowCount + maxLaterRows)) {
+    const hash = hashValues(fields, (field) => readValidValue(storedRow, field));
+    storedIdsByHash.set(hash, formatId(idOf(plan.space, storedRow)));
+  }
+
+  for await (const rows of file.rows()) {
     for (const row of rows) {
-      if (!plan.canDouble(row) || row.problems.length > 0) continue;
-      const id = ids.get(hashValues(fields, (field) => plan.valueOf(row, field)));
-      if (id === undefined) continue;
-      const message = `This row has no id, and equals the stored row ${id}: give such rows their ids, remove them, or add them again with --repeated add`;
-      return [{ line: row.line, column: null, message, question: { option: 'repeated', choices: ['add'] } }];
+      if (!plan.canBeAddedTwice(row) || row.problems.length > 0) continue;
+
+      const hash = hashValues(fields, (field) => plan.getValueOrFallback(row, field));
+      const twinId = storedIdsByHash.get(hash);
+      if (twinId !== undefined) return [describeTwin(row.line, twinId)];
     }
+  }
   return [];
 }
 
-/** False for what the node fills in, and for a field that can be hidden, whose value the question would confirm. */
-const isComparable = (field: SpaceField): boolean =>
-  !field.isKey &&
-  !field.defaultsToNow &&
-  !field.isUpdateTime &&
-  field.permission === null &&
-  field.readRule === null;
+function describeTwin(line: number, twinId: string): Problem {
+  const message = `This row has no id, and equals the stored row ${twinId}: give such rows their ids, remove them, or add them again with --repeated add`;
+  return { line, column: null, message, question: { option: 'repeated', choices: ['add'] } };
+}
 
-/** Yields about `count` rows, from the highest id down; none if the primary index has no order. */
-export async function* readNewest(transfer: Transfer, count: number): AsyncGenerator<Row> {
-  const page = {
-    ...firstRows({ space: transfer.space, filter: everyRow, mode: leaderMode }, pageRows),
+function isComparable(field: SpaceField): boolean {
+  const isFilledByDatabase = field.isKey || field.defaultsToNow || field.isUpdateTime;
+  // Reporting a twin would confirm a guess at a value that the caller may not read.
+  const canBeHidden = field.permission !== null || field.readRule !== null;
+  return !isFilledByDatabase && !canBeHidden;
+}
+
+/** Yields `count` stored rows, rounded up to whole pages, from the highest id down. Yields nothing if the primary index has no order. */
+export async function* readNewest(job: Transfer, count: number): AsyncGenerator<Row> {
+  const query = {
+    ...firstRows({ space: job.space, filter: everyRow, mode: leaderMode }, pageRows),
     descending: true,
   };
   let after: Key | null = null;
   let limit = Math.min(count, pageRows);
-  for (let left = count; left > 0;) {
-    const store = await transfer.nextBatch(batchTimeoutMs);
+  let remainingCount = count;
+
+  while (remainingCount > 0) {
+    const store = await job.nextBatch(batchTimeoutMs);
     let rows: readonly Row[];
     try {
-      ({ rows } = await store.read({ ...page, after, limit }));
+      const page = await store.read({ ...query, after, limit });
+      rows = page.rows;
     } catch (error) {
-      // An existing space can have a primary index without an order.
+      // A space that another program has created can have a primary index without an order.
       if (error instanceof NotAvailableError) return;
-      if (limit === 1 || transfer.signal.aborted) throw error;
+      if (limit === 1 || job.signal.aborted) throw error;
+
+      // The page can have been too large, so it is retried with a tenth of the rows.
       limit = Math.ceil(limit / 10);
       continue;
     }
     yield* rows;
-    const last = rows[limit - 1];
-    if (last === undefined) return;
-    after = keyOf(last, page.order);
-    left -= rows.length;
+
+    const lastRowOfFullPage = rows[limit - 1];
+    if (lastRowOfFullPage === undefined) return;
+    after = keyOf(lastRowOfFullPage, query.order);
+    remainingCount -= rows.length;
   }
 }
