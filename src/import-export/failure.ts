@@ -2,6 +2,9 @@ import { GraphQLError, type GraphQLFormattedError } from 'graphql';
 import { asError } from '../base/errors.js';
 import { formatError } from '../graphql/errors/format-error.js';
 
-/** An error of a transfer as a client of the API would get it. Unknown errors are masked. */
-export const formatFailure = (error: unknown): GraphQLFormattedError =>
-  formatError({ message: asError(error).message }, error instanceof GraphQLError ? error : asError(error));
+/** Formats an error of an import or export as a client of the GraphQL API would get it. Unknown errors are masked. */
+export function formatFailure(error: unknown): GraphQLFormattedError {
+  const { message } = asError(error);
+  const cause = error instanceof GraphQLError ? error : asError(error);
+  return formatError({ message }, cause);
+}

@@ -10,30 +10,34 @@ import type { Store } from '../records/store/store.js';
 export const formats = ['csv', 'jsonl'] as const;
 export type Format = (typeof formats)[number];
 
-export interface TransferOptions {
+export interface FileJobOptions {
   readonly space: Space;
   readonly api: { readonly schema: GraphQLSchema; readonly permissions: FieldPermissions };
   readonly context: Pick<GatewayContext, 'identity' | 'spaces' | 'store' | 'clock'>;
-  /** The flags of the command without `--`, or the parameters of the URL. A switch has the empty text. */
+  /** The flags of the command without `--`, or the parameters of the URL. A flag without a value has the empty string. */
   readonly parameters: ReadonlyMap<string, string>;
   readonly requestTimeoutMs: number;
   /** Aborted when the client has disconnected, or by Ctrl-C. */
   readonly signal: AbortSignal;
-  /** Awaited before each batch. Rejects if the transfer must end. */
+  /** Awaited before each batch. Rejects if the job must end, such as when the caller's token has expired. */
   readonly admitBatch?: () => Promise<void>;
 }
 
-/** One export or import of one caller, over HTTP or by a command. It has the permissions of the GraphQL members. */
+/**
+ * One export or import of one space (a table), requested over HTTP or by a command. It provides the options and the access to rows.
+ * The caller needs the same permissions as for the equivalent parts of the GraphQL schema. A "coordinate" names such a part:
+ * `Type.field`, `Input.field`, `Input.field: null` or `Enum.VALUE`.
+ */
 export class Transfer {
   readonly space: Space;
   readonly schema: GraphQLSchema;
   readonly parameters: ReadonlyMap<string, string>;
   readonly signal: AbortSignal;
-  /** Its store has the rules of the caller. Rows are read and written with that of `nextBatch`. */
-  readonly context: TransferOptions['context'];
-  readonly #options: TransferOptions;
+  /** `context.store` knows the caller's row-level rules. To read or write rows, use the store that `beginBatch` returns. */
+  readonly context: FileJobOptions['context'];
+  readonly #options: FileJobOptions;
 
-  constructor(options: TransferOptions) {
+  constructor(options: FileJobOptions) {
     this.space = options.space;
     this.schema = options.api.schema;
     this.parameters = options.parameters;
@@ -42,35 +46,39 @@ export class Transfer {
     this.#options = options;
   }
 
-  /** The store for one batch, with a deadline of its own. Rejects if the transfer must end. */
+  /** Resolves to a store for one batch of reads or writes, with a fresh deadline. Rejects if the job must end. */
   async nextBatch(minTimeoutMs = 0): Promise<Store> {
     const { context, signal, requestTimeoutMs, admitBatch } = this.#options;
     await admitBatch?.();
     signal.throwIfAborted();
+
     const deadlineAt = context.clock.now() + Math.max(requestTimeoutMs, minTimeoutMs);
     return context.store.during({ deadlineAt, signal });
   }
 
-  /** A coordinate is `Type.field`, `Input.field`, `Input.field: null` or `Enum.VALUE`. */
+  /** True if the caller has all permissions that the coordinate needs. */
   allows(coordinate: string): boolean {
-    return this.#missingFor(coordinate) === undefined;
+    return this.#findMissingPermission(coordinate) === undefined;
   }
 
-  /** @throws GraphQLHttpError with the code FORBIDDEN */
+  /** @throws GraphQLHttpError with the code FORBIDDEN, unless the caller has all permissions that the coordinate needs */
   require(coordinate: string): void {
-    const permission = this.#missingFor(coordinate);
+    const permission = this.#findMissingPermission(coordinate);
     if (permission === undefined) return;
+
     const { message, extensions } = refusalOf(coordinate, permission);
     throw new GraphQLHttpError(message, { ...extensions, code: 'FORBIDDEN' }, { status: 403, headers: {} });
   }
 
-  /** Requires the input fields and enum values of a coerced value. */
+  /** Requires the permissions for all input fields and enum values that a coerced GraphQL input uses. */
   requireInput(value: unknown, type: GraphQLInputType): void {
-    for (const coordinate of new InputCoordinates().inValue(value, type)) this.require(coordinate);
+    const coordinates = new InputCoordinates().inValue(value, type);
+    for (const coordinate of coordinates) this.require(coordinate);
   }
 
-  #missingFor(coordinate: string): string | undefined {
+  #findMissingPermission(coordinate: string): string | undefined {
     const { api, context } = this.#options;
-    return api.permissions.get(coordinate)?.find((each) => !context.identity.permissions.has(each));
+    const neededPermissions = api.permissions.get(coordinate);
+    return neededPermissions?.find((permission) => !context.identity.permissions.has(permission));
   }
 }

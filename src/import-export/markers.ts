@@ -1,20 +1,23 @@
-/* What an export writes beside values, and an import reads back. */
+/* The special cells that an export writes and an import recognizes, and the escaping that keeps ordinary strings apart from them. */
 
-/** The cell of a value that a rule hides. An import leaves the stored value alone. In JSON Lines, the key is omitted. */
+/** Stands in CSV for a value that the caller may not read. An import keeps the stored value. In JSON Lines, the key is omitted. */
 export const hiddenMarker = '#HIDDEN';
 
 /** Begins the last line of an export that has failed. In JSON Lines, it is the only key of that line. */
 export const incompleteMarker = '#INCOMPLETE';
 
+/** The beginnings of a cell that a spreadsheet would run as a formula: https://owasp.org/www-community/attacks/CSV_Injection */
+const formulaStart = '[\\t\\r\\n]|\\s*[-=+@－＝＋＠]';
+
 /**
- * What a spreadsheet would run (https://owasp.org/www-community/attacks/CSV_Injection), and the markers. Also after
- * apostrophes, so that escaping can be undone; other texts with an apostrophe, such as `'t Hooft`, stay as they are.
+ * Matches a formula or a marker. It also matches them behind apostrophes, so that escaping can always be undone. Other strings that
+ * begin with an apostrophe, such as `'t Hooft`, do not match.
  */
-const special = new RegExp(`^'*(?:[\\t\\r\\n]|\\s*[-=+@－＝＋＠]|${hiddenMarker}$|${incompleteMarker})`);
+const needsEscaping = new RegExp(`^'*(?:${formulaStart}|${hiddenMarker}$|${incompleteMarker})`);
 
-/** The CSV cell of a text. */
-export const escapeText = (text: string): string => (special.test(text) ? `'${text}` : text);
+/** Returns the CSV cell for a string: with an apostrophe in front if the string looks like a formula or a marker. */
+export const escapeText = (text: string): string => (needsEscaping.test(text) ? `'${text}` : text);
 
-/** The text of a CSV cell that is no marker. */
+/** Removes the apostrophe that `escapeText` has added, if any. */
 export const unescapeText = (cell: string): string =>
-  cell.startsWith("'") && special.test(cell) ? cell.slice(1) : cell;
+  cell.startsWith("'") && needsEscaping.test(cell) ? cell.slice(1) : cell;

@@ -4,69 +4,95 @@ import type { SpaceField } from '../../records/model/space.js';
 import { fieldTypes, fieldTypeOf } from '../../records/values/field-types.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
 import type { Format, Transfer } from '../file-job.js';
-import type { Column } from './request.js';
+import type { ExportColumn } from './request.js';
 
-/** A value for each column, as the API has it in JSON. Undefined if a rule hides it. */
-export type Values = readonly unknown[];
+/** One row: a value for each column, as the API returns it in JSON. Undefined stands for a value that the caller may not read. */
+export type ExportedValues = readonly unknown[];
 
-/** The text of a file, in whole lines. */
-export interface Encoder {
+/** Produces the text of an exported file, always in whole lines. */
+export interface FileEncoder {
+  /** The text before the first row. */
   readonly head: string;
-  rows(rows: readonly Values[]): string;
-  /** The last line of an incomplete file. */
-  failure(reason: string): string;
+  rows(rows: readonly ExportedValues[]): string;
+  /** Returns the last line of a failed export, which marks the file as incomplete. */
+  encodeFailure(reason: string): string;
 }
 
-type CreateEncoder = (columns: readonly Column[], parameters: Transfer['parameters']) => Encoder;
+type CreateEncoder = (columns: readonly ExportColumn[], parameters: Transfer['parameters']) => FileEncoder;
 
 const delimiters = { comma: ',', semicolon: ';', tab: '\t' };
 const decimalSigns = { point: '.', comma: ',' };
 
-const csv: CreateEncoder = (columns, parameters) => {
-  const delimiter = choose('delimiter', parameters.get('delimiter') || 'comma', delimiters);
-  const decimalSign = choose('decimal', parameters.get('decimal') || 'point', decimalSigns);
-  // The quotes tell the empty text from null, and keep a cell whole for readers that trim, or expect another delimiter.
-  const quoted = /^$|^\s|\s$|[,;\t\r\n]/;
-  const lines = (records: (string | null)[][]): string =>
-    stringify(records, { delimiter, record_delimiter: 'windows', quoted_match: quoted });
-  const writers = columns.map(({ field }) => cellWriterOf(field, decimalSign));
-  const cellsOf = (values: Values) =>
-    writers.map((write, at) => {
-      const value = values[at];
-      return value === undefined ? hiddenMarker : value === null ? null : write(value);
+/**
+ * Matches a cell that is empty, begins or ends with white space, or has any delimiter or a line break. Quotes tell the empty string
+ * from null, and keep a cell whole for programs that trim, or expect another delimiter.
+ */
+const needsQuotes = /^$|^\s|\s$|[,;\t\r\n]/;
+
+/** Without the byte order mark, Excel reads a file as Windows-1252. */
+const byteOrderMark = '\uFEFF';
+
+const createCsvEncoder: CreateEncoder = (columns, parameters) => {
+  const delimiter = lookUpChoice('delimiter', parameters.get('delimiter') || 'comma', delimiters);
+  const decimalSign = lookUpChoice('decimal', parameters.get('decimal') || 'point', decimalSigns);
+  const formatters = columns.map(({ field }) => createCellFormatter(field, decimalSign));
+  const titles = columns.map(({ title }) => title);
+
+  function formatCells(values: ExportedValues): (string | null)[] {
+    return formatters.map((format, index) => {
+      const value = values[index];
+      if (value === undefined) return hiddenMarker;
+      return value === null ? null : format(value);
     });
+  }
+
+  function formatLines(records: (string | null)[][]): string {
+    return stringify(records, { delimiter, record_delimiter: 'windows', quoted_match: needsQuotes });
+  }
+
   return {
-    // Without the byte order mark, Excel reads Windows-1252.
-    head: `\uFEFF${lines([columns.map(({ title }) => title)])}`,
-    rows: (rows) => lines(rows.map(cellsOf)),
-    failure: (reason) => `${incompleteMarker} ${reason.replaceAll(/[\s",;]+/g, ' ')}\r\n`,
+    head: byteOrderMark + formatLines([titles]),
+    rows: (rows) => formatLines(rows.map(formatCells)),
+    encodeFailure(reason) {
+      const reasonInOneCell = reason.replaceAll(/[\s",;]+/g, ' ');
+      return `${incompleteMarker} ${reasonInOneCell}\r\n`;
+    },
   };
 };
 
-function cellWriterOf(field: SpaceField, decimalSign: string): (value: unknown) => string {
+function createCellFormatter(field: SpaceField, decimalSign: string): (value: unknown) => string {
   if (fieldTypeOf(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
-  if (fieldTypes[field.type].numberKind === undefined) return (value) => escapeText(String(value));
-  return (value) => String(value).replace('.', decimalSign);
+
+  const isNumber = fieldTypes[field.type].numberKind !== undefined;
+  if (isNumber) return (value) => String(value).replace('.', decimalSign);
+  return (value) => escapeText(String(value));
 }
 
-function choose(option: string, given: string, choices: Readonly<Record<string, string>>): string {
-  const chosen = new Map(Object.entries(choices)).get(given);
+function lookUpChoice(option: string, given: string, choices: Readonly<Record<string, string>>): string {
+  const chosen = Object.hasOwn(choices, given) ? choices[given] : undefined;
   if (chosen === undefined)
     throw new BadInputError(option, `must be one of ${Object.keys(choices).join(', ')}`);
   return chosen;
 }
 
-const jsonl: CreateEncoder = (columns, parameters) => {
-  const ofCsv = ['delimiter', 'decimal'].find((name) => parameters.has(name));
-  if (ofCsv !== undefined) throw new BadInputError(ofCsv, 'is only for CSV');
-  const lineOf = (values: Values): string =>
-    `${JSON.stringify(Object.fromEntries(columns.map(({ title }, at) => [title, values[at]])))}\n`;
+const createJsonLinesEncoder: CreateEncoder = (columns, parameters) => {
+  const csvOption = ['delimiter', 'decimal'].find((name) => parameters.has(name));
+  if (csvOption !== undefined) throw new BadInputError(csvOption, 'is only for CSV');
+
+  function formatLine(values: ExportedValues): string {
+    const object = Object.fromEntries(columns.map(({ title }, index) => [title, values[index]]));
+    return `${JSON.stringify(object)}\n`;
+  }
+
   return {
     head: '',
-    rows: (rows) => rows.map(lineOf).join(''),
-    failure: (reason) => `${JSON.stringify({ [incompleteMarker]: reason })}\n`,
+    rows: (rows) => rows.map(formatLine).join(''),
+    encodeFailure: (reason) => `${JSON.stringify({ [incompleteMarker]: reason })}\n`,
   };
 };
 
-/** Each throws BadInputError. */
-export const encoders: Readonly<Record<Format, CreateEncoder>> = { csv, jsonl };
+/** For each format, the function that creates its encoder. The function throws BadInputError for an invalid parameter. */
+export const encoders: Readonly<Record<Format, CreateEncoder>> = {
+  csv: createCsvEncoder,
+  jsonl: createJsonLinesEncoder,
+};

@@ -8,73 +8,89 @@ import type { Store } from '../../records/store/store.js';
 import { fieldTypeOf } from '../../records/values/field-types.js';
 import { formatFailure } from '../failure.js';
 import type { Format, Transfer } from '../file-job.js';
-import { encoders, type Encoder, type Values } from './encoders.js';
+import { encoders, type FileEncoder, type ExportedValues } from './encoders.js';
 import { readPages } from './pages.js';
-import { parseColumns, parseList, type Column } from './request.js';
+import { parseColumns, parseExportQuery, type ExportColumn } from './request.js';
 
-/** A list as a file. It has one page in memory, and reads the next when the text of that one has been taken. */
+/**
+ * Streams the rows of a space that match a filter, as CSV or JSON Lines. Only one page of rows is in memory: the next page is read
+ * when the consumer asks for more text.
+ */
 export class Export {
-  /** The number of rows so far. */
+  /** The number of rows exported so far. */
   rows = 0;
-  readonly #transfer: Transfer;
-  readonly #list: PageRequest;
-  readonly #columns: readonly Column[];
-  readonly #encoder: Encoder;
+  readonly #job: Transfer;
+  readonly #query: PageRequest;
+  readonly #columns: readonly ExportColumn[];
+  readonly #encoder: FileEncoder;
 
-  /** @throws BadInputError, or like `Transfer.require` */
-  constructor(transfer: Transfer, format: Format) {
-    this.#transfer = transfer;
-    this.#list = parseList(transfer);
-    this.#columns = parseColumns(transfer);
-    this.#encoder = encoders[format](this.#columns, transfer.parameters);
+  /** @throws BadInputError for an invalid parameter, GraphQLHttpError for a missing permission */
+  constructor(job: Transfer, format: Format) {
+    this.#job = job;
+    this.#query = parseExportQuery(job);
+    this.#columns = parseColumns(job);
+    this.#encoder = encoders[format](this.#columns, job.parameters);
   }
 
-  /** The number of rows that match now. */
+  /** Resolves to the number of rows that match the filter now. */
   async count(): Promise<number> {
-    const { space, filter } = this.#list;
-    return (await this.#transfer.nextBatch()).read({ kind: 'count', space, filter, mode: leaderMode });
+    const { space, filter } = this.#query;
+    const store = await this.#job.nextBatch();
+    return store.read({ kind: 'count', space, filter, mode: leaderMode });
   }
 
-  /** Yields nothing before the first page has been read. After a later failure it yields a last line that says so, and then rejects. */
+  /**
+   * Yields the file, one page at a time. If the first page fails, it rejects without having yielded. After a later failure it yields
+   * a last line that marks the file as incomplete, and then rejects.
+   */
   async *text(): AsyncGenerator<string, void> {
-    const [encoder, { signal }] = [this.#encoder, this.#transfer];
+    const encoder = this.#encoder;
     let hasBegun = false;
     try {
-      for await (const { rows, store } of readPages(this.#transfer, this.#list)) {
-        const text = (hasBegun ? '' : encoder.head) + encoder.rows(await this.#valuesOf(rows, store));
+      for await (const { rows, store } of readPages(this.#job, this.#query)) {
+        const values = await this.#readValues(rows, store);
+        const head = hasBegun ? '' : encoder.head;
+        const text = head + encoder.rows(values);
+
         hasBegun = true;
         this.rows += rows.length;
         yield text;
       }
     } catch (error) {
-      const { message, extensions } = formatFailure(error);
-      const reason = signal.aborted
-        ? 'The export was stopped'
-        : `${String(extensions?.['code'])}: ${message}`;
-      if (hasBegun) yield encoder.failure(reason);
+      const reason = this.#describeFailure(error);
+      if (hasBegun) yield encoder.encodeFailure(reason);
       throw error;
     }
   }
 
-  async #valuesOf(rows: readonly MaskedRow[], store: Store): Promise<readonly Values[]> {
+  #describeFailure(error: unknown): string {
+    const { message, extensions } = formatFailure(error);
+    if (this.#job.signal.aborted) return 'The export was stopped';
+    return `${String(extensions?.['code'])}: ${message}`;
+  }
+
+  /** Resolves to the values of the exported columns, with undefined where a rule hides a value from the caller. */
+  async #readValues(rows: readonly MaskedRow[], store: Store): Promise<readonly ExportedValues[]> {
     const fields = this.#columns.map(({ field }) => field);
-    const revealed = await store.revealAll(this.#list.space, rows, fields);
-    const readers = fields.map((field) => ({ field, read: readerOf(field) }));
-    return revealed.map((row) =>
+    const revealedRows = await store.revealAll(this.#query.space, rows, fields);
+    const readers = fields.map((field) => ({ field, read: createValueReader(field) }));
+    return revealedRows.map((row) =>
       readers.map(({ field, read }) => (Row.hides(row, field) ? undefined : read(row))),
     );
   }
 }
 
-/** Reads a value as the API has it in JSON. A file has no place for the error of one field, so that names its row. */
-function readerOf(field: SpaceField): (row: Row) => unknown {
+/** Returns a function that reads the field from a row, as the API would return it in JSON. */
+function createValueReader(field: SpaceField): (row: Row) => unknown {
   if (isId(field)) return ({ id }) => String(id);
+
   const { scalar } = fieldTypeOf(field);
   return (row) => {
     try {
       const value = outputOf(row, field);
       return value === null ? null : scalar.serialize(value);
     } catch (error) {
+      // Unlike a GraphQL response, a file has no place for the error of one field. So the export fails, and names the row.
       const { message } =
         error instanceof InvalidStoredValueError ? error : new InvalidStoredValueError(field);
       const advice = 'correct it, or export other columns';

@@ -6,36 +6,46 @@ import type { Store } from '../../records/store/store.js';
 import { formatFailure } from '../failure.js';
 import type { Transfer } from '../file-job.js';
 
-// About 100 kB of text, which takes the event loop a few milliseconds.
+/** A page of this size is about 100 kB of text, which occupies the event loop for a few milliseconds. */
 const maxPageRows = 1_000;
 
-// Several elections. A client can send a request again, but it would have to begin an export again.
+/** Long enough for several leader elections, because a failure after the first page makes the client repeat the whole export. */
 const laterPageTimeoutMs = 60_000;
 
-/** The limits on the bytes, the work and the time of one read, which a shorter page can keep. */
-const codesOfLongPages: readonly unknown[] = ['LIMIT_EXCEEDED', 'FILTER_TOO_EXPENSIVE', 'DEADLINE_EXCEEDED'];
+/** The error codes for a read that takes too many bytes, too much work or too much time. A shorter page can succeed. */
+const pageTooLongCodes: readonly unknown[] = ['LIMIT_EXCEEDED', 'FILTER_TOO_EXPENSIVE', 'DEADLINE_EXCEEDED'];
 
-/** Reads a list from the leader, each page after the last key of the previous one. The last page can be empty. Rejects like `Store.read`. */
+const isPageTooLong = (error: unknown): boolean =>
+  pageTooLongCodes.includes(formatFailure(error).extensions?.['code']);
+
+/**
+ * Reads all matching rows from the leader by keyset pagination, and yields each page with the store that has read it. The last page
+ * can be empty. A page that is too long is retried with a tenth of the rows. Rejects like `Store.read`.
+ */
 export async function* readPages(
-  transfer: Transfer,
+  job: Transfer,
   { space, filter, descending, scope: { order } }: PageRequest,
 ): AsyncGenerator<{ readonly rows: readonly MaskedRow[]; readonly store: Store }> {
-  const list = { kind: 'page', space, filter, order, descending, mode: leaderMode, before: null } as const;
+  const query = { kind: 'page', space, filter, order, descending, mode: leaderMode, before: null } as const;
   let after: Key | null = null;
   let limit = maxPageRows;
+
   while (true) {
-    const store: Store = await transfer.nextBatch(after === null ? 0 : laterPageTimeoutMs);
+    const minTimeoutMs: number = after === null ? 0 : laterPageTimeoutMs;
+    const store: Store = await job.nextBatch(minTimeoutMs);
     let rows: readonly MaskedRow[];
     try {
-      ({ rows } = await store.read({ ...list, after, limit }));
+      const page = await store.read({ ...query, after, limit });
+      rows = page.rows;
     } catch (error) {
-      if (limit === 1 || !codesOfLongPages.includes(formatFailure(error).extensions?.['code'])) throw error;
+      if (limit === 1 || !isPageTooLong(error)) throw error;
       limit = Math.ceil(limit / 10);
       continue;
     }
     yield { rows, store };
-    const last = rows[limit - 1];
-    if (last === undefined) return;
-    after = keyOf(last, order);
+
+    const lastRowOfFullPage = rows[limit - 1];
+    if (lastRowOfFullPage === undefined) return;
+    after = keyOf(lastRowOfFullPage, order);
   }
 }

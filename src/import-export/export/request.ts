@@ -7,64 +7,87 @@ import { findFieldByAnyName, formerOf } from '../../records/model/former-names.j
 import type { SpaceField } from '../../records/model/space.js';
 import type { Transfer } from '../file-job.js';
 
-/** The parameters of the URL, and the flags of the command. */
+/** The options of an export, as parameters of the URL and as flags of the command. */
 export const exportOptionNames = ['filter', 'order-by', 'columns', 'delimiter', 'decimal'] as const;
 
-/** The filter and the order, as the list of the space takes them. @throws BadInputError, or like `Transfer.require` */
-export function parseList(transfer: Transfer): PageRequest {
-  const { space, schema, context } = transfer;
-  const { many } = space.names;
-  transfer.require(`Query.${many}`);
-  const variables = { filter: jsonOf(transfer, 'filter'), orderBy: jsonOf(transfer, 'order-by') };
-  const args = schema.getQueryType()?.getFields()[many]?.args ?? [];
+const jsonExamples = { filter: '{"id":{"in":["1","2"]}}', 'order-by': '{"field":"ID","direction":"DESC"}' };
+
+/**
+ * Parses the options `filter` and `order-by`. They are validated and authorized as arguments of the space's list query in GraphQL,
+ * such as `employees(filter: $filter, orderBy: $orderBy)`.
+ * @throws BadInputError for an invalid option, GraphQLHttpError for a missing permission
+ */
+export function parseExportQuery(job: Transfer): PageRequest {
+  const { space, schema, context } = job;
+  const queryName = space.names.many;
+  job.require(`Query.${queryName}`);
+
+  const variables = { filter: parseJsonOption(job, 'filter'), orderBy: parseJsonOption(job, 'order-by') };
+  const givenArguments = Object.keys(variables).map(createVariableArgument);
+  const declaredArguments = schema.getQueryType()?.getFields()[queryName]?.args ?? [];
+
   const coercion = new ArgumentCoercion({ definitions: [], variables, hideSuggestions: true });
-  const values = coercion.coerce(args, Object.keys(variables).map(toArgument));
+  const values = coercion.coerce(declaredArguments, givenArguments);
   const [error] = coercion.errors;
   if (error !== undefined) throw new BadInputError(error.field, error.reason, coercion.errors);
-  for (const { name, type } of args) transfer.requireInput(values[name], type);
+
+  for (const { name, type } of declaredArguments) job.requireInput(values[name], type);
   return parsePageRequest(space, values, context);
 }
 
-function jsonOf({ parameters }: Transfer, name: keyof typeof examples): unknown {
+/** Returns null if the option is missing or empty. */
+function parseJsonOption({ parameters }: Transfer, name: keyof typeof jsonExamples): unknown {
   const value = parseJson(parameters.get(name) || 'null');
-  if (value === undefined) throw new BadInputError(name, `must be JSON, such as ${examples[name]}`);
+  if (value === undefined) throw new BadInputError(name, `must be JSON, such as ${jsonExamples[name]}`);
   return value;
 }
 
-const examples = { filter: '{"id":{"in":["1","2"]}}', 'order-by': '{"field":"ID","direction":"DESC"}' };
-
-/** `filter: $filter` */
-function toArgument(value: string): ArgumentNode {
-  const name = { kind: Kind.NAME, value } as const;
+/** Builds the syntax node for an argument that takes the variable of the same name: `filter: $filter`. */
+function createVariableArgument(argumentName: string): ArgumentNode {
+  const name = { kind: Kind.NAME, value: argumentName } as const;
   return { kind: Kind.ARGUMENT, name, value: { kind: Kind.VARIABLE, name } };
 }
 
-export interface Column {
+export interface ExportColumn {
   readonly field: SpaceField;
-  /** The header of the column: the field's name as the request spells it, present or former. */
+  /** The header: the GraphQL name of the field. A renamed field has its former name if the request uses that name. */
   readonly title: string;
 }
 
-/** The chosen fields; by default, all that the caller may select. Throws like `parseList`. */
-export function parseColumns(transfer: Transfer): readonly Column[] {
-  const { space } = transfer;
-  const coordinateOf = ({ graphqlName }: SpaceField) => `${space.names.type}.${graphqlName}`;
-  const given = transfer.parameters.get('columns');
-  if (!given) {
-    const allowed = space.fields.filter((field) => transfer.allows(coordinateOf(field)));
-    return allowed.map((field) => ({ field, title: field.graphqlName }));
+/**
+ * Parses the option `columns`, and drops duplicates. The default is all fields that the caller may read.
+ * @throws BadInputError for an unknown field, GraphQLHttpError for a missing permission
+ */
+export function parseColumns(job: Transfer): readonly ExportColumn[] {
+  const names = job.parameters.get('columns');
+  if (!names) {
+    const allowedFields = job.space.fields.filter((field) => job.allows(formatCoordinate(job, field)));
+    return allowedFields.map((field) => ({ field, title: field.graphqlName }));
   }
-  const chosen = given.split(',').map((text): Column => {
-    const name = text.trim();
-    const field = findFieldByAnyName(space, name);
-    if (field === undefined)
-      throw new BadInputError(
-        'columns',
-        `has ${JSON.stringify(name)}, which is no field of ${space.names.type}`,
-      );
-    transfer.require(coordinateOf(field));
-    const isPresent = name === field.graphqlName || name === field.name;
-    return { field, title: (isPresent ? field : formerOf(field)).graphqlName };
-  });
-  return [...new Map(chosen.map((column) => [column.title, column])).values()];
+
+  const columnsByTitle = new Map<string, ExportColumn>();
+  for (const name of names.split(',')) {
+    const column = parseColumn(job, name.trim());
+    columnsByTitle.set(column.title, column);
+  }
+  return [...columnsByTitle.values()];
 }
+
+function parseColumn(job: Transfer, name: string): ExportColumn {
+  const { space } = job;
+  const field = findFieldByAnyName(space, name);
+  if (field === undefined)
+    throw new BadInputError(
+      'columns',
+      `has ${JSON.stringify(name)}, which is no field of ${space.names.type}`,
+    );
+  job.require(formatCoordinate(job, field));
+
+  const isCurrentName = name === field.graphqlName || name === field.name;
+  const title = isCurrentName ? field.graphqlName : formerOf(field).graphqlName;
+  return { field, title };
+}
+
+/** Returns the name by which permissions know a field, such as `Employee.salary`. */
+const formatCoordinate = ({ space }: Transfer, field: SpaceField): string =>
+  `${space.names.type}.${field.graphqlName}`;
