@@ -6,19 +6,19 @@ import { DevelopmentTokens } from './auth/development-tokens.js';
 import { systemClock } from './base/clock.js';
 import {
   checkAccessMode,
-  accessModeOf,
-  webFeaturesOf,
-  maxConnectionsOf,
-  rateLimitOf,
+  decideAccessMode,
+  decideWebFeatures,
+  decideMaxConnections,
+  decideRateLimit,
   servesOnlyThisMachine,
 } from './config/access-mode.js';
 import type { ClusterDefinition } from './config/cluster-config.js';
 import { ConfigWatcher } from './config/config-watcher.js';
 import type { Configuration } from './config/configuration.js';
 import { readProjectName } from './config/project-name.js';
-import { tracesUrlOf } from './config/settings.js';
+import { resolveTracesUrl } from './config/settings.js';
 import { DisposeStack } from './base/dispose-stack.js';
-import { messageOf, OperatorError } from './base/errors.js';
+import { getErrorMessage, OperatorError } from './base/errors.js';
 import { errorCodes } from './graphql/errors/error-codes.js';
 import type { LocalNodeControl } from './http/local-nodes.js';
 import { createHttpServer } from './http/server.js';
@@ -29,14 +29,14 @@ import { logOperations } from './observability/operation-log.js';
 import type { Tracing } from './observability/tracing.js';
 import { ImportedFiles } from './extensions/imported-files.js';
 import { loadProject } from './extensions/load.js';
-import { nodeOpenerOf } from './select-only/plain-node.js';
-import { recordErrorCodesOf } from './records/model/errors.js';
-import { pollArgumentsOf } from './records/protocol/declaration.js';
+import { createNodeOpener } from './select-only/plain-node.js';
+import { listRecordErrorCodes } from './records/model/errors.js';
+import { buildPollArguments } from './records/protocol/declaration.js';
 import { ReleaseFollower } from './admin/release/follower.js';
 import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
-import { clusterSourceOf } from './shards/cluster-source.js';
+import { createClusterSource } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
-import { attachToShards, firstShard, type Shards } from './shards/shards.js';
+import { attachToShards, getFirstShard, type Shards } from './shards/shards.js';
 
 /**
  * A GraphQL server in front of a Tarantool cluster. It serves a project: config.yaml, which lists the database nodes and
@@ -77,7 +77,7 @@ export async function createGateway(
 ): Promise<Gateway> {
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
-  const tracesUrl = tracesUrlOf(settings);
+  const tracesUrl = resolveTracesUrl(settings);
   const clock = systemClock;
   const runsLocalNodes = localNodes !== null;
 
@@ -97,8 +97,8 @@ export async function createGateway(
     ...settings,
     ...login,
     cluster,
-    createNodeOpener: () => nodeOpenerOf(cluster),
-    pollArguments: (node) => pollArgumentsOf(getServedSpaces(), node),
+    createNodeOpener: () => createNodeOpener(cluster),
+    pollArguments: (node) => buildPollArguments(getServedSpaces(), node),
     clock,
     log: logger,
   });
@@ -127,7 +127,7 @@ export async function createGateway(
     settings,
     log: logger,
     reloadsSpaces: runsLocalNodes,
-    onNodes: ({ replicaSets }) => shards.change(replicaSets),
+    onNodes: ({ replicaSets }) => shards.changeShards(replicaSets),
   });
   const releaseFollower = new ReleaseFollower({
     watcher: configWatcher,
@@ -139,7 +139,7 @@ export async function createGateway(
   async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
     const nextExtensions = await loadExtensions(next);
     await server.api.replace({ spaces: next.spaces, ...nextExtensions }, reloadNodes);
-    metrics?.operations.addErrorCodes(next.spaces.flatMap(recordErrorCodesOf));
+    metrics?.operations.addErrorCodes(next.spaces.flatMap(listRecordErrorCodes));
   }
 
   /** Serves a new version of the project without reloading the nodes, and logs its warnings. */
@@ -217,18 +217,18 @@ async function buildHttpSettings({
   cluster,
   trustedManifest,
 }: Configuration): Promise<HttpSettings> {
-  const isLoopbackOnly = accessModeOf(settings) === 'loopback-only';
+  const isLoopbackOnly = decideAccessMode(settings) === 'loopback-only';
   return {
     ...settings,
     limits: { depth: settings.maxDepth, cost: settings.maxCost },
-    rateLimit: rateLimitOf(settings),
-    maxConnectionsPerSubject: maxConnectionsOf(settings),
+    rateLimit: decideRateLimit(settings),
+    maxConnectionsPerSubject: decideMaxConnections(settings),
     trustedManifest,
     projectName: await readProjectName(cluster.path),
-    isReadOnly: cluster.isPlain,
+    isReadOnly: cluster.isSelectOnly,
     compression: settings.responseCompression ?? !isLoopbackOnly,
     hostNames: isLoopbackOnly ? 'loopback' : 'any',
-    ...webFeaturesOf(settings),
+    ...decideWebFeatures(settings),
   };
 }
 
@@ -241,7 +241,7 @@ function followReleases(shards: OpenShards, follower: ReleaseFollower): () => vo
   return attachToShards(shards, ({ replicaSet }) =>
     replicaSet.onView(
       (view) => {
-        const isFirstShard = replicaSet === firstShard(shards).replicaSet;
+        const isFirstShard = replicaSet === getFirstShard(shards).replicaSet;
         if (isFirstShard) follower.observe(view);
       },
       { isBackground: true },
@@ -254,12 +254,12 @@ async function loadTracing(
   shards: OpenShards,
   { url, logger }: { readonly url: string; readonly logger: Logger },
 ): Promise<Tracing> {
-  const source = clusterSourceOf(shards);
+  const source = createClusterSource(shards);
   try {
     const { startTracing } = await import('./observability/tracing.js');
     return startTracing({ url, logger, source });
   } catch (cause) {
-    const problem = `${messageOf(cause)}: correct the OTEL_ variables, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
+    const problem = `${getErrorMessage(cause)}: correct the OTEL_ variables, or unset OTEL_EXPORTER_OTLP_ENDPOINT`;
     throw new OperatorError('Cannot start tracing', [problem], { cause });
   }
 }
@@ -272,8 +272,8 @@ async function loadMetrics(
     logOutput,
   }: { readonly cluster: ClusterDefinition; readonly logOutput: Pick<LogOutput, 'dropped'> },
 ): Promise<Metrics> {
-  const source = clusterSourceOf(shards);
-  const allErrorCodes = [...Object.keys(errorCodes), ...cluster.spaces.flatMap(recordErrorCodesOf)];
+  const source = createClusterSource(shards);
+  const allErrorCodes = [...Object.keys(errorCodes), ...cluster.spaces.flatMap(listRecordErrorCodes)];
   const { createMetrics } = await import('./observability/metrics.js');
   return createMetrics(source, { clock: systemClock, logOutput, errorCodes: allErrorCodes });
 }

@@ -1,7 +1,7 @@
 import { loadPageAccess } from './page-headers.js';
 import type { SpaceDescription } from './spaces.js';
-import { tokenState } from './token-store.js';
-import { viewerOf } from './viewer.js';
+import { getTokenState } from './token-store.js';
+import { decodeViewer } from './viewer.js';
 
 /**
  * The GraphiQL and Playground editors keep their tabs and history in `localStorage`, where the next user of the browser would see them.
@@ -10,11 +10,11 @@ import { viewerOf } from './viewer.js';
  * @param spaces null if the gateway was unreachable or has rejected the token, in which case the user is unknown
  */
 export async function chooseEditorStorage(spaces: readonly SpaceDescription[] | null): Promise<void> {
-  const { token } = tokenState();
+  const { token } = getTokenState();
   const { withoutToken, hasViewAs } = await loadPageAccess();
 
   // "View as" lets a developer impersonate users on a local gateway. All these identities are the same person.
-  const isImpersonating = token !== null && viewerOf(token) !== null;
+  const isImpersonating = token !== null && decodeViewer(token) !== null;
   const needsNoSignIn = token === null && (withoutToken === 'unrestricted' || hasViewAs);
   const hasSingleUser = isImpersonating || needsNoSignIn;
   if (spaces !== null && hasSingleUser) return;

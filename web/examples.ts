@@ -3,7 +3,7 @@
  * which supplies its names: `one` (employee), `many` (employees), `type` (Employee) and `types` (Employees).
  */
 
-import { isSerialId, wordsOf, type FieldDescription, type SpaceDescription } from './spaces.js';
+import { isSerialId, camelCaseToWords, type FieldDescription, type SpaceDescription } from './spaces.js';
 
 /** An operation that GraphiQL and Playground open in a tab. */
 export interface Example {
@@ -19,7 +19,7 @@ export function parseLinkedExamples(search: string): readonly Example[] {
 }
 
 /** Returns examples for one space, preferably a space with a relation, and an example for the cluster. */
-export function examplesFor(spaces: readonly SpaceDescription[]): readonly Example[] {
+export function buildEditorExamples(spaces: readonly SpaceDescription[]): readonly Example[] {
   const space = spaces.find(hasRelation) ?? spaces[0];
   if (space === undefined) return [watchLeaderExample];
 
@@ -35,7 +35,7 @@ const hasRelation = ({ fields }: SpaceDescription): boolean =>
 function buildListExample(space: SpaceDescription): Example {
   const { many, types } = space;
   return {
-    name: `List ${wordsOf(many)}`,
+    name: `List ${camelCaseToWords(many)}`,
     query: `# Reads from the leader. To read from another node, add
 # read: { node: "instance002" }
 query List${types} {
@@ -58,7 +58,7 @@ function buildAddExample(space: SpaceDescription): Example {
   const idComment = fields.some(isSerialId) ? '# The cluster generates the id.\n' : '';
 
   return {
-    name: `Add ${article} ${wordsOf(one)}`,
+    name: `Add ${article} ${camelCaseToWords(one)}`,
     query: `${idComment}mutation Add${type} {
   add${type}(
     input: {
@@ -78,7 +78,7 @@ ${formatSelection(space)}
 function buildLiveExample(space: SpaceDescription): Example {
   const { many, types } = space;
   return {
-    name: `Live ${wordsOf(many)}`,
+    name: `Live ${camelCaseToWords(many)}`,
     query: `# Any query can be live. Change a row in the console while this runs.
 subscription Live${types} {
   live {
@@ -97,7 +97,7 @@ ${formatSelection(space, { indent: 8 })}
 function buildWatchExample(space: SpaceDescription): Example {
   const { many, types, changed, changedRow } = space;
   return {
-    name: `Watch ${wordsOf(many)}`,
+    name: `Watch ${camelCaseToWords(many)}`,
     query: `# Change a row in the console while this runs.
 # To resume, pass the last cursor: (after: "...")
 subscription Watch${types} {
@@ -133,7 +133,7 @@ function buildExampleLiteral({ name, input, example, values, min, max }: FieldDe
   if (firstEnumValue !== undefined) return firstEnumValue;
 
   if (input === 'text') {
-    const text = `New ${wordsOf(name)}`.slice(0, max ?? undefined);
+    const text = `New ${camelCaseToWords(name)}`.slice(0, max ?? undefined);
     return JSON.stringify(text.padEnd(min ?? 0, '.'));
   }
   if (input === 'json') return example ?? '{}';

@@ -1,7 +1,7 @@
 import { toGatewayUrl } from './gateway-url.js';
 import { buildAuthorizationHeader } from './socket-client.js';
 import type { SpaceDescription } from './spaces.js';
-import { tokenState } from './token-store.js';
+import { getTokenState } from './token-store.js';
 
 const timeoutMs = 10_000;
 
@@ -19,7 +19,7 @@ export interface Abilities {
 export async function fetchAbilities(): Promise<Abilities | null> {
   try {
     const response = await fetch(toGatewayUrl('spaces.json'), {
-      headers: buildAuthorizationHeader(tokenState().token),
+      headers: buildAuthorizationHeader(getTokenState().token),
       signal: AbortSignal.timeout(timeoutMs),
     });
     if (!response.ok) return null;

@@ -1,6 +1,6 @@
 /* The gateway describes its configuration in the response headers of each page. This module reads them with a HEAD request. */
 
-import type { WithoutToken } from '../src/auth/identity.js';
+import type { TokenlessAccess } from '../src/auth/identity.js';
 
 const timeoutMs = 10_000;
 /** The interval of checks for a new schema. It is shorter than a developer needs to switch from a code editor to the browser. */
@@ -15,28 +15,28 @@ const fetchHeaders = (): Promise<Headers | null> =>
   );
 
 /** Resolves to the response headers of this page, which are requested only once. Null if the gateway was unreachable. */
-export function pageHeaders(): Promise<Headers | null> {
+export function loadPageHeaders(): Promise<Headers | null> {
   cachedHeaders ??= fetchHeaders();
   return cachedHeaders;
 }
 
 /** Resolves to the paths of the pages that this gateway serves, such as `/graphiql`. Null if unknown. */
-export async function servedPages(): Promise<ReadonlySet<string> | null> {
-  const headers = await pageHeaders();
+export async function loadServedPages(): Promise<ReadonlySet<string> | null> {
+  const headers = await loadPageHeaders();
   const paths = headers?.get('x-pages');
   return paths == null ? null : new Set(paths.split(' '));
 }
 
 export interface PageAccess {
   /** How the gateway treats a request without a token: as unrestricted, as an anonymous visitor, or by refusing it. */
-  readonly withoutToken: WithoutToken;
+  readonly withoutToken: TokenlessAccess;
   /** True if the page may impersonate users ("View as"). Only the development command `start` allows that, and only on its own machine. */
   readonly hasViewAs: boolean;
 }
 
 /** Resolves to the ways in which this page can authenticate. */
 export async function loadPageAccess(): Promise<PageAccess> {
-  const headers = await pageHeaders();
+  const headers = await loadPageHeaders();
   const policy = headers?.get('x-without-token');
   return {
     withoutToken: policy === 'visitor' || policy === 'refused' ? policy : 'unrestricted',
@@ -45,8 +45,8 @@ export async function loadPageAccess(): Promise<PageAccess> {
 }
 
 /** Resolves to the name of the project that the gateway serves. */
-export async function projectName(): Promise<string> {
-  const headers = await pageHeaders();
+export async function loadProjectName(): Promise<string> {
+  const headers = await loadPageHeaders();
   return decodeURIComponent(headers?.get('x-project') ?? 'Gateway');
 }
 
@@ -55,7 +55,7 @@ export async function projectName(): Promise<string> {
  * load the first schema after `loadPageHeaders`, or a change could be missed.
  */
 export async function watchSchema(onChange: () => unknown, signal?: AbortSignal): Promise<void> {
-  const initialHeaders = await pageHeaders();
+  const initialHeaders = await loadPageHeaders();
   let knownSchemaId = initialHeaders?.get('x-schema-id');
   // Only the development command `start` sends this header.
   if (knownSchemaId == null) return;

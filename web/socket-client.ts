@@ -27,20 +27,20 @@ const firstRetryDelayMs = 150;
 const maxRetryDelayMs = 3_000;
 
 /** Returns an exponential backoff with a jitter of ±25%. `random` is a number from 0 to 1. */
-export function backoffMs(retries: number, random: number): number {
+export function computeSocketBackoffMs(retries: number, random: number): number {
   const delayMs = Math.min(maxRetryDelayMs, firstRetryDelayMs * 2 ** retries);
   const jitterFactor = 0.75 + random / 2;
   return delayMs * jitterFactor;
 }
 
-export const backoff = (retries: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, backoffMs(retries, Math.random())));
+export const waitBeforeReconnect = (retries: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, computeSocketBackoffMs(retries, Math.random())));
 
 /**
  * Creates a WebSocket client that always reconnects and then repeats its operations. Operations fail only with an error from the
  * gateway. After a rejected token the client stays closed: create another one for the next token.
  */
-export function createSocketClient(options: ReconnectingClientOptions): Client {
+export function createReconnectingClient(options: ReconnectingClientOptions): Client {
   const { url, token, onStateChange, onTokenRejected } = options;
   let isTokenRejected = false;
 
@@ -65,7 +65,7 @@ export function createSocketClient(options: ReconnectingClientOptions): Client {
     retryAttempts: Infinity,
     shouldRetry: () => !isTokenRejected,
     connectionParams: buildAuthorizationHeader(token),
-    retryWait: backoff,
+    retryWait: waitBeforeReconnect,
     // The `closed` listener below handles connection errors.
     onNonLazyError: () => {},
     on: {

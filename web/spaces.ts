@@ -9,11 +9,12 @@ export type {
 } from '../src/records/api/description.js';
 
 /** `officeRooms` becomes `office rooms`. */
-export const wordsOf = (name: string): string =>
+export const camelCaseToWords = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 /** `officeRooms` becomes `Office rooms`. */
-export const titleOf = (name: string): string => `${name.charAt(0).toUpperCase()}${wordsOf(name.slice(1))}`;
+export const camelCaseToTitle = (name: string): string =>
+  `${name.charAt(0).toUpperCase()}${camelCaseToWords(name.slice(1))}`;
 
 /** True for an id that the database generates, so that a form needs no input for it. */
 export const isSerialId = ({ name, input }: FieldDescription): boolean => name === 'id' && input === 'id';

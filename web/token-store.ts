@@ -11,7 +11,7 @@ export interface TokenState {
 let state: TokenState = { token: readStorage('token'), rejection: null };
 const listeners = new Set<() => void>();
 
-export const tokenState = (): TokenState => state;
+export const getTokenState = (): TokenState => state;
 
 /** Calls the listener after each change of the state. Returns a function that removes the listener. */
 export function onTokenChange(listener: () => void): () => void {

@@ -1,7 +1,7 @@
 /** @jsxImportSource preact */
 import { useEffect, useState } from 'preact/hooks';
 import { type PageAccess, loadPageAccess } from './page-headers.js';
-import { clearToken, saveToken, tokenState } from './token-store.js';
+import { clearToken, saveToken, getTokenState } from './token-store.js';
 import {
   fetchChoices,
   fetchToken,
@@ -10,7 +10,7 @@ import {
   type User,
   type Viewer,
   type ViewerChoices,
-  viewerOf,
+  decodeViewer,
 } from './viewer.js';
 
 /*
@@ -37,9 +37,9 @@ export function ViewAs({ onChange }: ViewAsProps) {
   if (access?.hasViewAs !== true) return null;
 
   const { withoutToken } = access;
-  const { token } = tokenState();
+  const { token } = getTokenState();
   const viewerWithoutToken = withoutToken === 'refused' ? null : { kind: withoutToken };
-  const viewer = token === null ? viewerWithoutToken : viewerOf(token);
+  const viewer = token === null ? viewerWithoutToken : decodeViewer(token);
 
   async function switchViewer(chosen: Viewer): Promise<void> {
     // No token is needed for the viewer that the gateway assumes by default.

@@ -3,11 +3,15 @@
  * token for the chosen viewer. It can first demand an unrestricted token, as proof that the developer has full access anyway.
  */
 
-import type { Viewer, ViewerChoices } from '../src/auth/viewer.js';
+import type { DevelopmentViewer, ViewerChoices } from '../src/auth/viewer.js';
 import { toGatewayUrl } from './gateway-url.js';
 import { readStorage, writeStorage } from './tab-storage.js';
 
-export type { User, Viewer, ViewerChoices } from '../src/auth/viewer.js';
+export type {
+  DevelopmentUser as User,
+  DevelopmentViewer as Viewer,
+  ViewerChoices,
+} from '../src/auth/viewer.js';
 
 const timeoutMs = 10_000;
 let unrestrictedToken = readStorage('unrestricted-token');
@@ -21,7 +25,7 @@ export function setUnrestrictedToken(token: string | null): void {
 }
 
 /** Returns the viewer in the claims of a development token (a JWT), without verifying the signature. Null for any other token. */
-export function viewerOf(token: string): Viewer | null {
+export function decodeViewer(token: string): DevelopmentViewer | null {
   const payload = token.split('.')[1] ?? '';
   try {
     const claims = JSON.parse(decodeBase64Url(payload));
@@ -60,7 +64,7 @@ async function callTokenEndpoint<Result>(init: RequestInit): Promise<Result> {
 export const fetchChoices = (): Promise<ViewerChoices> => callTokenEndpoint({});
 
 /** Resolves to a development token for the viewer. */
-export async function fetchToken(viewer: Viewer): Promise<string> {
+export async function fetchToken(viewer: DevelopmentViewer): Promise<string> {
   const body = JSON.stringify(viewer);
   const { token } = await callTokenEndpoint<{ token: string }>({ method: 'POST', body });
   return token;

@@ -2,19 +2,19 @@
 
 import { once } from 'node:events';
 import type { Address } from '../base/address.js';
-import { systemClock, timeoutSignal } from '../base/clock.js';
-import { messageOf, OperatorError } from '../base/errors.js';
+import { systemClock, createTimeoutSignal } from '../base/clock.js';
+import { getErrorMessage, OperatorError } from '../base/errors.js';
 import type { Login } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
-import { pollArgumentsOf } from '../records/protocol/declaration.js';
+import { buildPollArguments } from '../records/protocol/declaration.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
-import { nodeOpenerOf } from '../select-only/plain-node.js';
+import { createNodeOpener } from '../select-only/plain-node.js';
 import { waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
 import type { TarantoolNode } from '../tarantool/node.js';
-import { connect } from './checks/cluster-facts.js';
-import type { Evaluate } from './node-steps.js';
+import { connectToNodeOnce } from './checks/cluster-facts.js';
+import type { EvaluateOnNode } from './node-steps.js';
 
 export interface ClusterConnectionOptions {
   /**
@@ -40,8 +40,8 @@ export class ClusterConnection {
       ...settings,
       ...login,
       cluster,
-      createNodeOpener: () => nodeOpenerOf(cluster),
-      pollArguments: (node) => (accessesRows ? pollArgumentsOf(cluster.spaces, node) : []),
+      createNodeOpener: () => createNodeOpener(cluster),
+      pollArguments: (node) => (accessesRows ? buildPollArguments(cluster.spaces, node) : []),
       clock: systemClock,
       log: silentLog,
     });
@@ -62,11 +62,11 @@ export class ClusterConnection {
     condition: (view: ReplicaSetView) => boolean,
     { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<void> {
-    await waitForViews(this.shards, condition, timeoutSignal(timeoutMs, signal)).catch(() => {});
+    await waitForViews(this.shards, condition, createTimeoutSignal(timeoutMs, signal)).catch(() => {});
   }
 
   /** Returns a function that evaluates Lua on a node. The gateway's user may not do that, so each call connects anew with `login`. */
-  createEvaluator(login: Login): Evaluate {
+  createEvaluator(login: Login): EvaluateOnNode {
     return async (name, expression, signal) => {
       const address = this.configuration.cluster.nodes.find((node) => node.name === name);
       if (address === undefined) throw new Error(`There is no node ${name}`);
@@ -75,7 +75,7 @@ export class ClusterConnection {
         return await withNodeConnection(address, login, (node) => evaluateLua(node, expression, signal));
       } catch (cause) {
         const title = `Cannot call ${name} as user ${JSON.stringify(login.user)}, who needs the role super`;
-        throw new OperatorError(title, [messageOf(cause)], { cause });
+        throw new OperatorError(title, [getErrorMessage(cause)], { cause });
       }
     };
   }
@@ -92,7 +92,7 @@ export async function withNodeConnection<T>(
   login: Login,
   work: (node: TarantoolNode) => Promise<T>,
 ): Promise<T> {
-  const { node, failure } = await connect(address, { login, clock: systemClock });
+  const { node, failure } = await connectToNodeOnce(address, { login, clock: systemClock });
   try {
     if (failure !== null) throw failure;
     return await work(node);

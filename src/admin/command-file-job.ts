@@ -3,8 +3,8 @@ import { systemClock } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { createContextFactory } from '../graphql/context.js';
-import { Transfer } from '../import-export/file-job.js';
-import { declaredOf, lookUpSpace, type Space } from '../records/model/space.js';
+import { FileJob } from '../import-export/file-job.js';
+import { listDeclaredSpaces, lookUpSpace, type Space } from '../records/model/space.js';
 import type { ClusterConnection } from './cluster-connection.js';
 
 interface FileJobRequest {
@@ -21,7 +21,7 @@ interface FileJobRequest {
 export async function createCommandFileJob(
   { configuration, shards }: ClusterConnection,
   { spaceName, parameters, signal }: FileJobRequest,
-): Promise<Transfer> {
+): Promise<FileJob> {
   const { spaces } = configuration.cluster;
   const { requestTimeoutMs } = configuration.settings;
   const space = requireSpace(spaceName, spaces);
@@ -41,13 +41,13 @@ export async function createCommandFileJob(
     identity: { ...unrestricted, subject: 'command' },
     signal,
   });
-  return new Transfer({ space, api, context, parameters, requestTimeoutMs, signal });
+  return new FileJob({ space, api, context, parameters, requestTimeoutMs, signal });
 }
 
 function requireSpace(name: string, spaces: readonly Space[]): Space {
   const space = lookUpSpace(name, spaces);
   if (space !== undefined) return space;
 
-  const knownNames = declaredOf(spaces).map((declared) => declared.name);
+  const knownNames = listDeclaredSpaces(spaces).map((declared) => declared.name);
   throw new OperatorError(`There is no space ${JSON.stringify(name)}`, [`use ${knownNames.join(', ')}`]);
 }

@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { timeoutSignal } from '../base/clock.js';
+import { createTimeoutSignal } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
 import { explainNotWritable } from '../replicaset/view.js';
-import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
+import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../tarantool/errors.js';
 import { prepareStepCall, StepRefusedError, type StepCall } from './steps/step-protocol.js';
 import type { NodeStepArguments, NodeStepName, NodeStepResult } from './steps/step-table.js';
-import { Waits } from './waits.js';
+import { WaitTracker } from './waits.js';
 
 /** Evaluates a Lua expression on a node, with the privileges of an operator. Resolves to output that contains its value. */
-export type Evaluate = (node: string, expression: string, signal: AbortSignal) => Promise<string>;
+export type EvaluateOnNode = (node: string, expression: string, signal: AbortSignal) => Promise<string>;
 
 /** The default wait for a leader, which is longer than two elections. */
 const defaultTimeoutMs = 15_000;
@@ -19,7 +19,7 @@ const retryDelayMs = 100;
 const maxTimeoutRestarts = 10;
 
 export interface NodeStepsOptions {
-  readonly evaluate: Evaluate;
+  readonly evaluate: EvaluateOnNode;
   readonly signal: AbortSignal;
   /** How long a step waits for a leader, or for a node that accepts it. */
   readonly timeoutMs?: number;
@@ -56,12 +56,12 @@ export class NodeSteps {
   }
 
   /** Creates a tracker that reports long waits to the operator. */
-  createWaitTracker(): Waits {
-    return new Waits((text) => this.#options.report?.(text));
+  createWaitTracker(): WaitTracker {
+    return new WaitTracker((text) => this.#options.report?.(text));
   }
 
   isReachable(name: string): boolean {
-    return nodesOf(this.shards).some((node) => node.name === name && node.reach === 'reachable');
+    return listAllNodes(this.shards).some((node) => node.name === name && node.reach === 'reachable');
   }
 
   /** Tries a step once. Resolves to undefined if the node is unreachable, or if a fault or a failover interrupts the step. */
@@ -80,12 +80,12 @@ export class NodeSteps {
     step: Name,
     ...args: NodeStepArguments<Name>
   ): Promise<NodeStepResult<Name> | undefined> {
-    const attempt = await this.#attempt(node, prepareStepCall(step, ...args), timeoutSignal(timeoutMs));
+    const attempt = await this.#attempt(node, prepareStepCall(step, ...args), createTimeoutSignal(timeoutMs));
     return attempt.isDone ? attempt.result : undefined;
   }
 
   /** Runs a step, and repeats it after an interruption. Resolves when the step is done, or when the node is unreachable. */
-  async whileReachable<Name extends NodeStepName>(
+  async runWhileReachable<Name extends NodeStepName>(
     node: string,
     step: Name,
     ...args: NodeStepArguments<Name>
@@ -106,7 +106,7 @@ export class NodeSteps {
   }
 
   /** Runs a step on the leader of a shard. If that node fails or is deposed, repeats the step on the next leader. */
-  async onLeader<Name extends NodeStepName>(
+  async runOnLeader<Name extends NodeStepName>(
     shard: Shard,
     step: Name,
     ...args: NodeStepArguments<Name>
@@ -204,7 +204,7 @@ export class NodeSteps {
    * newer Lua files that have been copied to its host.
    */
   #assertSupportsSteps(name: string): void {
-    const isTooOld = nodesOf(this.shards).some(
+    const isTooOld = listAllNodes(this.shards).some(
       (node) => node.name === name && node.status?.declaration === undefined,
     );
     if (isTooOld)

@@ -9,7 +9,7 @@ export interface CommandWait {
 const reportAfterMs = 3_000;
 
 /** Measures how long each wait has lasted without a break, and reports a long wait once. */
-export class Waits {
+export class WaitTracker {
   readonly #report: (text: string) => void;
   /** The waits in progress, by their texts. */
   #current = new Map<string, { readonly since: number; isReported: boolean }>();

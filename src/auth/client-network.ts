@@ -12,7 +12,7 @@ const leadingZeros = /^0+(?=.)/;
  * Returns the key under which limits count a client without a token: its IPv4 address, or the /64 network of its IPv6
  * address. Internet providers give each customer a whole /64 network.
  */
-export function clientNetworkOf(address: string): string {
+export function getClientNetwork(address: string): string {
   const isIpv6 = address.includes(':');
   if (!isIpv6) return address;
 

@@ -3,17 +3,17 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SignJWT, type JWTPayload } from 'jose';
 import type { Clock } from '../base/clock.js';
-import { messageOf, OperatorError } from '../base/errors.js';
-import { readOf, writeOf } from '../records/model/permissions.js';
+import { getErrorMessage, OperatorError } from '../base/errors.js';
+import { toReadPermission, toWritePermission } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { InvalidTokenError } from './errors.js';
-import { permissionsWith } from './field-permissions.js';
+import { listAllPermissions } from './field-permissions.js';
 import { allowAll, type Identity } from './identity.js';
-import { permissionsOf, rolesIn, type RolePermissions } from './roles.js';
+import { collectRolePermissions, readRolesClaim, type RolePermissions } from './roles.js';
 import { parseBearerToken } from './token-authenticator.js';
 import { maxTokenLength, verifySignature } from './verify-token.js';
 import { checkUser, InvalidViewerError, parseClaims, viewerClaim, viewerSchema } from './viewer.js';
-import type { User, Viewer, ViewerChoices } from './viewer.js';
+import type { DevelopmentUser, DevelopmentViewer, ViewerChoices } from './viewer.js';
 import { createVisitorIdentity } from './visitors.js';
 
 interface DevelopmentOptions {
@@ -62,12 +62,12 @@ export class DevelopmentTokens {
     const { settings, spaces } = this.#options;
     return {
       roles: [...settings.jwtRolePermissions.keys()],
-      permissions: [defaultPermission, ...permissionsWith(spaces())],
+      permissions: [defaultPermission, ...listAllPermissions(spaces())],
     };
   }
 
   /** Resolves to a token for the viewer. Rejects with OperatorError if the viewer or the key file is invalid. */
-  async sign(viewer: Viewer): Promise<string> {
+  async sign(viewer: DevelopmentViewer): Promise<string> {
     const { settings, clock } = this.#options;
     const nowSeconds = Math.floor(clock.date().getTime() / 1_000);
     const userClaims = viewer.kind === 'user' ? this.#buildUserClaims(viewer) : {};
@@ -104,13 +104,13 @@ export class DevelopmentTokens {
     const keys = { find: () => readOrCreateKey(settings.dataDir) };
     const rules = { algorithms: [header.alg], requiredClaims: ['exp'], currentDate: clock.date() };
     return verifySignature(token, keys, rules).catch((cause: unknown) => {
-      const message = `${messageOf(cause)}: run employee-gateway token in this project`;
+      const message = `${getErrorMessage(cause)}: run employee-gateway token in this project`;
       throw new InvalidTokenError(message, { cause });
     });
   }
 
   /** @throws InvalidViewerError */
-  #buildUserClaims(user: User): object {
+  #buildUserClaims(user: DevelopmentUser): object {
     checkUser(user, this.choices);
 
     const { jwtRolesClaim } = this.#options.settings;
@@ -119,17 +119,22 @@ export class DevelopmentTokens {
   }
 
   /** Returns the permissions of a user and of its roles. A user without any gets `defaultPermission`. */
-  #resolvePermissions(user: User, claims: Readonly<Record<string, unknown>>): Identity['permissions'] {
+  #resolvePermissions(
+    user: DevelopmentUser,
+    claims: Readonly<Record<string, unknown>>,
+  ): Identity['permissions'] {
     const { settings, spaces } = this.#options;
-    const roles = rolesIn(claims, settings.jwtRolesClaim);
-    const rolePermissions = permissionsOf(roles, settings.jwtRolePermissions);
+    const roles = readRolesClaim(claims, settings.jwtRolesClaim);
+    const rolePermissions = collectRolePermissions(roles, settings.jwtRolePermissions);
     const granted = new Set([...user.permissions, ...rolePermissions]);
 
     const hasDefaultPermission = granted.size === 0 || granted.has(defaultPermission);
     if (!hasDefaultPermission) return granted;
 
     const isSpacePermission = (permission: string): boolean =>
-      spaces().some(({ name }) => permission === readOf(name) || permission === writeOf(name));
+      spaces().some(
+        ({ name }) => permission === toReadPermission(name) || permission === toWritePermission(name),
+      );
     return { has: (permission) => granted.has(permission) || isSpacePermission(permission) };
   }
 }
@@ -150,7 +155,7 @@ function readOrCreateKey(dataDir: string): Buffer {
     if (key.byteLength === keyBytes) return key;
     throw new Error('it is damaged');
   } catch (cause) {
-    const problem = `${messageOf(cause)}: delete it, or set DATA_DIR to a writable directory`;
+    const problem = `${getErrorMessage(cause)}: delete it, or set DATA_DIR to a writable directory`;
     throw new OperatorError(`Cannot use the key ${path}`, [problem], { cause });
   }
 }

@@ -1,5 +1,5 @@
-import { topologiesQueryOf } from '../records/model/names.js';
-import { historyPermission, permissionsOfSpaces } from '../records/model/permissions.js';
+import { getTopologiesQueryName } from '../records/model/names.js';
+import { historyPermission, listSpacePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 
 /**
@@ -12,9 +12,9 @@ export type RequiredPermissions = Readonly<Record<string, readonly string[]>>;
  * Returns the permissions that the root fields about the cluster require. It needs the declared spaces (tables) only
  * to name the query for all topologies, which must not collide with the queries of a space.
  */
-export const clusterPermissionsOf = (spaces: readonly Space[]): RequiredPermissions => ({
+export const buildClusterFieldPermissions = (spaces: readonly Space[]): RequiredPermissions => ({
   'Query.topology': ['cluster:read'],
-  [`Query.${topologiesQueryOf(spaces)}`]: ['cluster:read'],
+  [`Query.${getTopologiesQueryName(spaces)}`]: ['cluster:read'],
   'Query.leadershipHistory': ['cluster:read'],
   'Mutation.transferLeadership': ['cluster:manage'],
   'Subscription.leadershipChanged': ['cluster:read'],
@@ -26,8 +26,8 @@ export const clusterPermissionsOf = (spaces: readonly Space[]): RequiredPermissi
 export const subgraphPermission = 'subgraph:compose';
 
 /** Lists every permission of a gateway that serves these spaces. Settings map the roles in a token to permissions. */
-export const permissionsWith = (spaces: readonly Space[]): readonly string[] => [
-  ...permissionsOfSpaces(spaces),
+export const listAllPermissions = (spaces: readonly Space[]): readonly string[] => [
+  ...listSpacePermissions(spaces),
   'cluster:read',
   'cluster:manage',
   subgraphPermission,

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../base/clock.js';
-import { clientNetworkOf } from './client-network.js';
+import { getClientNetwork } from './client-network.js';
 
 /** The result of authentication: which client has sent a request, and what it may do. */
 export interface Identity {
@@ -38,22 +38,27 @@ export function readForwardedHeader(
 }
 
 /** How a request without a token is treated: it has all permissions, has ANONYMOUS_PERMISSIONS, or is refused. */
-export type WithoutToken = 'unrestricted' | 'visitor' | 'refused';
+export type TokenlessAccess = 'unrestricted' | 'visitor' | 'refused';
 
 export interface Authenticator {
   /** How a request without a token is treated. Undefined means `unrestricted`. */
-  readonly withoutToken?: WithoutToken | undefined;
+  readonly withoutToken?: TokenlessAccess | undefined;
   /** Returns the client's identity. Rejects, or throws, with UnauthenticatedError or AuthenticationUnavailableError. */
   identify(credentials: Credentials): Identity | Promise<Identity>;
 }
 
 /** The identity of a connection before authentication. */
-export const unauthenticated: Identity = { subject: '', permissions: new Set(), claims: {}, expiresAt: null };
+export const unauthenticatedIdentity: Identity = {
+  subject: '',
+  permissions: new Set(),
+  claims: {},
+  expiresAt: null,
+};
 
 /** Gives all permissions to every client, if no authentication is configured. */
 export const allowAll: Authenticator = {
   identify: ({ address }) => ({
-    subject: clientNetworkOf(address),
+    subject: getClientNetwork(address),
     permissions: { has: () => true },
     claims: null,
     expiresAt: null,

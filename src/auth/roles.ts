@@ -1,4 +1,4 @@
-import { claimIn, type Claims } from '../base/claims.js';
+import { findClaim, type Claims } from '../base/claims.js';
 import { deprecatedPermissions } from '../base/deprecated-names.js';
 
 /** Maps each role that a token can have to the permissions that the role grants. */
@@ -46,26 +46,29 @@ function splitAndTrim(text: string, separator: string): string[] {
 /** Returns a message for each permission of a role that is not in `known`. */
 export function findUnknownPermissions(map: RolePermissions, known: readonly string[]): readonly string[] {
   return [...map].flatMap(([role, permissions]) => {
-    const problems = describeUnknown(permissions, known);
+    const problems = describeUnknownPermissions(permissions, known);
     return problems.map((problem) => `role ${JSON.stringify(role)}: ${problem}`);
   });
 }
 
 /** Returns a message for each permission in `names` that is not in `known`. */
-export function describeUnknown(names: readonly string[], known: readonly string[]): readonly string[] {
+export function describeUnknownPermissions(
+  names: readonly string[],
+  known: readonly string[],
+): readonly string[] {
   const unknownNames = names.filter((name) => !known.includes(name));
   return unknownNames.map((name) => `unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`);
 }
 
 /** Returns the roles in a token. The claim may be an array or a space-separated string; other values give no roles. */
-export function rolesIn(claims: Claims, claimName: string): readonly string[] {
-  const value = claimIn(claims, claimName);
+export function readRolesClaim(claims: Claims, claimName: string): readonly string[] {
+  const value = findClaim(claims, claimName);
   if (typeof value === 'string') return value.split(' ').filter((role) => role !== '');
   if (Array.isArray(value)) return value.filter((role) => typeof role === 'string');
   return [];
 }
 
 /** Returns the union of the permissions of the roles. An unknown role grants nothing. */
-export function permissionsOf(roles: readonly string[], map: RolePermissions): ReadonlySet<string> {
+export function collectRolePermissions(roles: readonly string[], map: RolePermissions): ReadonlySet<string> {
   return new Set(roles.flatMap((role) => map.get(role) ?? []));
 }

@@ -3,7 +3,7 @@ import { LRUCache } from 'lru-cache';
 import type { Clock } from '../base/clock.js';
 import { InvalidTokenError, UnauthenticatedError } from './errors.js';
 import type { Authenticator, Identity } from './identity.js';
-import { permissionsOf, rolesIn, type RolePermissions } from './roles.js';
+import { collectRolePermissions, readRolesClaim, type RolePermissions } from './roles.js';
 import { verifyToken, type TokenKeys, type TokenRules } from './verify-token.js';
 
 interface TokenAuthenticatorOptions {
@@ -48,8 +48,8 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
     // The version is read first: if the keys change during the verification, the entry must count as outdated.
     const { version } = keys;
     const { subject, expiresAt, claims } = await verifyToken(token, { keys, rules, now: clock.date() });
-    const roles = rolesIn(claims, rolesClaim);
-    const permissions = permissionsOf(roles, rolePermissions);
+    const roles = readRolesClaim(claims, rolesClaim);
+    const permissions = collectRolePermissions(roles, rolePermissions);
     const identity: Identity = { subject, permissions, claims, expiresAt };
 
     // A null version means that the keys had yet to be fetched.

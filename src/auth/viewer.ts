@@ -21,8 +21,8 @@ export const viewerSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
-export type Viewer = z.output<typeof viewerSchema>;
-export type User = Extract<Viewer, { kind: 'user' }>;
+export type DevelopmentViewer = z.output<typeof viewerSchema>;
+export type DevelopmentUser = Extract<DevelopmentViewer, { kind: 'user' }>;
 
 /** The roles and permissions of a project, from which a developer chooses for a user. */
 export interface ViewerChoices {
@@ -45,7 +45,7 @@ export class InvalidViewerError extends OperatorError {
  * Checks that a user has a valid subject, and only known roles and permissions.
  * @throws InvalidViewerError
  */
-export function checkUser({ sub, roles, permissions }: User, choices: ViewerChoices): void {
+export function checkUser({ sub, roles, permissions }: DevelopmentUser, choices: ViewerChoices): void {
   if (sub.trim() === '' || sub.length > maxSubjectLength || isVisitorSubject(sub)) {
     throw new InvalidViewerError(
       `the subject needs 1 to ${maxSubjectLength} characters, and must not begin with visitor:`,

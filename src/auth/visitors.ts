@@ -1,4 +1,4 @@
-import { clientNetworkOf } from './client-network.js';
+import { getClientNetwork } from './client-network.js';
 import { InvalidTokenError } from './errors.js';
 import type { Identity } from './identity.js';
 
@@ -11,7 +11,7 @@ const noClaims = Object.freeze({});
  * are empty rather than null, so that row-level rules apply.
  */
 export const createVisitorIdentity = (address: string, permissions: Identity['permissions']): Identity => ({
-  subject: subjectPrefix + clientNetworkOf(address),
+  subject: subjectPrefix + getClientNetwork(address),
   permissions,
   claims: noClaims,
   expiresAt: null,

@@ -12,7 +12,7 @@ export function formatAddress({ host, port }: Address): string {
 }
 
 /** Returns the URL of a listening HTTP server, with the port that the server is bound to. */
-export function urlOf(server: Server, host: string): string {
+export function getServerUrl(server: Server, host: string): string {
   const bound = server.address();
   if (bound === null || typeof bound === 'string') throw new Error('The server listens on no TCP port');
   return `http://${formatAddress({ host, port: bound.port })}`;
@@ -45,14 +45,14 @@ export function parseAddress(uri: string): Address | string {
   if (port < 1 || port > 65_535) return 'its port must be from 1 to 65535';
 
   const host = parts['ipv6'] ?? parts['host'] ?? '*';
-  return { host: bareHostOf(host), port };
+  return { host: normalizeHost(host), port };
 }
 
 /**
  * Removes the brackets of an IPv6 address and returns its shortest spelling, so that hosts can be compared: `::1` for
  * `[0:0:0:0:0:0:0:1]`.
  */
-export function bareHostOf(host: string): string {
+export function normalizeHost(host: string): string {
   const address = host.replace(/^\[(.*)\]$/, '$1');
   const hasZoneId = address.includes('%');
   if (!isIPv6(address) || hasZoneId) return address;

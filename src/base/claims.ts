@@ -7,7 +7,7 @@ export type Claims = Readonly<Record<string, unknown>>;
  * Dots in `path` lead to a nested claim, but the name at each level can also contain dots:
  * `realm_access.roles`, `https://example.com/app_metadata.tenant`. If several names match, the longest wins.
  */
-export const claimIn = (claims: Claims, path: string): unknown => findNested(claims, path);
+export const findClaim = (claims: Claims, path: string): unknown => findNested(claims, path);
 
 function findNested(parent: unknown, path: string): unknown {
   if (typeof parent !== 'object' || parent === null) return undefined;

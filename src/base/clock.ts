@@ -18,7 +18,7 @@ export const systemClock: Clock = {
  * AbortSignal.any() with AbortSignal.timeout() can lose the timeout to garbage collection on Node 20
  * (https://github.com/nodejs/node/issues/57736).
  */
-export function timeoutSignal(limitMs: number, ...otherSignals: readonly AbortSignal[]): AbortSignal {
+export function createTimeoutSignal(limitMs: number, ...otherSignals: readonly AbortSignal[]): AbortSignal {
   const controller = new AbortController();
   const abort = (reason: unknown): void => {
     clearTimeout(timer);
@@ -36,7 +36,7 @@ export function timeoutSignal(limitMs: number, ...otherSignals: readonly AbortSi
 }
 
 /** Settles like `run`, or rejects with the result of `createError` after `limitMs`. */
-export async function within<T>(
+export async function runWithTimeout<T>(
   run: () => T | Promise<T>,
   limitMs: number,
   createError: () => Error,

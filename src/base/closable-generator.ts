@@ -1,7 +1,7 @@
 export type ClosableGenerator<T> = AsyncGenerator<T, undefined, undefined>;
 
 /** The result of `next()` or `return()` for an iterator that has finished. */
-export const end = { done: true, value: undefined } as const;
+export const iteratorDone = { done: true, value: undefined } as const;
 
 /**
  * Creates a generator whose `return()` calls `close` immediately, even while `next()` waits. The `return()` of an
@@ -15,7 +15,7 @@ export function createGenerator<T>(
     next,
     async return() {
       await close();
-      return end;
+      return iteratorDone;
     },
     async throw(error) {
       await close();

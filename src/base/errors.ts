@@ -1,7 +1,7 @@
 /** Returns a thrown value as an Error, because JavaScript can throw any value. */
 export const asError = (value: unknown): Error => (value instanceof Error ? value : new Error(String(value)));
 
-export const messageOf = (error: unknown): string => asError(error).message;
+export const getErrorMessage = (error: unknown): string => asError(error).message;
 
 /**
  * The problem with one input field. Clients get a list of these in `extensions.errors`:
@@ -18,7 +18,7 @@ export interface InputError {
 /** The most input errors that are reported together: one for each row of the largest mutation. */
 export const maxInputErrors = 100;
 
-export const requiredInput = (field: string): InputError => ({
+export const createRequiredInputError = (field: string): InputError => ({
   field,
   code: 'REQUIRED',
   reason: 'is required',

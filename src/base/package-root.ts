@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 export const packageRoot = fileURLToPath(findRoot(new URL('.', import.meta.url)));
 
 /** Returns the path of the config.yaml that this package ships, below the package folder `root`. */
-export const defaultClusterConfigIn = (root: string): string =>
+export const getDefaultClusterConfigPath = (root: string): string =>
   join(root, 'cluster/instances.enabled/employees/config.yaml');
 
 function findRoot(folder: URL): URL {

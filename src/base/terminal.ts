@@ -5,7 +5,7 @@ type Style = 'bold' | 'dim' | 'green' | 'yellow' | 'red';
 /** Styles a text, or returns the text unchanged if colors are off. */
 export type Paint = (style: Style, text: string) => string;
 
-export const plain: Paint = (_, text) => text;
+export const paintWithoutColors: Paint = (_, text) => text;
 const paintWithColors: Paint = (style, text) => styleText(style, text, { validateStream: false });
 
 /** A fixed name of the work in progress, or a function that returns the whole current progress line. */
@@ -17,11 +17,11 @@ export interface Terminal {
   /** Prints a line. */
   say(text: string): void;
   /** Shows the progress of `work` while waiting for it, and settles as `work` does. */
-  during<T>(label: ProgressLabel, work: Promise<T>): Promise<T>;
+  showProgress<T>(label: ProgressLabel, work: Promise<T>): Promise<T>;
 }
 
 /** `process.stdout`, or a replacement in tests. */
-export interface Output {
+export interface TerminalOutput {
   readonly isTTY?: boolean;
   /** The width of the terminal. The progress line must fit, because only one line can be overwritten. */
   readonly columns?: number;
@@ -39,7 +39,7 @@ const logIntervalMs = 10_000;
  * Creates a Terminal that writes to `output`. Only a TTY gets colors (https://no-color.org) and an updating progress
  * line.
  */
-export function openTerminal(output: Output, environment: NodeJS.ProcessEnv): Terminal {
+export function openTerminal(output: TerminalOutput, environment: NodeJS.ProcessEnv): Terminal {
   // A dumb terminal cannot overwrite a line.
   const isInteractive = output.isTTY === true && environment['TERM'] !== 'dumb';
   const hasColors = isInteractive && (environment['NO_COLOR'] ?? '') === '';
@@ -74,9 +74,9 @@ export function openTerminal(output: Output, environment: NodeJS.ProcessEnv): Te
   }
 
   return {
-    paint: hasColors ? paintWithColors : plain,
+    paint: hasColors ? paintWithColors : paintWithoutColors,
     say,
-    during: (label, work) =>
+    showProgress: (label, work) =>
       isInteractive ? showProgressLine(label, work) : printProgress(say, label, work),
   };
 }

@@ -1,18 +1,23 @@
 import { renderConfig } from '../admin/adopt/config-text.js';
-import { propose } from '../admin/adopt/proposal.js';
-import { renderReport } from '../admin/adopt/report.js';
-import { assertComplete, type Layout, layoutOf, surveyStorage } from '../admin/adopt/shards.js';
+import { proposeDeclaration } from '../admin/adopt/proposal.js';
+import { renderAdoptionReport } from '../admin/adopt/report.js';
+import {
+  assertNoShardMissing,
+  type ClusterLayout,
+  inferClusterLayout,
+  surveyStorage,
+} from '../admin/adopt/shards.js';
 import { mergeSurveys, type SurveyedNode, type SurveyedSpace, surveySpaces } from '../admin/adopt/survey.js';
 import { renderWriteSteps } from '../admin/adopt/write-steps.js';
 import { withNodeConnection } from '../admin/cluster-connection.js';
 import { type Address, formatAddress, isWildcard, parseAddress } from '../base/address.js';
 import { systemClock } from '../base/clock.js';
-import { ConfigError, messageOf, OperatorError } from '../base/errors.js';
+import { ConfigError, getErrorMessage, OperatorError } from '../base/errors.js';
 import { packageRoot } from '../base/package-root.js';
 import type { Login } from '../config/cluster-config.js';
 import { readPasswordFile } from '../config/setting-files.js';
 import { parseSettings } from '../config/settings.js';
-import { Session } from '../select-only/session.js';
+import { SelectSession } from '../select-only/session.js';
 import { homeBucket } from '../shards/bucket-router.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readEnvironment } from './environment-file.js';
@@ -34,14 +39,14 @@ export async function runAdoptCommand(args: CommandArguments): Promise<number> {
 
   const { user } = login;
   const surveyedNodes = await surveyNodes(addresses, login);
-  const layout = layoutOf(surveyedNodes, user);
+  const layout = inferClusterLayout(surveyedNodes, user);
   const spaces = await surveyReplicaSets(layout, login);
-  assertComplete(layout, { spaces, user });
+  assertNoShardMissing(layout, { spaces, user });
 
   const nodes = layout.replicaSets.flatMap((replicaSet) => replicaSet.nodes);
-  const proposal = propose(spaces, { user, ...layout });
+  const proposal = proposeDeclaration(spaces, { user, ...layout });
   const findings = { user, nodes, ...layout, ...proposal };
-  process.stderr.write(`${renderReport(findings, spaces)}\n`);
+  process.stderr.write(`${renderAdoptionReport(findings, spaces)}\n`);
   if (findings.entries.size === 0) throw new OperatorError('No space can be served', []);
 
   process.stderr.write(`${await renderWriteSteps(findings, spaces)}\n\n`);
@@ -64,14 +69,17 @@ async function surveyNodes(addresses: readonly Address[], login: Login): Promise
   return nodes;
 }
 
-async function readNodeInfo(session: Session) {
-  const info = await session.info();
+async function readNodeInfo(session: SelectSession) {
+  const info = await session.readNodeInfo();
   const storage = await surveyStorage(session);
   return { ...info, storage };
 }
 
 /** Reads the spaces from one node of each replica set, preferably a writable node, and merges them with the home shard first. */
-async function surveyReplicaSets({ replicaSets }: Layout, login: Login): Promise<readonly SurveyedSpace[]> {
+async function surveyReplicaSets(
+  { replicaSets }: ClusterLayout,
+  login: Login,
+): Promise<readonly SurveyedSpace[]> {
   const representatives = replicaSets
     .map(({ nodes }) => nodes.find(({ isWritable }) => isWritable) ?? nodes[0])
     .filter((node) => node !== undefined);
@@ -119,16 +127,16 @@ async function readLogin(args: CommandArguments): Promise<Login> {
 async function queryNode<T>(
   address: Address,
   login: Login,
-  query: (session: Session) => Promise<T>,
+  query: (session: SelectSession) => Promise<T>,
 ): Promise<T> {
   const name = formatAddress(address);
   try {
     return await withNodeConnection({ ...address, name }, login, (node) => {
       const deadlineAt = systemClock.now() + surveyTimeoutMs;
-      return query(new Session(node, deadlineAt));
+      return query(new SelectSession(node, deadlineAt));
     });
   } catch (cause) {
     const title = `Cannot read ${name} as user ${JSON.stringify(login.user)}`;
-    throw new OperatorError(title, [messageOf(cause)], { cause });
+    throw new OperatorError(title, [getErrorMessage(cause)], { cause });
   }
 }

@@ -1,4 +1,4 @@
-import { colors } from '../admin/checks/findings.js';
+import { findingColors } from '../admin/checks/findings.js';
 import { checkBuckets } from '../admin/checks/sharding-checks.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
 import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
@@ -12,7 +12,7 @@ const countColumns = ['active', 'target', 'sending', 'receiving', 'garbage'] as 
 export function renderBuckets(report: BucketReport, paint: Paint): string {
   const headings = [' ', 'shard', ...countColumns];
   const [header = '', ...rows] = alignColumns([headings, ...report.shards.map(listShardCells)]);
-  const findings = checkBuckets(report).map(({ level, text }) => paint(colors[level], text));
+  const findings = checkBuckets(report).map(({ level, text }) => paint(findingColors[level], text));
   return [paint('bold', 'Buckets'), '', paint('dim', header), ...rows, '', ...findings].join('\n');
 }
 

@@ -1,15 +1,21 @@
 import { clusterChecks } from '../admin/checks/cluster-checks.js';
 import {
   type ClusterFacts,
-  factsByShard,
+  splitFactsByShard,
   gatherClusterFacts,
-  reachableNodes,
+  listReachableNodes,
 } from '../admin/checks/cluster-facts.js';
-import { type CheckFinding, renderFindings, runChecks, summarize, toJson } from '../admin/checks/findings.js';
+import {
+  type CheckFinding,
+  renderFindings,
+  runChecks,
+  summarizeFindings,
+  renderFindingsAsJson,
+} from '../admin/checks/findings.js';
 import { healthChecks } from '../admin/checks/health-checks.js';
 import { nodeConfigChecks } from '../admin/checks/node-config-checks.js';
 import { optionChecks } from '../admin/checks/option-checks.js';
-import { plainChecks } from '../admin/checks/plain-checks.js';
+import { selectOnlyChecks } from '../admin/checks/plain-checks.js';
 import { releaseChecks } from '../admin/checks/release-checks.js';
 import { gatherSettingsFacts, settingsChecks } from '../admin/checks/settings-checks.js';
 import { shardingChecks } from '../admin/checks/sharding-checks.js';
@@ -21,11 +27,11 @@ import { openTerminal } from '../base/terminal.js';
 import { checkAccessMode } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import { warnOfMixedWrites } from '../config/sharding.js';
-import type { OwnOperation } from '../extensions/declaration.js';
+import type { CustomOperation } from '../extensions/declaration.js';
 import { loadProject } from '../extensions/load.js';
-import { warnOfStaleTypes } from '../extensions/space-types.js';
+import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import { checkPlugins } from '../graphql/plugins.js';
-import { warnOfOtherProject } from '../local/locks.js';
+import { findOtherProjectWarnings } from '../local/locks.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { exitCodes } from './exit-codes.js';
@@ -46,8 +52,10 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
   const findings = [...clusterFindings, ...settingsFindings];
 
   const terminal = openTerminal(process.stdout, process.env);
-  terminal.say(args.has('--json') ? toJson(findings) : renderFindings(findings, terminal.paint));
-  return summarize(findings).ok ? exitCodes.success : exitCodes.failure;
+  terminal.say(
+    args.has('--json') ? renderFindingsAsJson(findings) : renderFindings(findings, terminal.paint),
+  );
+  return summarizeFindings(findings).ok ? exitCodes.success : exitCodes.failure;
 }
 
 /** Reads the configuration and the project's code, and collects their warnings. Rejects with OperatorError if they are invalid. */
@@ -62,12 +70,12 @@ async function readSettingsFacts(environmentFile: string | undefined) {
 
   warnings.push(...warnOfMixedWrites(operations));
   warnings.push(...warnOfMissingIsolation(operations));
-  warnings.push(...(await warnOfStaleTypes(cluster)));
+  warnings.push(...(await findStaleTypesWarnings(cluster)));
   return gatherSettingsFacts({ ...configuration, warnings });
 }
 
 /** Returns a warning if the project has custom mutations without an isolation level. */
-function warnOfMissingIsolation(operations: readonly OwnOperation[]): readonly string[] {
+function warnOfMissingIsolation(operations: readonly CustomOperation[]): readonly string[] {
   const mutations = operations.filter(({ root, isolation }) => root === 'Mutation' && !isolation);
   if (mutations.length === 0) return [];
 
@@ -78,23 +86,23 @@ function warnOfMissingIsolation(operations: readonly OwnOperation[]): readonly s
 }
 
 async function checkRunningNodes(configuration: Configuration): Promise<readonly CheckFinding[]> {
-  const [warning] = await warnOfOtherProject(configuration.cluster);
+  const [warning] = await findOtherProjectWarnings(configuration.cluster);
   if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
 
   const facts = await gatherClusterFacts(configuration, systemClock);
   return [...checkEachReplicaSet(facts), ...checkWholeCluster(facts)];
 }
 
-/** Nodes without the gateway's Lua role (`isPlain`) report less, and have their own checks. With sharding, a finding names its shard. */
+/** Nodes without the gateway's Lua role (`isSelectOnly`) report less, and have their own checks. With sharding, a finding names its shard. */
 function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {
-  const { isPlain, bucketCount } = facts.cluster;
+  const { isSelectOnly, bucketCount } = facts.cluster;
   const isSharded = bucketCount !== null;
-  const checks = isPlain
-    ? plainChecks
+  const checks = isSelectOnly
+    ? selectOnlyChecks
     : { ...clusterChecks, ...healthChecks, ...nodeConfigChecks, ...storageChecks };
 
   const findings: CheckFinding[] = [];
-  for (const [shard, shardFacts] of factsByShard(facts)) {
+  for (const [shard, shardFacts] of splitFactsByShard(facts)) {
     for (const finding of runChecks(checks, shardFacts))
       findings.push(isSharded ? { shard, ...finding } : finding);
   }
@@ -103,7 +111,9 @@ function checkEachReplicaSet(facts: ClusterFacts): readonly CheckFinding[] {
 
 function checkWholeCluster(facts: ClusterFacts): readonly CheckFinding[] {
   const { cluster } = facts;
-  const checks = cluster.isPlain ? shardingChecks : { ...shardingChecks, ...releaseChecks, ...timingChecks };
-  const versions = reachableNodes(facts).map(({ status }) => status.version);
+  const checks = cluster.isSelectOnly
+    ? shardingChecks
+    : { ...shardingChecks, ...releaseChecks, ...timingChecks };
+  const versions = listReachableNodes(facts).map(({ status }) => status.version);
   return [...runChecks(checks, facts), ...runChecks(optionChecks, { cluster, versions })];
 }

@@ -12,7 +12,7 @@ import type { ClusterDefinition, Login } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { readConfiguredPassword } from '../config/login.js';
 import { readPasswordFile } from '../config/setting-files.js';
-import { warnOfOtherProject } from '../local/locks.js';
+import { findOtherProjectWarnings } from '../local/locks.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { defaultOperatorUser } from './command.js';
@@ -81,12 +81,12 @@ export function runAsOperator(
 async function readCheckedConfiguration(args: CommandArguments): Promise<Configuration> {
   const configuration = await readCommandConfiguration(args.environmentFile);
   const { cluster } = configuration;
-  if (cluster.isPlain)
+  if (cluster.isSelectOnly)
     throw new OperatorError('The nodes lack the role roles.records', [
       'this command needs it. Gateways take a changed config.yaml when they restart',
     ]);
 
-  const [warning] = await warnOfOtherProject(cluster);
+  const [warning] = await findOtherProjectWarnings(cluster);
   if (warning !== undefined) throw new OperatorError('These nodes belong to another project', [warning]);
   return configuration;
 }

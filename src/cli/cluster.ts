@@ -1,6 +1,6 @@
 import { ClusterConnection } from '../admin/cluster-connection.js';
 import { ConfigWatcher } from '../config/config-watcher.js';
-import { type ClusterServiceFactory, launch } from '../local/launch.js';
+import { type ClusterServiceFactory, launchLocalCluster } from '../local/launch.js';
 import { silentLog } from '../observability/log.js';
 import { waitForViews } from '../shards/observed-shards.js';
 import { runCommand } from './run-command.js';
@@ -9,7 +9,7 @@ import { runCommand } from './run-command.js';
 
 /** Takes the place of the gateway, and only observes the nodes: `launch` prints the leaders, and stops them last. */
 const observerFactory: ClusterServiceFactory = {
-  listensOn: () => null,
+  getListenAddress: () => null,
 
   async open(configuration) {
     const { cluster, login, settings } = configuration;
@@ -19,7 +19,7 @@ const observerFactory: ClusterServiceFactory = {
       login,
       settings,
       log: silentLog,
-      onNodes: (changedCluster) => shards.change(changedCluster.replicaSets),
+      onNodes: (changedCluster) => shards.changeShards(changedCluster.replicaSets),
     });
     shards.start();
     configWatcher.start();
@@ -36,4 +36,4 @@ const observerFactory: ClusterServiceFactory = {
   },
 };
 
-await runCommand((shutdown) => launch(shutdown, observerFactory));
+await runCommand((shutdown) => launchLocalCluster(shutdown, observerFactory));

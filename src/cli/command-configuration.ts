@@ -1,6 +1,6 @@
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { warnOfDotEnv } from '../config/dot-env.js';
-import { warnOfOtherProject } from '../local/locks.js';
+import { findOtherProjectWarnings } from '../local/locks.js';
 import { readEnvironment } from './environment-file.js';
 
 /**
@@ -14,7 +14,7 @@ export async function readCommandConfiguration(environmentFile?: string): Promis
   const configuration = await readConfiguration(environment);
 
   const unreadDotEnvWarnings = environmentFile === undefined ? await warnOfDotEnv(process.env) : [];
-  const otherProjectWarnings = await warnOfOtherProject(configuration.cluster);
+  const otherProjectWarnings = await findOtherProjectWarnings(configuration.cluster);
   const warnings = [...configuration.warnings, ...unreadDotEnvWarnings, ...otherProjectWarnings];
   return { ...configuration, warnings };
 }

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Space } from '../records/model/space.js';
-import { problemsOfRequest } from '../replicaset/declaration-problems.js';
+import { findProblemsForRequest } from '../replicaset/declaration-problems.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
-import { type ObservedShards, statusOfLeader, viewsOf } from '../shards/observed-shards.js';
+import { type ObservedShards, findLeaderStatus, listReplicaSetViews } from '../shards/observed-shards.js';
 
 /** The leader creates new spaces within this time. A space that fails later has a problem, even if the leader does not list it. */
 const spaceCreationMs = 5_000;
@@ -46,7 +46,9 @@ export async function waitForFirstResponse(url: string, options: ProbeOptions): 
     const { data, errors = [] } = await postQuery(url, query, signal);
     // The gateway refuses the query if it needs a token, or trusts only some documents. The state of the leaders must then do.
     const isRefused = data === undefined;
-    const isReady = isRefused ? viewsOf(shards).every(hasLeaderWithSchema) : errors.every(isLastingError);
+    const isReady = isRefused
+      ? listReplicaSetViews(shards).every(hasLeaderWithSchema)
+      : errors.every(isLastingError);
     if (isReady) return;
     await delay(retryDelayMs, undefined, { signal });
   }
@@ -66,12 +68,12 @@ async function postQuery(url: string, query: string, signal: AbortSignal): Promi
 function isReportedByLeader(error: ResponseError, { spaces, shards }: ProbeOptions): boolean {
   const failedField = error.path?.[0];
   const space = spaces.find(({ names }) => names.many === failedField);
-  return viewsOf(shards).some((view) => {
-    const problems = problemsOfRequest(view.declarationProblems, [{ space: space?.name }]);
+  return listReplicaSetViews(shards).some((view) => {
+    const problems = findProblemsForRequest(view.declarationProblems, [{ space: space?.name }]);
     return problems.length > 0;
   });
 }
 
 function hasLeaderWithSchema(view: ReplicaSetView): boolean {
-  return statusOfLeader(view)?.schemaVersion != null;
+  return findLeaderStatus(view)?.schemaVersion != null;
 }

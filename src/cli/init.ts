@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { OperatorError, messageOf } from '../base/errors.js';
+import { OperatorError, getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
-import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
 import { readClusterConfig } from '../config/cluster-config.js';
 import { findProjectConfig } from '../config/project-config.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
@@ -58,7 +58,7 @@ export async function runInitCommand(): Promise<number> {
 
 /** Adapts the config.yaml of this package to a project that has installed the package. */
 async function buildConfigText(): Promise<string> {
-  const shippedText = await readFile(defaultClusterConfigIn(packageRoot), 'utf8');
+  const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
   return moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
 }
 
@@ -96,7 +96,7 @@ async function createFile(path: string, text: string): Promise<boolean> {
     // mkdir also fails with EEXIST, if a file has the name of the folder.
     const { code, syscall } = asObject(cause);
     const fileExists = code === 'EEXIST' && syscall === 'open';
-    if (!fileExists) throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
+    if (!fileExists) throw new OperatorError(`Cannot write ${path}`, [getErrorMessage(cause)], { cause });
 
     printLine(`Kept  ${path}`);
     return false;

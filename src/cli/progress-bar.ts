@@ -28,5 +28,5 @@ export function withProgressBar<T>(getProgress: () => RowProgress, work: Promise
   if (!process.stderr.isTTY) return work;
 
   const terminal = openTerminal(process.stderr, process.env);
-  return terminal.during(() => renderProgress(getProgress()), work);
+  return terminal.showProgress(() => renderProgress(getProgress()), work);
 }

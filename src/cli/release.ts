@@ -1,20 +1,20 @@
-import type { Finding } from '../admin/checks/findings.js';
+import type { CheckVerdict } from '../admin/checks/findings.js';
 import { checkOptions } from '../admin/checks/option-checks.js';
-import { withoutRulesAndOptions } from '../admin/checks/remaining-warnings.js';
+import { omitRuleAndOptionWarnings } from '../admin/checks/remaining-warnings.js';
 import type { NodeSteps } from '../admin/node-steps.js';
-import { findBreaks } from '../admin/release/breaks.js';
+import { findSchemaBreaks } from '../admin/release/breaks.js';
 import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
-import { makePlan, type Plan } from '../admin/release/plan.js';
+import { planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { OperatorError } from '../base/errors.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { loadProject } from '../extensions/load.js';
-import { warnOfStaleTypes } from '../extensions/space-types.js';
+import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
 import { checkPlugins } from '../graphql/plugins.js';
-import { declaredOf } from '../records/model/space.js';
-import { nodesOf } from '../shards/observed-shards.js';
+import { listDeclaredSpaces } from '../records/model/space.js';
+import { listAllNodes } from '../shards/observed-shards.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
 import { exitCodes } from './exit-codes.js';
@@ -56,9 +56,9 @@ export function runReleaseCommand(args: CommandArguments, { signal }: Shutdown):
     const timeoutMs = parseTimeoutMs(args, 'release');
     const timeouts = { absenceMs: timeoutMs, agreementMs: timeoutMs, replicationMs: timeoutMs };
     const release = new Release({ nodes, hash, plan, timeouts });
-    await terminal.during('Preparing the nodes', release.begin());
-    await terminal.during('Switching the gateways', release.switchGateways());
-    const outcome = await terminal.during('Completing', release.finish());
+    await terminal.showProgress('Preparing the nodes', release.begin());
+    await terminal.showProgress('Switching the gateways', release.switchGateways());
+    const outcome = await terminal.showProgress('Completing', release.finish());
 
     const remainingWork = describeRemainingWork(release, outcome, nodes);
     for (const line of [...outcome.problems, ...remainingWork]) terminal.say(terminal.paint('yellow', line));
@@ -79,8 +79,8 @@ function describeRemainingWork(
 ): readonly string[] {
   const { waiting: waitingSteps, gateways: hashesOfGateways } = outcome;
   const lines: string[] = [];
-  for (const { name } of nodesOf(nodes.shards)) {
-    const hasMissedFile = release.outdated.includes(name);
+  for (const { name } of listAllNodes(nodes.shards)) {
+    const hasMissedFile = release.outdatedNodes.includes(name);
     const holdsUpSteps = waitingSteps.length > 0 && !nodes.isReachable(name);
     if (hasMissedFile || holdsUpSteps)
       lines.push(`${name} is unreachable: start it with this file, or release again`);
@@ -97,7 +97,7 @@ function describeRemainingWork(
 function runWithPrintedPlan(
   args: CommandArguments,
   signal: AbortSignal,
-  command: (plan: Plan, session: OperatorSession) => Promise<number>,
+  command: (plan: ReleasePlan, session: OperatorSession) => Promise<number>,
 ): Promise<number> {
   return runAsOperator(args, { signal }, async (session) => {
     const { connection, terminal } = session;
@@ -106,14 +106,14 @@ function runWithPrintedPlan(
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;
 
-    const planOfLeaders = await makePlan(nodes, cluster);
+    const planOfLeaders = await planRelease(nodes, cluster);
     if (args.has('--positions')) {
       terminal.say(renderLayouts(planOfLeaders));
       return exitCodes.success;
     }
 
     const plan = addLocalFindings(planOfLeaders, { nodes, cluster, project });
-    const breaks = findBreaks(plan.currentSpaces, cluster.spaces);
+    const breaks = findSchemaBreaks(plan.currentSpaces, cluster.spaces);
     terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
     return command(plan, { ...session, nodes });
   });
@@ -128,18 +128,18 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   // The schema is built only to raise its errors.
   buildGatewaySchema(cluster.spaces, undefined, operations);
 
-  warnings.push(...(await warnOfStaleTypes(cluster)));
+  warnings.push(...(await findStaleTypesWarnings(cluster)));
   return { warnings, hasOperations: operations.length > 0 };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */
 function addLocalFindings(
-  plan: Plan,
+  plan: ReleasePlan,
   { nodes, cluster, project }: { nodes: NodeSteps; cluster: ClusterDefinition; project: ProjectReport },
-): Plan {
-  const allNodes = nodesOf(nodes.shards);
+): ReleasePlan {
+  const allNodes = listAllNodes(nodes.shards);
   const unreachableNodes = allNodes.filter(({ name }) => !nodes.isReachable(name));
-  const ruleMistakes = declaredOf(cluster.spaces).flatMap((space) => space.ruleMistakes);
+  const ruleMistakes = listDeclaredSpaces(cluster.spaces).flatMap((space) => space.ruleMistakes);
   const tarantoolVersions = allNodes.flatMap(({ status }) => status?.version ?? []);
   const optionFindings = checkOptions(cluster, tarantoolVersions);
   const projectWarnings = [...project.warnings, ...warnOfRenames(plan, project)];
@@ -152,12 +152,12 @@ function addLocalFindings(
       ...unreachableNodes.map(({ name }) => `${name} is unreachable: the later steps will wait for it`),
       ...describeFindings(optionFindings, 'warning'),
       // Mistakes in rules and options are already listed above.
-      ...withoutRulesAndOptions(projectWarnings, cluster),
+      ...omitRuleAndOptionWarnings(projectWarnings, cluster),
     ],
   };
 }
 
-function warnOfRenames({ steps }: Plan, { hasOperations }: ProjectReport): readonly string[] {
+function warnOfRenames({ steps }: ReleasePlan, { hasOperations }: ProjectReport): readonly string[] {
   const hasRenames = steps.some(({ text }) => text.startsWith('rename '));
   if (!hasOperations || !hasRenames) return [];
   return [
@@ -165,6 +165,9 @@ function warnOfRenames({ steps }: Plan, { hasOperations }: ProjectReport): reado
   ];
 }
 
-function describeFindings(findings: readonly Finding[], level: Finding['level']): readonly string[] {
+function describeFindings(
+  findings: readonly CheckVerdict[],
+  level: CheckVerdict['level'],
+): readonly string[] {
   return findings.filter((finding) => finding.level === level).map(({ text, fix }) => `${text}; ${fix}`);
 }

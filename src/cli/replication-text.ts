@@ -1,12 +1,12 @@
 import { formatDuration } from '../base/format-duration.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
-import type { ReplicationLink, ReplicationStream } from '../tarantool/node-status.js';
+import type { ReplicationLinkStatus, ReplicationStreamStatus } from '../tarantool/node-status.js';
 
 /** The replication between a node and one peer, as that node reports it. */
 interface ReportedLink {
   readonly nodeName: string;
-  readonly link: ReplicationLink;
+  readonly link: ReplicationLinkStatus;
 }
 
 /** Returns the lines of a table with one row for each ordered pair of nodes. Broken links are marked and red. */
@@ -40,15 +40,15 @@ export function listReportedLinks({ nodes }: ReplicaSetView): readonly ReportedL
   });
 }
 
-export function isLinkHealthy({ upstream, downstream }: ReplicationLink): boolean {
+export function isLinkHealthy({ upstream, downstream }: ReplicationLinkStatus): boolean {
   return isReplicating(upstream) && isReplicating(downstream);
 }
 
-function isReplicating(stream: ReplicationStream | null): boolean {
+function isReplicating(stream: ReplicationStreamStatus | null): boolean {
   return stream?.status === 'follow' || stream?.status === 'sync';
 }
 
-function describeStream(stream: ReplicationStream | null): string {
+function describeStream(stream: ReplicationStreamStatus | null): string {
   if (stream === null) return 'none';
 
   const { status, lagSeconds, idleSeconds } = stream;
@@ -58,7 +58,7 @@ function describeStream(stream: ReplicationStream | null): string {
 }
 
 /** Returns Tarantool's message about the link. If the peer is down, points to the peer: the reporting node is not at fault. */
-function explainLink(link: ReplicationLink, { nodes }: ReplicaSetView): string {
+function explainLink(link: ReplicationLinkStatus, { nodes }: ReplicaSetView): string {
   const message = link.upstream?.message ?? link.downstream?.message ?? '';
   const isPeerDown = nodes.some(({ name, reach }) => name === link.peer && reach === 'unreachable');
   if (isLinkHealthy(link) || !isPeerDown) return message;

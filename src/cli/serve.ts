@@ -4,7 +4,7 @@ import { waitForAcceptedLogin } from '../admin/login-check.js';
 import type { Configuration } from '../config/configuration.js';
 import type { Settings } from '../config/settings.js';
 import { createGateway } from '../gateway.js';
-import { type OpenLog, openLog } from '../observability/log.js';
+import { type LoggerWithOutput, openLog } from '../observability/log.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { exitCodes } from './exit-codes.js';
@@ -27,7 +27,7 @@ export async function runServeCommand(_args: CommandArguments, shutdown: Shutdow
 
 async function serveUntilShutdown(
   configuration: Configuration,
-  { logger, output }: OpenLog,
+  { logger, output }: LoggerWithOutput,
   shutdown: Shutdown,
 ): Promise<void> {
   const { settings, cluster } = configuration;

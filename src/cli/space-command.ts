@@ -6,9 +6,9 @@
 import { ClusterConnection } from '../admin/cluster-connection.js';
 import { createCommandFileJob } from '../admin/command-file-job.js';
 import { OperatorError } from '../base/errors.js';
-import { internalCauseOf } from '../graphql/errors/format-error.js';
+import { findInternalCause } from '../graphql/errors/format-error.js';
 import { formatFailure } from '../import-export/failure.js';
-import type { Transfer } from '../import-export/file-job.js';
+import type { FileJob } from '../import-export/file-job.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
@@ -17,7 +17,7 @@ import { printWarnings, readCommandConfiguration } from './command-configuration
 export async function runOnSpace(
   args: CommandArguments,
   signal: AbortSignal,
-  command: (job: Transfer, connection: ClusterConnection) => Promise<number>,
+  command: (job: FileJob, connection: ClusterConnection) => Promise<number>,
 ): Promise<number> {
   const configuration = await readCommandConfiguration(args.environmentFile);
   printWarnings(configuration);
@@ -31,7 +31,7 @@ export async function runOnSpace(
 export function runOnSpaceAsOperator(
   args: CommandArguments,
   signal: AbortSignal,
-  command: (job: Transfer, session: OperatorSession) => Promise<number>,
+  command: (job: FileJob, session: OperatorSession) => Promise<number>,
 ): Promise<number> {
   return runAsOperator(args, { signal, accessesRows: true }, async (session) => {
     printWarnings(session.connection.configuration);
@@ -53,7 +53,7 @@ function parseJobRequest(args: CommandArguments) {
 
 /** Turns an error that a client of the API could get into an OperatorError, which is printed without a stack trace. */
 function rethrowForOperator(cause: unknown): never {
-  const isInternalError = internalCauseOf(cause) !== undefined;
+  const isInternalError = findInternalCause(cause) !== undefined;
   if (isInternalError) throw cause;
   throw new OperatorError(formatFailure(cause).message, [], { cause });
 }

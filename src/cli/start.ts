@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { ConfigError } from '../base/errors.js';
-import { type ClusterServiceFactory, launch, type StartBackup } from '../local/launch.js';
+import { type ClusterServiceFactory, launchLocalCluster, type StartBackup } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
 import { waitForViews } from '../shards/observed-shards.js';
 import { parseRestoreChoices, restoreOptions } from './backup/restore-options.js';
@@ -13,12 +13,12 @@ import { readOrReport, type Shutdown } from './run-command.js';
 export async function runStartCommand(args: CommandArguments, shutdown: Shutdown): Promise<number> {
   const launchOptions = await readOrReport(() => ({ backup: parseBackup(args) }));
   if (launchOptions === null) return exitCodes.invalidUsage;
-  return launch(shutdown, gatewayFactory, launchOptions);
+  return launchLocalCluster(shutdown, gatewayFactory, launchOptions);
 }
 
 /** Tells `launch`, which starts the nodes, how to start the gateway beside them. */
 const gatewayFactory: ClusterServiceFactory = {
-  listensOn: ({ host, port }) => ({ host, port }),
+  getListenAddress: ({ host, port }) => ({ host, port }),
 
   async open(configuration, localNodes, terminal) {
     // The gateway's code takes half a second to load, so it is loaded here, while the nodes start.

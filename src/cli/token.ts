@@ -1,5 +1,5 @@
 import { DevelopmentTokens } from '../auth/development-tokens.js';
-import { InvalidViewerError, type Viewer } from '../auth/viewer.js';
+import { InvalidViewerError, type DevelopmentViewer } from '../auth/viewer.js';
 import { systemClock } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
 import { servesOnlyThisMachine } from '../config/access-mode.js';
@@ -20,7 +20,7 @@ export async function runTokenCommand(args: CommandArguments): Promise<number> {
 }
 
 /** Signs with the settings that `start` would have, including those of `.env`. Rejects with OperatorError. */
-async function signToken(viewer: Viewer): Promise<string> {
+async function signToken(viewer: DevelopmentViewer): Promise<string> {
   await loadDotEnv(process.env);
   const configuration = await readConfiguration(process.env);
   printWarnings(configuration);
@@ -40,7 +40,7 @@ async function signToken(viewer: Viewer): Promise<string> {
  * Returns the identity that the token stands for.
  * @throws InvalidViewerError
  */
-function parseViewer(args: CommandArguments): Viewer {
+function parseViewer(args: CommandArguments): DevelopmentViewer {
   if (args.has('--unrestricted')) {
     const hasOtherOptions = args.options.some(({ name }) => name !== '--unrestricted');
     if (hasOtherOptions) throw new InvalidViewerError('--unrestricted takes no other option');

@@ -1,6 +1,6 @@
 import type { Paint } from '../base/terminal.js';
-import { findSickNodes, findStayingLeader } from '../leadership/health.js';
-import { unlistedMembersOf } from '../replicaset/members.js';
+import { findSickNodes, findLeaderUnableToResign } from '../leadership/health.js';
+import { findUnlistedMembers } from '../replicaset/members.js';
 import { explainNotWritable, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import { isLinkHealthy, listReportedLinks } from './replication-text.js';
 import { describeDetours, isOrphanNode } from './topology-text.js';
@@ -27,7 +27,7 @@ export function renderSummaryLine(
     ...otherProblems,
   ].join(', ');
 
-  const hasSickLeader = findStayingLeader(view.nodes) !== null;
+  const hasSickLeader = findLeaderUnableToResign(view.nodes) !== null;
   if (hasSickLeader) return paint('red', `Writes are slow or fail: ${details}`);
 
   const areAllReachable = reachableCount === view.nodes.length;
@@ -61,7 +61,7 @@ function listOtherProblems(view: ReplicaSetView, allNodes: readonly NodeView[]):
   const orphans = view.nodes.filter(isOrphanNode).map(({ name }) => name);
   if (orphans.length > 0) problems.push(`cannot lead yet: ${orphans.join(', ')}`);
 
-  const unlistedMembers = unlistedMembersOf(view).map(({ id, name }) => name ?? `member ${id}`);
+  const unlistedMembers = findUnlistedMembers(view).map(({ id, name }) => name ?? `member ${id}`);
   if (unlistedMembers.length > 0) problems.push(`not in config.yaml: ${unlistedMembers.join(', ')}`);
 
   const spaceProblemCount = view.declarationProblems?.length ?? 0;

@@ -1,7 +1,7 @@
 import { formatDuration } from '../base/format-duration.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
-import { findLastResignation, findSickNodes, findStayingLeader } from '../leadership/health.js';
-import { explainUnlistedMembers, memberIdOf, membershipOf } from '../replicaset/members.js';
+import { findLastResignation, findSickNodes, findLeaderUnableToResign } from '../leadership/health.js';
+import { explainUnlistedMembers, findMemberId, getMembership } from '../replicaset/members.js';
 import {
   describeUnreachable,
   explainNotWritable,
@@ -36,7 +36,7 @@ export function renderTopology(name: string, view: ReplicaSetView, paint: Paint)
 
 /** Prefers the quorum that the nodes report to the quorum that follows from config.yaml. */
 function describeQuorum(view: ReplicaSetView): string {
-  const { members, quorum } = membershipOf(view);
+  const { members, quorum } = getMembership(view);
   if (quorum === null) return `${view.quorum} of ${view.nodes.length}`;
   return `${quorum} of ${members.length}`;
 }
@@ -45,7 +45,7 @@ function renderLeader(view: ReplicaSetView, paint: Paint): string {
   const notWritableReason = explainNotWritable(view);
   if (notWritableReason !== null) return paint('red', notWritableReason);
 
-  const hasSickLeader = findStayingLeader(view.nodes) !== null;
+  const hasSickLeader = findLeaderUnableToResign(view.nodes) !== null;
   if (hasSickLeader) return paint('red', `leader ${view.leader}, writes are slow or fail`);
   return paint('green', `leader ${view.leader}, writable`);
 }
@@ -86,7 +86,7 @@ function listNodeCells(node: NodeView, view: ReplicaSetView): readonly string[] 
     node.name,
     node.uri,
     describeRole(node, view),
-    formatCell(memberIdOf(node, view)),
+    formatCell(findMemberId(node, view)),
     formatCell(status?.term),
     hasLsn ? String(status.lsn) : '-',
     formatCell(status?.version.replace(buildSuffix, '')),

@@ -1,7 +1,7 @@
 import { ClusterConnection, hasPolledAllNodes } from '../admin/cluster-connection.js';
 import { openTerminal, type Paint } from '../base/terminal.js';
 import type { Configuration } from '../config/configuration.js';
-import { memberIdOf, unlistedMembersOf } from '../replicaset/members.js';
+import { findMemberId, findUnlistedMembers } from '../replicaset/members.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
 import { type BucketReport, reportBuckets } from '../shards/bucket-report.js';
 import { renderBuckets } from './buckets-text.js';
@@ -72,8 +72,8 @@ function renderJson(views: readonly ShardView[], bucketReport: BucketReport | nu
   const shards = views.map(({ name, view }) => ({
     name,
     ...view,
-    nodes: view.nodes.map((node) => ({ id: memberIdOf(node, view) ?? null, ...node })),
-    unlistedMembers: unlistedMembersOf(view),
+    nodes: view.nodes.map((node) => ({ id: findMemberId(node, view) ?? null, ...node })),
+    unlistedMembers: findUnlistedMembers(view),
   }));
   if (bucketReport === null) return JSON.stringify(shards[0], null, 2);
 

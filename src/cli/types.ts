@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { OperatorError } from '../base/errors.js';
-import { operationsFolderOf } from '../extensions/load.js';
+import { getOperationsFolder } from '../extensions/load.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
 import type { CommandArguments } from './command-arguments.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
@@ -12,7 +12,7 @@ export async function runTypesCommand(args: CommandArguments): Promise<number> {
   const configuration = await readCommandConfiguration(args.environmentFile);
   printWarnings(configuration);
 
-  const folder = operationsFolderOf(configuration.cluster);
+  const folder = getOperationsFolder(configuration.cluster);
   if (!existsSync(folder))
     throw new OperatorError(`There is no folder ${folder}`, [
       'create it: the types are for the operations in it',

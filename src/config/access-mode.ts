@@ -22,7 +22,7 @@ import type { Settings } from './settings.js';
 type AccessMode =
   'token-required' | 'visitors-only' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
 
-export function accessModeOf(settings: Settings): AccessMode {
+export function decideAccessMode(settings: Settings): AccessMode {
   if (settings.jwtJwksUrl !== null || settings.jwtKeyFile !== null) return 'token-required';
   if (settings.dangerouslyAllowUnauthenticated) return 'public-allowed';
   if (settings.anonymousPermissions !== null && !servesOnlyThisMachine(settings)) return 'visitors-only';
@@ -37,11 +37,11 @@ export const servesOnlyThisMachine = ({ host, trustedProxies }: Settings): boole
   isLoopbackHost(host) && trustedProxies.length === 0;
 
 /** Returns what is served beside the API: by default everything in mode `loopback-only`, and nothing in the others. */
-export function webFeaturesOf(settings: Settings): {
+export function decideWebFeatures(settings: Settings): {
   readonly introspection: boolean;
   readonly pages: readonly PageName[];
 } {
-  const isLocal = accessModeOf(settings) === 'loopback-only';
+  const isLocal = decideAccessMode(settings) === 'loopback-only';
   const defaultPages = isLocal ? pageNames : [];
   const { introspection, webUis } = settings;
   return {
@@ -54,9 +54,9 @@ export function webFeaturesOf(settings: Settings): {
 const defaultRateLimit = 100;
 
 /** Returns the maximum number of operations per second of one subject; 0 means no limit. */
-export function rateLimitOf(settings: Settings): number {
+export function decideRateLimit(settings: Settings): number {
   if (settings.rateLimit !== null) return settings.rateLimit;
-  return accessModeOf(settings) === 'loopback-only' ? 0 : defaultRateLimit;
+  return decideAccessMode(settings) === 'loopback-only' ? 0 : defaultRateLimit;
 }
 
 /**
@@ -66,9 +66,9 @@ export function rateLimitOf(settings: Settings): number {
 const defaultMaxConnections = 100;
 
 /** Returns the maximum number of WebSockets and event streams of one subject; 0 means no limit. */
-export function maxConnectionsOf(settings: Settings): number {
+export function decideMaxConnections(settings: Settings): number {
   if (settings.maxConnectionsPerSubject !== null) return settings.maxConnectionsPerSubject;
-  return accessModeOf(settings) === 'loopback-only' ? 0 : defaultMaxConnections;
+  return decideAccessMode(settings) === 'loopback-only' ? 0 : defaultMaxConnections;
 }
 
 /** The users of the default config.yaml and of docs/sharding.md, with their public passwords. */
@@ -98,7 +98,7 @@ export function findUsersWithDefaultPassword(
  */
 export function checkAccessMode({ settings, cluster, login }: Configuration): readonly string[] {
   const { host } = settings;
-  const mode = accessModeOf(settings);
+  const mode = decideAccessMode(settings);
   const exposedUsers = isLoopbackHost(host) ? [] : findUsersWithDefaultPassword(cluster, login);
 
   const problems: string[] = [];

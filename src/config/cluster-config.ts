@@ -45,7 +45,7 @@ export function chooseLogin(
   const { user } = wanted;
   if (wanted.password !== null) return { user, password: wanted.password };
   // Nodes that do not run our Lua role can be read as `guest`, Tarantool's user without a password.
-  if (cluster.isPlain && user === 'guest') return { user, password: '' };
+  if (cluster.isSelectOnly && user === 'guest') return { user, password: '' };
 
   const password = cluster.users.get(user);
   if (password === undefined) {

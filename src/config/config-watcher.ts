@@ -10,7 +10,7 @@ import {
   readConfigText,
 } from './cluster-config.js';
 import { validateConfiguration } from './configuration.js';
-import { namesOf } from './instances.js';
+import { joinItemNames } from './instances.js';
 import type { Settings } from './settings.js';
 
 const defaultIntervalMs = 1_000;
@@ -173,11 +173,11 @@ export class ConfigWatcher {
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);
 
     if (!reloadsSpaces && next.declaration.hash !== last.declaration.hash) {
-      const fix = next.isPlain ? 'restart the gateway' : 'run employee-gateway release';
+      const fix = next.isSelectOnly ? 'restart the gateway' : 'run employee-gateway release';
       log.warn({}, `The declared spaces have changed; ${fix} to use them`);
     }
 
-    if (next.isPlain !== last.isPlain)
+    if (next.isSelectOnly !== last.isSelectOnly)
       log.warn({}, 'The roles have changed; restart the gateway when the nodes have them');
   }
 
@@ -202,7 +202,7 @@ function assertSameCluster(last: ClusterDefinition, next: ClusterDefinition): vo
   const lastNames = last.replicaSets.map(({ name }) => name);
   if (next.replicaSets.some(({ name }) => lastNames.includes(name))) return;
 
-  const problem = `the replica set is ${namesOf(next.replicaSets)} instead of ${namesOf(last.replicaSets)}: restart the gateway to use it`;
+  const problem = `the replica set is ${joinItemNames(next.replicaSets)} instead of ${joinItemNames(last.replicaSets)}: restart the gateway to use it`;
   throw new ConfigError(`Invalid cluster configuration ${last.path}`, [problem]);
 }
 

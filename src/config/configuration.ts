@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
-import { permissionsWith } from '../auth/field-permissions.js';
-import { describeUnknown, findUnknownPermissions } from '../auth/roles.js';
+import { listAllPermissions } from '../auth/field-permissions.js';
+import { describeUnknownPermissions, findUnknownPermissions } from '../auth/roles.js';
 import { ConfigError } from '../base/errors.js';
 import { packageRoot } from '../base/package-root.js';
 import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
@@ -9,7 +9,7 @@ import { cleanVariableValue } from './environment.js';
 import { readLogin } from './login.js';
 import { type ProjectSearchResult, findNearestProject } from './project-config.js';
 import { readTrustedManifest } from './setting-files.js';
-import { type Settings, checkNames, parseSettings } from './settings.js';
+import { type Settings, warnOfSettingNames, parseSettings } from './settings.js';
 
 /** The gateway's settings from the environment, and the content of the files that they name. */
 export interface Configuration {
@@ -55,7 +55,7 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
   const projectWarnings = projectProblem === null ? [] : [`${projectProblem}: using ${cluster.path}`];
   const warnings = [
     ...projectWarnings,
-    ...checkNames(environment),
+    ...warnOfSettingNames(environment),
     ...loginWarnings,
     ...warnOfShortTimeout(settings, cluster),
     ...cluster.warnings,
@@ -69,7 +69,7 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
  */
 function findImpliedUser(cluster: ClusterDefinition, environment: NodeJS.ProcessEnv): string | undefined {
   if (environment['TARANTOOL_USER']?.trim()) return undefined;
-  if (!cluster.isPlain || cluster.users.size !== 1) return undefined;
+  if (!cluster.isSelectOnly || cluster.users.size !== 1) return undefined;
   const [onlyUser] = cluster.users.keys();
   return onlyUser;
 }
@@ -90,9 +90,9 @@ export function validateConfiguration(settings: Settings, cluster: ClusterDefini
 }
 
 function assertKnownPermissions(settings: Settings, { spaces }: ClusterDefinition): void {
-  const knownPermissions = permissionsWith(spaces);
+  const knownPermissions = listAllPermissions(spaces);
   const roleProblems = findUnknownPermissions(settings.jwtRolePermissions, knownPermissions);
-  const anonymousProblems = describeUnknown(settings.anonymousPermissions ?? [], knownPermissions);
+  const anonymousProblems = describeUnknownPermissions(settings.anonymousPermissions ?? [], knownPermissions);
   const problems = [
     ...roleProblems.map((problem) => `JWT_ROLE_PERMISSIONS: ${problem}`),
     ...anonymousProblems.map((problem) => `ANONYMOUS_PERMISSIONS: ${problem}`),

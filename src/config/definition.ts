@@ -6,14 +6,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
-import { hashOfDeclaration } from '../records/declaration/hash.js';
-import { declaredOf, type Space } from '../records/model/space.js';
+import { hashDeclaration } from '../records/declaration/hash.js';
+import { listDeclaredSpaces, type Space } from '../records/model/space.js';
 import { checkSources } from './config-sources.js';
 import {
   checkRecordsSettings,
   hasRecordsRole,
   getConfiguredIsolation,
-  recordsSettingsOf,
+  getRecordsRoleSettings,
 } from './former-role.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
@@ -45,7 +45,7 @@ export interface ClusterContent {
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
   /** True if the nodes lack the role: the gateway only reads, with SELECT requests. */
-  readonly isPlain: boolean;
+  readonly isSelectOnly: boolean;
   /** Options that at least one release or edition of Tarantool 3 refuses. */
   readonly doubtfulOptions: readonly DoubtfulOption[];
   /** Warnings about the declaration, and about unknown options. */
@@ -104,7 +104,7 @@ function interpretDocument(document: ConfigMap): DefinitionResult<Omit<ClusterCo
 
   const role = interpretRoleSettings(instances, report);
   const isSharded = bucketCount !== null;
-  if (isSharded && !role.isPlain) problems.push(...instances.flatMap(checkShardingLogin));
+  if (isSharded && !role.isSelectOnly) problems.push(...instances.flatMap(checkShardingLogin));
   // Instances inherit their options, so several of them can report the same problem.
   if (problems.length > 0) return { kind: 'invalid', problems: [...new Set(problems)] };
 
@@ -123,13 +123,13 @@ function checkTypes(instance: Instance): readonly string[] {
   return [`the instance ${instance.name} must be a map: {} if it has no options`, ...optionProblems];
 }
 
-const getDeclaration = ({ options }: Instance): unknown => recordsSettingsOf(options)['spaces'];
+const getDeclaration = ({ options }: Instance): unknown => getRecordsRoleSettings(options)['spaces'];
 
 /** Parses the declaration and the other settings of the role. The result is valid only if nothing was reported. */
 function interpretRoleSettings(
   instances: readonly Instance[],
   report: ReportProblem,
-): Pick<ClusterContent, 'spaces' | 'declaration' | 'warnings' | 'isPlain' | 'isolation'> {
+): Pick<ClusterContent, 'spaces' | 'declaration' | 'warnings' | 'isSelectOnly' | 'isolation'> {
   // The first instance stands for all; differences are reported below.
   const [declaration] = instances.map(getDeclaration);
   const parsed = parseDeclaration(declaration);
@@ -152,18 +152,18 @@ function interpretRoleSettings(
   // Nodes can run the role without naming it, as a dependency of another role. That is assumed if they use
   // elections, and a declared space is not marked `existing`, so that the role must create it.
   const impliesRole = usesElections && parsed.spaces.some(({ isExisting }) => !isExisting);
-  const isPlain = !namesRole && !impliesRole;
+  const isSelectOnly = !namesRole && !impliesRole;
   // Nodes without the role do not read the declaration.
-  const templateWarnings = isPlain ? [] : warnOfTemplates(declaration, 'spaces');
+  const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
 
-  const hash = hashOfDeclaration(declaration);
+  const hash = hashDeclaration(declaration);
   const spaces = parsed.spaces.map((space) => ({ ...space, declarationHash: hash }));
   const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
   return {
     spaces,
     declaration: { given: declaration, hash },
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings],
-    isPlain,
+    isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
   };
 }
@@ -189,7 +189,7 @@ function reportDifferentDeclarations(instances: readonly Instance[], report: Rep
 
 /** A mistake in the access rules of a space does not stop the gateway, but closes that space to clients. */
 function warnOfClosedSpaces(spaces: readonly Space[]): readonly string[] {
-  return declaredOf(spaces).flatMap(({ name, ruleMistakes }) =>
+  return listDeclaredSpaces(spaces).flatMap(({ name, ruleMistakes }) =>
     ruleMistakes.map((mistake) => `${mistake}; ${name} is closed`),
   );
 }
@@ -253,7 +253,7 @@ function computeTiming(instances: readonly Instance[]): ClusterTiming {
     return estimateFailoverMs(timeout, electionTimeout);
   });
   const ttlsMs = instances.map(({ options }) => {
-    const seconds = findNumber(recordsSettingsOf(options), ['idempotency_ttl']) ?? defaultIdempotencyTtl;
+    const seconds = findNumber(getRecordsRoleSettings(options), ['idempotency_ttl']) ?? defaultIdempotencyTtl;
     return 1000 * seconds;
   });
   return { failoverMs: Math.max(...failoversMs), idempotencyTtlMs: Math.min(...ttlsMs) };

@@ -1,7 +1,7 @@
 /* Finds and parses the `.env` file of a project. A project is a folder with a config.yaml. */
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { ConfigError, messageOf } from '../base/errors.js';
+import { ConfigError, getErrorMessage } from '../base/errors.js';
 import { readTextFile } from '../base/text-file.js';
 import { type Environment, cleanVariableValue, maxEnvironmentBytes } from './environment.js';
 import { findNearestProject } from './project-config.js';
@@ -65,7 +65,7 @@ async function listFoldersToSearch(environment: Environment): Promise<readonly s
 /** Reads a file of variables without parsing it. Rejects with ConfigError. */
 export const readEnvironmentText = (path: string): Promise<string> =>
   readTextFile(path, maxEnvironmentBytes).catch((error: unknown) => {
-    throw new ConfigError(`Invalid environment file ${path}`, [messageOf(error)]);
+    throw new ConfigError(`Invalid environment file ${path}`, [getErrorMessage(error)]);
   });
 
 /** Reads a `.env` file, and resolves the relative paths in settings against its folder. Rejects with ConfigError. */

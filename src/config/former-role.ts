@@ -1,4 +1,4 @@
-import { isolations, type Isolation } from '../extensions/declaration.js';
+import { isolationLevels, type Isolation } from '../extensions/declaration.js';
 import { checkRetention } from './retention-settings.js';
 import { type ConfigMap, asMap, valueAt } from './scopes.js';
 
@@ -49,7 +49,7 @@ export function hasRecordsRole(options: ConfigMap): boolean {
 }
 
 /** Returns the settings of `roles.records`. Settings of the former role are translated to them. */
-export function recordsSettingsOf(options: ConfigMap): ConfigMap {
+export function getRecordsRoleSettings(options: ConfigMap): ConfigMap {
   if (!hasFormerRole(options)) return asMap(valueAt(options, 'roles_cfg', recordsRole));
 
   const formerSettings = asMap(valueAt(options, 'roles_cfg', formerRole));
@@ -69,14 +69,14 @@ const formerSettingNames = [
 
 /** Returns the transaction isolation level in the role's settings; undefined if it is absent or invalid. */
 export function getConfiguredIsolation(options: ConfigMap): Isolation | undefined {
-  const { isolation } = recordsSettingsOf(options);
-  return isolations.find((level) => level === isolation);
+  const { isolation } = getRecordsRoleSettings(options);
+  return isolationLevels.find((level) => level === isolation);
 }
 
 function checkIsolation(options: ConfigMap): readonly string[] {
-  const isAbsent = recordsSettingsOf(options)['isolation'] === undefined;
+  const isAbsent = getRecordsRoleSettings(options)['isolation'] === undefined;
   if (isAbsent || getConfiguredIsolation(options) !== undefined) return [];
-  return [`isolation: must be ${isolations.join(' or ')}`];
+  return [`isolation: must be ${isolationLevels.join(' or ')}`];
 }
 
 /** Returns problems: misspelled or invalid settings of the role, and settings under a misspelled role name. */
@@ -94,7 +94,7 @@ export function checkRecordsSettings(options: ConfigMap): readonly string[] {
 
   const problems = [
     ...unknownNames.map((name) => `${name}: is unknown; ${fix}`),
-    ...checkRetention(recordsSettingsOf(options)),
+    ...checkRetention(getRecordsRoleSettings(options)),
     ...checkIsolation(options),
   ];
   return problems.map((problem) => `roles_cfg["${role}"].${problem}`);

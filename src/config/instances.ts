@@ -88,7 +88,7 @@ function parseInstance(name: string, body: unknown, replicaSet: ParentLevel): In
 type NamedItems = readonly { readonly name: string }[];
 
 /** Returns the names of the items, separated by commas. */
-export const namesOf = (items: NamedItems): string => items.map(({ name }) => name).join(', ');
+export const joinItemNames = (items: NamedItems): string => items.map(({ name }) => name).join(', ');
 
 /**
  * Returns a problem for each name that several replica sets or instances have. Names must be unique, because they

@@ -1,6 +1,6 @@
 import { basename, dirname, join } from 'node:path';
 import { isObject, parseJson } from '../base/json.js';
-import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
 import { readTextFile } from '../base/text-file.js';
 
 /** The name of a project must be short, because it is sent in an HTTP header and shown in one line. */
@@ -12,7 +12,7 @@ const unprintableCharacters = /[\p{Cc}\p{Cs}]/gu;
 
 /** Resolves to the name in the package.json beside a config.yaml, else to the name of their folder. Never rejects. */
 export async function readProjectName(configPath: string): Promise<string> {
-  const isBundledExample = configPath === defaultClusterConfigIn(packageRoot);
+  const isBundledExample = configPath === getDefaultClusterConfigPath(packageRoot);
   if (isBundledExample) return 'Employee gateway';
 
   const folder = dirname(configPath);

@@ -1,11 +1,11 @@
 import { dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { bareHostOf } from '../base/address.js';
+import { normalizeHost } from '../base/address.js';
 import { algorithms } from '../auth/algorithms.js';
 import { isNetwork } from '../auth/proxies.js';
 import { ConfigError } from '../base/errors.js';
 import { defaultLimits } from '../graphql/limits/limits.js';
-import { defaultClusterConfigIn } from '../base/package-root.js';
+import { getDefaultClusterConfigPath } from '../base/package-root.js';
 import { type Environment, findSettings } from './environment.js';
 import { validateJwtSettings } from './jwt-settings.js';
 import {
@@ -43,11 +43,11 @@ const defineVariables = ({ cwd, packageRoot, projectConfig }: Directories) => ({
   HOST: z
     .string()
     .regex(/^[^\s/]+$/, { error: 'use a host name or an address, such as 0.0.0.0' })
-    .transform(bareHostOf)
+    .transform(normalizeHost)
     .default('127.0.0.1'),
   // The port in the examples of Apollo Server.
   PORT: integerInRange({ min: 0, max: 65_535, note: ' (0: any free port)' }).default(4000),
-  CLUSTER_CONFIG: pathRelativeTo(cwd).default(projectConfig ?? defaultClusterConfigIn(packageRoot)),
+  CLUSTER_CONFIG: pathRelativeTo(cwd).default(projectConfig ?? getDefaultClusterConfigPath(packageRoot)),
   // In the default config.yaml this user can only call the functions that the gateway needs.
   TARANTOOL_USER: z.string().default('gateway'),
   // If neither of these two is set, the password in CLUSTER_CONFIG is used.
@@ -168,7 +168,7 @@ type CamelCase<Name extends string> = Name extends `${infer Word}_${infer Rest}`
 export type Settings = { readonly [Name in keyof Variables as CamelCase<Name>]: Variables[Name] };
 
 /** Returns the URL to which OpenTelemetry spans are sent; null if tracing is off. */
-export function tracesUrlOf(settings: Settings): string | null {
+export function resolveTracesUrl(settings: Settings): string | null {
   const { otelExporterOtlpEndpoint: baseUrl, otelExporterOtlpTracesEndpoint: tracesUrl } = settings;
   if (settings.otelSdkDisabled?.toLowerCase() === 'true') return null;
   if (tracesUrl !== null) return tracesUrl;
@@ -201,7 +201,7 @@ export function parseSettings(environment: Environment, directories: Directories
 }
 
 /** Returns warnings about variables whose names are deprecated, or are likely to be misspelled settings. */
-export function checkNames(environment: Environment): readonly string[] {
+export function warnOfSettingNames(environment: Environment): readonly string[] {
   const { misspelled, deprecated } = findSettings(environment, listSettingNames());
   return [...misspelled, ...deprecated];
 }

@@ -3,10 +3,10 @@
  * spread over the shards: the replica sets with the sharding role `storage`. Each shard also needs the application
  * role `roles.records`, our Lua code. The `check…` functions return problems as messages.
  */
-import type { OwnOperation } from '../extensions/declaration.js';
+import type { CustomOperation } from '../extensions/declaration.js';
 import type { Space } from '../records/model/space.js';
 import { hasRecordsRole } from './former-role.js';
-import { type ConfigScope, type ConfiguredReplicaSet, type Instance, namesOf } from './instances.js';
+import { type ConfigScope, type ConfiguredReplicaSet, type Instance, joinItemNames } from './instances.js';
 import { type ConfigMap, asMap, fillTemplate, isMap, valueAt } from './scopes.js';
 
 /** Tarantool's default for `sharding.bucket_count`. */
@@ -78,7 +78,7 @@ function checkRoles(
 ): readonly string[] {
   if (replicaSets.length > 1 && storages.length === 0) {
     return [
-      `${replicaSets.length} replica sets have instances (${namesOf(replicaSets)}): keep one, or make them shards with ${storageRoleYaml} in their group (docs/sharding.md)`,
+      `${replicaSets.length} replica sets have instances (${joinItemNames(replicaSets)}): keep one, or make them shards with ${storageRoleYaml} in their group (docs/sharding.md)`,
     ];
   }
   // Shards that all lack `roles.records` are valid: the gateway then only reads.
@@ -103,7 +103,7 @@ function checkRoles(
  * the same spaces can run on a developer's single replica set.
  */
 export function warnOfShardingKeys(spaces: readonly Space[]): readonly string[] {
-  const names = namesOf(spaces.filter(({ shardingKey }) => shardingKey !== null));
+  const names = joinItemNames(spaces.filter(({ shardingKey }) => shardingKey !== null));
   if (names === '') return [];
   return [
     `The sharding_key of ${names} spreads no rows without shards: add ${storageRoleYaml} to the group of the replica set (docs/sharding.md)`,
@@ -151,11 +151,11 @@ function hasShardingRole(user: ConfigMap, options: ConfigMap): boolean {
  * from the home shard, so the warning is given even while that is the only shard.
  */
 export const warnOfMixedWrites = (
-  operations: readonly Pick<OwnOperation, 'name' | 'writes'>[],
+  operations: readonly Pick<CustomOperation, 'name' | 'writes'>[],
 ): readonly string[] =>
   operations.flatMap(({ name, writes }) => {
-    const unshardedNames = namesOf(writes.filter(({ shardingKey }) => shardingKey === null));
-    const shardedNames = namesOf(writes.filter(({ shardingKey }) => shardingKey !== null));
+    const unshardedNames = joinItemNames(writes.filter(({ shardingKey }) => shardingKey === null));
+    const shardedNames = joinItemNames(writes.filter(({ shardingKey }) => shardingKey !== null));
     if (unshardedNames === '' || shardedNames === '') return [];
     return [
       `${name} writes spaces with a sharding_key (${shardedNames}) and without (${unshardedNames}): its new ids are all on the home shard, and rows of other shards can fail with SEVERAL_SHARDS (docs/sharding.md)`,

@@ -1,16 +1,16 @@
 import { GraphQLError } from 'graphql';
 import type { Identity } from '../auth/identity.js';
-import { within, type Clock } from '../base/clock.js';
+import { runWithTimeout, type Clock } from '../base/clock.js';
 import type { RecordContext } from '../records/context.js';
 import { OperationError, type Caller } from './api.js';
-import type { OwnOperation } from './declaration.js';
+import type { CustomOperation } from './declaration.js';
 import { PlainRows } from './database/plain-rows.js';
 import { copyAsJson } from './values.js';
 
 /* Prepares the context for a function that a project has written (a custom operation), and calls it with a deadline. */
 
 /** The part of the GraphQL context that custom operations need. */
-export interface OwnOperationContext extends RecordContext {
+export interface CustomOperationContext extends RecordContext {
   readonly identity: Identity;
   readonly clock: Clock;
   /** Counts, for a metric, how often a serializable mutation must run again. */
@@ -18,7 +18,7 @@ export interface OwnOperationContext extends RecordContext {
 }
 
 /** The context of one call of a custom operation. */
-export interface CustomCallContext extends OwnOperationContext {
+export interface CustomCallContext extends CustomOperationContext {
   /** Converts rows to and from the plain objects that the project's code works with. */
   readonly plainRows: PlainRows;
 }
@@ -34,7 +34,7 @@ export class OperationDeadlineError extends GraphQLError {
 const graceMs = 100;
 
 /** Creates the `caller` object that the project's code gets for an authenticated user. */
-export const callerOf = ({ subject, claims, permissions }: Identity): Caller => ({
+export const createPublicCaller = ({ subject, claims, permissions }: Identity): Caller => ({
   subject,
   // All requests with one token share its claims, so the project's code must not be able to change them.
   claims: structuredClone(claims ?? {}),
@@ -43,8 +43,8 @@ export const callerOf = ({ subject, claims, permissions }: Identity): Caller => 
 
 /** Creates the context of one call. If the operation declares `rows: 'all'`, its store bypasses row-level rules. */
 export const createCallContext = (
-  { rows }: OwnOperation,
-  context: OwnOperationContext,
+  { rows }: CustomOperation,
+  context: CustomOperationContext,
 ): CustomCallContext => ({
   ...context,
   store: rows === 'all' ? context.store.withAllRows() : context.store,
@@ -54,12 +54,12 @@ export const createCallContext = (
 /** Resolves to the result of `call`. Rejects with the error of `call`, or with OperationDeadlineError. */
 export async function callWithDeadline(
   call: () => unknown,
-  { name, place }: OwnOperation,
-  { deadlineAt, clock }: OwnOperationContext,
+  { name, place }: CustomOperation,
+  { deadlineAt, clock }: CustomOperationContext,
 ): Promise<unknown> {
   const timeLeftMs = Math.max(0, deadlineAt - clock.now());
   try {
-    return await within(call, timeLeftMs + graceMs, () => new OperationDeadlineError(name));
+    return await runWithTimeout(call, timeLeftMs + graceMs, () => new OperationDeadlineError(name));
   } catch (error) {
     // The details of an OperationError go to the client. The copy is only a check: it throws if they are not JSON.
     if (error instanceof OperationError) copyAsJson(error, `${place}: the error of ${name}`);
@@ -71,5 +71,5 @@ export async function callWithDeadline(
 /** Wraps a thrown value that is no Error. Such a value has no stack, so the message names the operation's file and line. */
 const createThrownValueError = (
   value: unknown,
-  { name, place }: Pick<OwnOperation, 'name' | 'place'>,
+  { name, place }: Pick<CustomOperation, 'name' | 'place'>,
 ): Error => new Error(`${place}: ${name} threw ${String(value)}`);

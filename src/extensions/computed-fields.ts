@@ -2,10 +2,15 @@ import type { GraphQLFieldResolver } from 'graphql';
 import type { Space } from '../records/model/space.js';
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
-import { callerOf, callWithDeadline, createCallContext, type OwnOperationContext } from './call.js';
+import {
+  createPublicCaller,
+  callWithDeadline,
+  createCallContext,
+  type CustomOperationContext,
+} from './call.js';
 import { UnitOfWork } from './database/database.js';
 import type { PlainRows } from './database/plain-rows.js';
-import { maxRowsPerCall, type OwnOperation } from './declaration.js';
+import { maxRowsPerCall, type CustomOperation } from './declaration.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
@@ -27,23 +32,23 @@ interface BatchResult {
 }
 
 interface FieldCall {
-  readonly operation: OwnOperation;
+  readonly operation: CustomOperation;
   readonly space: Space;
   readonly args: Input;
-  readonly requestContext: OwnOperationContext;
+  readonly requestContext: CustomOperationContext;
 }
 
 /** Creates the GraphQL resolver of a computed field. */
 export function createComputedFieldResolver(
-  operation: OwnOperation,
+  operation: CustomOperation,
   space: Space,
-): GraphQLFieldResolver<MaskedRow, OwnOperationContext, Input> {
+): GraphQLFieldResolver<MaskedRow, CustomOperationContext, Input> {
   const path = describeResult(operation);
   // The batches that have not started, by store and then by their arguments as JSON. Each request and each subscription
   // event has its own store, so they never share a batch.
   const openBatches = new WeakMap<object, Map<string, Batch>>();
 
-  function findOrOpenBatch(args: Input, requestContext: OwnOperationContext): Batch {
+  function findOrOpenBatch(args: Input, requestContext: CustomOperationContext): Batch {
     const argsKey = JSON.stringify(args);
     const batches = openBatches.get(requestContext.store) ?? new Map<string, Batch>();
     const openBatch = batches.get(argsKey);
@@ -87,7 +92,7 @@ async function computeValues(
   const rowObjects = await plainRows.toPlain(space, rows, store);
 
   const run = async () => {
-    const result = await operation.run(rowObjects, structuredClone(args), db, callerOf(identity));
+    const result = await operation.run(rowObjects, structuredClone(args), db, createPublicCaller(identity));
     // The function can return a promise for each row.
     return Array.isArray(result) ? Promise.all(result) : result;
   };
@@ -98,4 +103,4 @@ async function computeValues(
 }
 
 /** Returns how error messages name the result of an operation. */
-const describeResult = ({ place, name }: OwnOperation): string => `${place}: the result of ${name}`;
+const describeResult = ({ place, name }: CustomOperation): string => `${place}: the result of ${name}`;

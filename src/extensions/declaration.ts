@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { permissionsWith } from '../auth/field-permissions.js';
+import { listAllPermissions } from '../auth/field-permissions.js';
 import { isNameOfSpace, listSpaceNames } from '../records/model/former-names.js';
-import { fieldPermissionsOf } from '../records/model/permissions.js';
+import { listDeclaredFieldPermissions } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
 
 /*
@@ -22,11 +22,11 @@ export type ShapesByName = Readonly<Record<string, TypeShape>>;
 
 type ProjectFunction = (...args: unknown[]) => unknown;
 
-export const isolations = ['serializable', 'none'] as const;
-export type Isolation = (typeof isolations)[number];
+export const isolationLevels = ['serializable', 'none'] as const;
+export type Isolation = (typeof isolationLevels)[number];
 
 /** A validated query, mutation or computed field of the project. */
-export interface OwnOperation {
+export interface CustomOperation {
   readonly root: 'Query' | 'Mutation' | 'Field';
   /** The space whose GraphQL type has this computed field. Undefined for a query or a mutation. */
   readonly space?: Space | undefined;
@@ -53,7 +53,7 @@ export interface OwnOperation {
 }
 
 /** Returns the GraphQL schema coordinate of an operation, such as `Mutation.pay` or `Article.isLiked`. */
-export const getOperationCoordinate = ({ root, space, name }: OwnOperation): string =>
+export const getOperationCoordinate = ({ root, space, name }: CustomOperation): string =>
   `${space?.names.type ?? root}.${name}`;
 
 /**
@@ -61,9 +61,9 @@ export const getOperationCoordinate = ({ root, space, name }: OwnOperation): str
  * computed field for the type that lacks this field.
  */
 export function copyFieldsToRenamedTypes(
-  operations: readonly OwnOperation[],
+  operations: readonly CustomOperation[],
   spaces: readonly Space[],
-): readonly OwnOperation[] {
+): readonly CustomOperation[] {
   const declaredCoordinates = new Set(operations.map(getOperationCoordinate));
   const copies = operations.flatMap((operation) => {
     const declaredSpace = operation.space;
@@ -128,7 +128,7 @@ function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Space[]): z
 }
 
 /** Builds the schema for the `declaration` argument of `query`, `mutation` or `field`. */
-function buildDeclarationSchema(root: OwnOperation['root'], spaces: readonly Space[]) {
+function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly Space[]) {
   const isMutation = root === 'Mutation';
   const args = z
     .record(nameSchema, buildShapeSchema('input', spaces))
@@ -136,9 +136,9 @@ function buildDeclarationSchema(root: OwnOperation['root'], spaces: readonly Spa
       (shapes) => !(isMutation && 'idempotencyKey' in shapes),
       'every mutation has idempotencyKey already',
     );
-  const permissionList = z.array(buildChoiceSchema(permissionsWith(spaces)));
+  const permissionList = z.array(buildChoiceSchema(listAllPermissions(spaces)));
   const permissionOrList = z.preprocess((given) => [given].flat(), permissionList);
-  const isolation = isMutation ? buildChoiceSchema(isolations) : z.never('is for mutations only');
+  const isolation = isMutation ? buildChoiceSchema(isolationLevels) : z.never('is for mutations only');
   const writableSpace = buildSpaceSchema(spaces).refine(
     ({ isReadOnly }) => !isReadOnly,
     'must not be a space with read_only: true',
@@ -162,7 +162,7 @@ function buildDeclarationSchema(root: OwnOperation['root'], spaces: readonly Spa
   });
 }
 
-function buildOperationSchema(root: OwnOperation['root'], spaces: readonly Space[]) {
+function buildOperationSchema(root: CustomOperation['root'], spaces: readonly Space[]) {
   const result = buildFunctionSchema('must be a function, after the one that writes: (written) => result');
   return z.object({
     name: nameSchema,
@@ -178,9 +178,9 @@ const internalKeys = ['declaration', 'of', 'kind'];
 
 /** Validates what `query`, `mutation` or `field` has returned. Returns the operation, or a message for each problem. */
 export function parseCustomOperation(
-  given: Pick<OwnOperation, 'root' | 'name' | 'origin' | 'place'>,
+  given: Pick<CustomOperation, 'root' | 'name' | 'origin' | 'place'>,
   project: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
-): OwnOperation | string[] {
+): CustomOperation | string[] {
   const { root, name, origin, place } = given;
   const { data, error } = buildOperationSchema(root, project.spaces).safeParse(given);
   if (error !== undefined) {
@@ -213,7 +213,7 @@ function listDefaultPermissions(
   const writePermissions = writtenSpaces.map(({ name }) => `${name}:write`);
   const readPermissions = allSpaces.flatMap(({ name, fields }) => [
     `${name}:read`,
-    ...fieldPermissionsOf(fields),
+    ...listDeclaredFieldPermissions(fields),
   ]);
   return [...writePermissions, ...readPermissions];
 }

@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { within } from '../base/clock.js';
+import { runWithTimeout } from '../base/clock.js';
 import { asError, OperatorError } from '../base/errors.js';
 import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
@@ -8,7 +8,7 @@ import {
   copyFieldsToRenamedTypes,
   parseCustomOperation,
   type Isolation,
-  type OwnOperation,
+  type CustomOperation,
 } from './declaration.js';
 import { findExportedOperations } from './exported-operations.js';
 import type { ImportedFiles } from './imported-files.js';
@@ -32,7 +32,7 @@ export interface ProjectConfig {
   readonly isolation?: Isolation | undefined;
 }
 
-export const operationsFolderOf = ({ path }: Pick<ProjectConfig, 'path'>): string =>
+export const getOperationsFolder = ({ path }: Pick<ProjectConfig, 'path'>): string =>
   join(dirname(path), 'operations');
 
 type Warn = (warning: string) => void;
@@ -61,7 +61,7 @@ interface ExportedOperation extends Operation {
 
 /** What the code of a project declares. */
 interface ProjectCode {
-  readonly operations: readonly OwnOperation[];
+  readonly operations: readonly CustomOperation[];
   readonly plugins: readonly object[];
 }
 
@@ -79,7 +79,7 @@ export async function loadProject(
   project: ProjectConfig,
   { imported, warn = () => {} }: LoadOptions = {},
 ): Promise<ProjectCode> {
-  const sources = await findSources(operationsFolderOf(project));
+  const sources = await findSources(getOperationsFolder(project));
   const folder = await realpath(dirname(project.path));
   // Only the first plugin file counts: a plugins.js can be the compiled form of plugins.ts.
   const [pluginFile] = findPluginFiles(folder, imported);
@@ -115,11 +115,11 @@ async function loadOperations(
   files: readonly string[],
   project: ProjectConfig,
   context: LoadContext,
-): Promise<readonly OwnOperation[]> {
+): Promise<readonly CustomOperation[]> {
   const { exported, problems } = await importOperations(files, context);
   warnOfNestedOperations(exported, context.warn);
 
-  const validOperations: OwnOperation[] = [];
+  const validOperations: CustomOperation[] = [];
   for (const candidate of exported.filter(isDirectExport)) {
     if (candidate.name === 'default') {
       problems.push(`${candidate.place}: an operation needs a name: export const name = …`);
@@ -192,7 +192,11 @@ async function loadFile<T>(
   parse: (moduleExports: unknown) => T,
 ): Promise<{ readonly parsed: T } | { readonly problem: string }> {
   try {
-    const moduleExports = await within(() => importer.import(file), loadTimeoutMs, createLoadTimeoutError);
+    const moduleExports = await runWithTimeout(
+      () => importer.import(file),
+      loadTimeoutMs,
+      createLoadTimeoutError,
+    );
     return { parsed: parse(moduleExports) };
   } catch (thrown) {
     const error = asError(thrown);

@@ -8,10 +8,10 @@ import {
   UnconfirmedWriteError,
 } from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
-import { rowClassOf } from '../records/model/row.js';
+import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
-import type { Step } from '../records/query/write.js';
+import type { WriteStep } from '../records/query/write.js';
 import type { MaskedRow } from '../records/store/masks.js';
 import {
   CancelledError,
@@ -22,15 +22,15 @@ import {
 } from '../replicaset/errors.js';
 import type { Caller } from './api.js';
 import {
-  callerOf,
+  createPublicCaller,
   callWithDeadline,
   createCallContext,
   OperationDeadlineError,
   type CustomCallContext,
-  type OwnOperationContext,
+  type CustomOperationContext,
 } from './call.js';
 import { UnitOfWork } from './database/database.js';
-import type { OwnOperation } from './declaration.js';
+import type { CustomOperation } from './declaration.js';
 import { runSerializable } from './serializable.js';
 import type { TurnQueue } from './turns.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
@@ -55,7 +55,7 @@ const transientErrors = [
 ];
 
 interface OperationCall {
-  readonly operation: OwnOperation;
+  readonly operation: CustomOperation;
   readonly args: Input;
   readonly context: CustomCallContext;
 }
@@ -68,9 +68,9 @@ interface Commit {
 
 /** Creates the resolver of a query or a mutation. All mutations share `turns`, the queue for calls that conflict. */
 export function createOperationResolver(
-  operation: OwnOperation,
+  operation: CustomOperation,
   turns: TurnQueue,
-): GraphQLFieldResolver<unknown, OwnOperationContext, Input> {
+): GraphQLFieldResolver<unknown, CustomOperationContext, Input> {
   const { root, name, place, returns } = operation;
   const path = `${place}: the result of ${name}`;
 
@@ -99,8 +99,8 @@ export function createOperationResolver(
 async function callRunFunction(
   { operation, args, context }: OperationCall,
   work: UnitOfWork,
-): Promise<{ value: unknown; writes: readonly Step[] }> {
-  const caller = callerOf(context.identity);
+): Promise<{ value: unknown; writes: readonly WriteStep[] }> {
+  const caller = createPublicCaller(context.identity);
   // The arguments identify a retry, so `run` gets a copy that it can safely change.
   const run = () => operation.run(structuredClone(args), work.db, caller);
   const value = await callWithDeadline(run, operation, context);
@@ -118,7 +118,7 @@ async function executeMutation(
 
   const rowsBySpace: Record<string, readonly Input[]> = {};
   for (const space of operation.writes) {
-    const spaceRows = rows.filter((row) => row instanceof rowClassOf(space));
+    const spaceRows = rows.filter((row) => row instanceof getRowClass(space));
     const plainRows = await context.plainRows.toPlain(space, spaceRows, context.store);
     // A renamed space has two names, and `writes` can list both.
     for (const spaceName of listSpaceNames(space)) {
@@ -197,6 +197,6 @@ class CommittedCall {
   }
 
   get caller(): Caller {
-    return callerOf(this.#call.context.identity);
+    return createPublicCaller(this.#call.context.identity);
   }
 }

@@ -1,12 +1,23 @@
 import type { GraphQLSchema } from 'graphql';
-import { callCost, extend, fixed, type FieldCost, type Member } from '../records/api/feature.js';
+import {
+  callCost,
+  applySchemaAdditions,
+  createFixedListSize,
+  type FieldCost,
+  type SchemaMember,
+} from '../records/api/feature.js';
 import { semanticNonNull } from '../records/api/rows.js';
 import { fieldScalars } from '../records/values/field-types.js';
 import { createComputedFieldResolver } from './computed-fields.js';
-import { getOperationCoordinate, maxRowsPerCall, type OwnOperation, type TypeShape } from './declaration.js';
+import {
+  getOperationCoordinate,
+  maxRowsPerCall,
+  type CustomOperation,
+  type TypeShape,
+} from './declaration.js';
 import { createOperationResolver } from './resolver.js';
 import { TurnQueue } from './turns.js';
-import { printOperationTypeDefs, shapesOf } from './type-defs.js';
+import { printOperationTypeDefs, listOperationShapes } from './type-defs.js';
 import { parseOperationArguments } from './values.js';
 
 /*
@@ -16,10 +27,10 @@ import { parseOperationArguments } from './values.js';
  */
 
 /** Returns the schema, extended with the operations. The schema must already have the types of the rows. */
-export function addOperations(schema: GraphQLSchema, operations: readonly OwnOperation[]): GraphQLSchema {
+export function addOperations(schema: GraphQLSchema, operations: readonly CustomOperation[]): GraphQLSchema {
   if (operations.length === 0) return schema;
 
-  const shapes = operations.flatMap(shapesOf);
+  const shapes = operations.flatMap(listOperationShapes);
   const schemaHasType = (name: string): boolean => schema.getType(name) !== undefined;
   const usesScalar = (name: string): boolean =>
     shapes.some((shape) => shape.kind === 'scalar' && shape.name === name);
@@ -34,15 +45,15 @@ export function addOperations(schema: GraphQLSchema, operations: readonly OwnOpe
     types: missingScalars,
     members: buildMembersByCoordinate(operations, shapes),
   };
-  return extend(schema, [extension], { assumeValidSDL: false });
+  return applySchemaAdditions(schema, [extension], { assumeValidSDL: false });
 }
 
 /** Builds a member for each operation, and for each field of the object types in the results. */
 function buildMembersByCoordinate(
-  operations: readonly OwnOperation[],
+  operations: readonly CustomOperation[],
   shapes: readonly TypeShape[],
-): Record<string, Member> {
-  const members: Record<string, Member> = {};
+): Record<string, SchemaMember> {
+  const members: Record<string, SchemaMember> = {};
   // Different mutations can conflict over the same rows, so all of them wait in one queue.
   const turns = new TurnQueue();
   for (const operation of operations) {
@@ -59,7 +70,7 @@ function buildMembersByCoordinate(
   return members;
 }
 
-function buildOperationMember(operation: OwnOperation, turns: TurnQueue): Member {
+function buildOperationMember(operation: CustomOperation, turns: TurnQueue): SchemaMember {
   const { root, space, args, returns, permissions } = operation;
   return {
     requires: permissions,
@@ -77,7 +88,7 @@ function buildOperationMember(operation: OwnOperation, turns: TurnQueue): Member
 const assumedRowsPerCall = maxRowsPerCall / 2;
 
 /** Returns the cost of resolving an operation once. The declared `cost` is the limit for the reads of one call. */
-function estimateWork({ root, cost }: OwnOperation): number {
+function estimateWork({ root, cost }: CustomOperation): number {
   if (root === 'Field') return Math.ceil(cost / assumedRowsPerCall);
   // A mutation makes one more database call, for its writes.
   if (root === 'Mutation') return cost + callCost;
@@ -86,7 +97,7 @@ function estimateWork({ root, cost }: OwnOperation): number {
 
 const buildFieldCost = (shape: TypeShape, work: number): FieldCost => ({
   work,
-  items: fixed(countMaxItems(shape)),
+  items: createFixedListSize(countMaxItems(shape)),
 });
 
 /** Returns the largest number of items in a value: the product of the limits of nested lists, or 1 without a list. */

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { within, type Clock } from '../base/clock.js';
+import { runWithTimeout, type Clock } from '../base/clock.js';
 import { ConflictError, UnconfirmedWriteError } from '../records/model/errors.js';
 import {
-  keyOfRead,
+  toReadRowsKey,
   ReadsChangedError,
   type Read,
   type ReadLog,
@@ -80,7 +80,7 @@ class SerializableCall {
         if (this.#getTimeLeftMs() <= 0) throw this.#createDeadlineError();
         onRepetition();
 
-        const changedKey = keyOfRead(changedRead);
+        const changedKey = toReadRowsKey(changedRead);
         const heldKeys = this.#turn?.keys ?? [];
         if (heldKeys.includes(changedKey)) {
           // This call had the turn, so the change came from another gateway. That write may need time to be confirmed.
@@ -102,7 +102,7 @@ class SerializableCall {
   #queueIfContended(read: Read): Promise<unknown> | undefined {
     const { turns } = this.#options;
     if (this.#turn === undefined && !turns.isEmpty) {
-      const key = keyOfRead(read);
+      const key = toReadRowsKey(read);
       if (turns.has(key)) this.#replaceTurn([key]);
     }
     return this.#turnBegun;
@@ -113,7 +113,7 @@ class SerializableCall {
     this.#turn?.end();
     const turn = this.#options.turns.enqueue(keys);
     this.#turn = turn;
-    this.#turnBegun = within(
+    this.#turnBegun = runWithTimeout(
       () => turn.begun,
       this.#getTimeLeftMs(),
       () => this.#createDeadlineError(),

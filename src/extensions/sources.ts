@@ -1,6 +1,6 @@
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf, OperatorError } from '../base/errors.js';
+import { getErrorMessage, OperatorError } from '../base/errors.js';
 
 /** Maps the real path of each source file to the path at which it was found. The two differ behind a symbolic link. */
 export type SourcePaths = ReadonlyMap<string, string>;
@@ -34,7 +34,7 @@ export async function findSources(root: string): Promise<SourcePaths> {
   };
 
   await visit(root).catch((cause: unknown) => {
-    throw new OperatorError('Cannot read the operations', [messageOf(cause)], { cause });
+    throw new OperatorError('Cannot read the operations', [getErrorMessage(cause)], { cause });
   });
   return sources;
 }

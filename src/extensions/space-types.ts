@@ -1,17 +1,17 @@
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf, OperatorError } from '../base/errors.js';
+import { getErrorMessage, OperatorError } from '../base/errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
-import { formerNamesIn, listSpaceNames } from '../records/model/former-names.js';
-import { permissionsOfSpaces } from '../records/model/permissions.js';
+import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
+import { listSpacePermissions } from '../records/model/permissions.js';
 import { findSpace, isId, isRequired, type Space, type SpaceField } from '../records/model/space.js';
-import { childrenOf } from '../records/query/children.js';
-import { filterKeysOf, idFieldOf, type FilterKey } from '../records/query/filter-keys.js';
-import { operatorsOf } from '../records/query/filter.js';
-import { ordersBy } from '../records/query/order.js';
-import { fieldTypeOf } from '../records/values/field-types.js';
-import { operationsFolderOf, type ProjectConfig } from './load.js';
+import { listChildRelations } from '../records/query/children.js';
+import { listFilterKeys, getKeyAsIdField, type FilterKey } from '../records/query/filter-keys.js';
+import { listFieldOperators } from '../records/query/filter.js';
+import { listOrdersByField } from '../records/query/order.js';
+import { getFieldType } from '../records/values/field-types.js';
+import { getOperationsFolder, type ProjectConfig } from './load.js';
 
 /*
  * Generates operations/spaces.d.ts: the TypeScript types of the spaces (tables) in a project's config.yaml. Editors and tsc
@@ -36,7 +36,7 @@ const compilerOptions = {
  * nothing if the folder operations/ does not exist. Rejects with OperatorError.
  */
 export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
-  const folder = operationsFolderOf(project);
+  const folder = getOperationsFolder(project);
   if (!existsSync(folder)) return;
 
   const typesPath = join(folder, 'spaces.d.ts');
@@ -49,13 +49,13 @@ export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
     const hasTsconfig = existsSync(tsconfigPath) || existsSync(join(folder, '../tsconfig.json'));
     if (!hasTsconfig) await writeFile(tsconfigPath, `${JSON.stringify({ compilerOptions }, null, 2)}\n`);
   } catch (cause) {
-    throw new OperatorError('Cannot write the types of the spaces', [messageOf(cause)], { cause });
+    throw new OperatorError('Cannot write the types of the spaces', [getErrorMessage(cause)], { cause });
   }
 }
 
 /** Resolves to a warning if operations/spaces.d.ts exists and does not match config.yaml, otherwise to an empty list. */
-export async function warnOfStaleTypes(project: ProjectConfig): Promise<readonly string[]> {
-  const path = join(operationsFolderOf(project), 'spaces.d.ts');
+export async function findStaleTypesWarnings(project: ProjectConfig): Promise<readonly string[]> {
+  const path = join(getOperationsFolder(project), 'spaces.d.ts');
   const savedTypes = await readFile(path, 'utf8').catch(() => null);
   if (savedTypes === null) return [];
 
@@ -116,7 +116,7 @@ function printNonNullType(field: SpaceField): string {
   const enumValues = field.values;
   if (enumValues !== null) return `(${printStringUnion(enumValues)})`;
   if (field.isSerial) return 'number';
-  return typesByScalar[fieldTypeOf(field).scalar.name] ?? 'string';
+  return typesByScalar[getFieldType(field).scalar.name] ?? 'string';
 }
 
 function printFieldType(field: SpaceField): string {
@@ -129,7 +129,7 @@ const listGraphqlNames = (fields: readonly SpaceField[]): string[] =>
 
 /** Returns the former names of a field or a relation. Empty if it was not renamed. */
 function listFormerNames(space: Space, name: string): string[] {
-  const renamings = [...formerNamesIn(space)].filter(([, present]) => present === name);
+  const renamings = [...getFormerNameMap(space)].filter(([, present]) => present === name);
   return renamings.map(([former]) => former);
 }
 
@@ -169,7 +169,7 @@ function printSpaceEntry(space: Space, spaces: readonly Space[]): string[] {
     ...printChildren(space, spaces),
     ...printFilter(space),
     `order: ${printStringUnion(listSortableNames(space))};`,
-    `permission: ${printStringUnion(permissionsOfSpaces([space]))};`,
+    `permission: ${printStringUnion(listSpacePermissions([space]))};`,
   );
 
   // A renamed space gets a property for its other name too, unless `spaces` has a separate entry with that name.
@@ -198,7 +198,7 @@ function printNewRowProperty(space: Space, field: SpaceField): string[] {
 
 /** Prints `[space, foreign key]` for each list of rows that refer to this space. Prints nothing without such lists. */
 function printChildren(space: Space, spaces: readonly Space[]): string[] {
-  const properties = childrenOf(space, spaces).flatMap((relation) => {
+  const properties = listChildRelations(space, spaces).flatMap((relation) => {
     const type = `['${relation.space.name}', '${relation.field.graphqlName}']`;
     return printWithFormerName(space, relation.name, (name) => `${name}: ${type};`);
   });
@@ -206,15 +206,15 @@ function printChildren(space: Space, spaces: readonly Space[]): string[] {
 }
 
 function listSortableNames(space: Space): string[] {
-  const sortableFields = space.fields.filter((field) => ordersBy(space, field).length > 0);
+  const sortableFields = space.fields.filter((field) => listOrdersByField(space, field).length > 0);
   const presentNames = listGraphqlNames(sortableFields);
   const formerNames = presentNames.flatMap((name) => listFormerNames(space, name));
   return [...new Set(['id', ...presentNames, ...formerNames])];
 }
 
 function printFilter(space: Space): string[] {
-  const properties = filterKeysOf(space).flatMap((key) => {
-    if (key.kind === 'field' && operatorsOf(key.field).length === 0) return [];
+  const properties = listFilterKeys(space).flatMap((key) => {
+    if (key.kind === 'field' && listFieldOperators(key.field).length === 0) return [];
     const type = printFilterKeyType(space, key);
     return printWithFormerName(space, key.name, (name) => `${name}?: ${type};`);
   });
@@ -227,7 +227,7 @@ function printFilterKeyType(space: Space, key: FilterKey): string {
   if (key.kind === 'id') {
     const hasCompositeKey = space.key.length > 1;
     if (hasCompositeKey) return '{ eq?: string; in?: readonly string[]; ne?: string }';
-    return printConditionsType({ ...idFieldOf(space), isSerial: false });
+    return printConditionsType({ ...getKeyAsIdField(space), isSerial: false });
   }
 
   // The remaining keys hold nested filters: a relation, `and`, `or` and `not`.
@@ -241,7 +241,7 @@ function printFilterKeyType(space: Space, key: FilterKey): string {
 function printConditionsType(field: SpaceField): string {
   const valueType = printNonNullType(field);
   const operandTypes = { value: valueType, list: `readonly ${valueType}[]`, flag: 'boolean' };
-  const conditions = operatorsOf(field).map(
+  const conditions = listFieldOperators(field).map(
     ({ graphqlName, operand }) => `${graphqlName}?: ${operandTypes[operand]}`,
   );
   return `{ ${conditions.join('; ')} }`;

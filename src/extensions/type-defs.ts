@@ -1,9 +1,9 @@
-import { clusterPermissionsOf } from '../auth/field-permissions.js';
-import { fixedNamesOf, Names, namesOfScalar } from '../records/model/names.js';
-import { mutationNamesOf, relationNameOf, type Space } from '../records/model/space.js';
+import { buildClusterFieldPermissions } from '../auth/field-permissions.js';
+import { listFixedNames, NameRegistry, listScalarTypeNames } from '../records/model/names.js';
+import { listMutationNames, getRelationName, type Space } from '../records/model/space.js';
 import {
   getOperationCoordinate,
-  type OwnOperation,
+  type CustomOperation,
   type ShapesByName,
   type TypeShape,
 } from './declaration.js';
@@ -14,7 +14,7 @@ import {
  */
 
 /** Lists the named types in the arguments and the result of an operation, at every depth. */
-export const shapesOf = ({ args, returns }: OwnOperation): TypeShape[] =>
+export const listOperationShapes = ({ args, returns }: CustomOperation): TypeShape[] =>
   [...Object.values(args), returns].flatMap(listNamedShapes);
 
 function listNamedShapes(shape: TypeShape): TypeShape[] {
@@ -49,13 +49,13 @@ function printDefinition(shape: TypeShape): string {
 const idempotencyKeyArgument =
   '"A retry with the same key changes nothing, and gets the first result." idempotencyKey: String';
 
-function printArguments({ root, args }: OwnOperation): string {
+function printArguments({ root, args }: CustomOperation): string {
   const definitions = printFields(args);
   if (root === 'Mutation') definitions.push(idempotencyKeyArgument);
   return definitions.length === 0 ? '' : `(${definitions.join()})`;
 }
 
-function printOperation(operation: OwnOperation): string {
+function printOperation(operation: CustomOperation): string {
   const { root, space, name, description, returns } = operation;
   // GraphQL propagates the error of a non-null field to its parent. Mutations and computed fields are therefore nullable:
   // a failure must not remove the results of other mutations, or a whole page of rows.
@@ -71,18 +71,21 @@ function printOperation(operation: OwnOperation): string {
 
 /** Prints the operations and their types, except for the enums that the schema already has. */
 export function printOperationTypeDefs(
-  operations: readonly OwnOperation[],
+  operations: readonly CustomOperation[],
   schemaHasType: (name: string) => boolean,
 ): string {
-  const shapes = operations.flatMap(shapesOf);
+  const shapes = operations.flatMap(listOperationShapes);
   const newShapes = shapes.filter((shape) => shape.kind !== 'enum' || !schemaHasType(shape.name));
   const definitions = new Set(newShapes.map(printDefinition));
   return [...definitions, ...operations.map(printOperation)].join('\n');
 }
 
 /** Returns a message for each operation or type whose name is already defined as something else. */
-export function findNameConflicts(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
-  const names = new Names(listGatewayNames(operations, spaces));
+export function findNameConflicts(
+  operations: readonly CustomOperation[],
+  spaces: readonly Space[],
+): string[] {
+  const names = new NameRegistry(listGatewayNames(operations, spaces));
   for (const space of spaces) claimEnumNames(space, names);
 
   const problems: string[] = [];
@@ -95,7 +98,7 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
     };
 
     claimName(getOperationCoordinate(operation));
-    for (const shape of shapesOf(operation)) {
+    for (const shape of listOperationShapes(operation)) {
       if (shape.kind === 'enum') claimName(shape.name, shape.names.join());
       if ('fields' in shape) claimName(shape.name, JSON.stringify(shape));
     }
@@ -104,21 +107,21 @@ export function findNameConflicts(operations: readonly OwnOperation[], spaces: r
 }
 
 /** Lists the type names and the field coordinates (`Type.field`) that the gateway itself defines. */
-function listGatewayNames(operations: readonly OwnOperation[], spaces: readonly Space[]): string[] {
-  const mutations = spaces.flatMap(mutationNamesOf).map((name) => `Mutation.${name}`);
+function listGatewayNames(operations: readonly CustomOperation[], spaces: readonly Space[]): string[] {
+  const mutations = spaces.flatMap(listMutationNames).map((name) => `Mutation.${name}`);
   const rowFields = spaces.flatMap(listRowFieldCoordinates);
-  const clusterFields = Object.keys(clusterPermissionsOf(spaces));
+  const clusterFields = Object.keys(buildClusterFieldPermissions(spaces));
   const usedScalars = operations
-    .flatMap(shapesOf)
+    .flatMap(listOperationShapes)
     .filter((shape) => shape.kind === 'scalar')
     .map(({ name }) => name);
-  return [...fixedNamesOf(spaces), ...mutations, ...rowFields, ...clusterFields, ...usedScalars];
+  return [...listFixedNames(spaces), ...mutations, ...rowFields, ...clusterFields, ...usedScalars];
 }
 
 function listRowFieldCoordinates({ names, fields, referrers }: Space): readonly string[] {
   const storedFields = fields.map(({ graphqlName }) => graphqlName);
   const incomingRelations = referrers.map(({ graphqlName }) => graphqlName);
-  const outgoingRelations = fields.filter(({ references }) => references !== null).map(relationNameOf);
+  const outgoingRelations = fields.filter(({ references }) => references !== null).map(getRelationName);
   const fieldNames = ['id', ...storedFields, ...incomingRelations, ...outgoingRelations];
   return fieldNames.map((name) => `${names.type}.${name}`);
 }
@@ -127,11 +130,11 @@ function listRowFieldCoordinates({ names, fields, referrers }: Space): readonly 
  * Claims the names of the enums in a space, and of the types that are generated for these enums. An operation can use such
  * an enum by declaring the same name and values.
  */
-function claimEnumNames(space: Space, names: Names): void {
+function claimEnumNames(space: Space, names: NameRegistry): void {
   for (const { index, enumName, values } of space.fields) {
     if (enumName === null) continue;
     const place = `spaces.${space.name}.fields[${index}].values`;
-    for (const name of namesOfScalar({ name: enumName })) {
+    for (const name of listScalarTypeNames({ name: enumName })) {
       const meaning = name === enumName ? values?.join() : undefined;
       names.claim(name, { place, meaning });
     }

@@ -3,12 +3,12 @@ import { BadInputError, parseEach } from '../base/errors.js';
 import { asObject } from '../base/json.js';
 import { InvalidStoredValueError } from '../records/model/errors.js';
 import { parseSerialId, toIdPart } from '../records/model/ids.js';
-import { outputOf, Row, rowClassOf } from '../records/model/row.js';
+import { readOutputValue, Row, getRowClass } from '../records/model/row.js';
 import type { Space, SpaceField } from '../records/model/space.js';
-import { toStored, toStoredIn } from '../records/model/values.js';
+import { toStored, toStoredFieldValue } from '../records/model/values.js';
 import type { Input } from '../records/query/inputs.js';
 import type { MaskedRow } from '../records/store/masks.js';
-import { fieldScalars, fieldTypeOf } from '../records/values/field-types.js';
+import { fieldScalars, getFieldType } from '../records/values/field-types.js';
 import { jsonScalar } from '../records/values/json.js';
 import { bigIntScalar } from '../records/values/scalars.js';
 import type { ShapesByName, TypeShape } from './declaration.js';
@@ -40,9 +40,9 @@ export function toPlainRow({ fields }: Space, row: Row): Input {
 }
 
 function readPlainValue(row: Row, field: SpaceField): unknown {
-  const value = outputOf(row, field);
+  const value = readOutputValue(row, field);
   // The database sends small values of a BigInt field as numbers.
-  if (typeof value === 'number' && fieldTypeOf(field).scalar === bigIntScalar) return String(value);
+  if (typeof value === 'number' && getFieldType(field).scalar === bigIntScalar) return String(value);
   return toPlainValue(value);
 }
 
@@ -60,7 +60,7 @@ export function toPlainGroupKey(field: SpaceField, value: unknown): unknown {
 
 /** Converts a plain object to a row of a space (table). */
 export function fromPlainRow(space: Space, plain: Input): Row {
-  const SpaceRow = rowClassOf(space);
+  const SpaceRow = getRowClass(space);
   const values = space.fields.map((field) => readWireValue(plain, field));
   return new SpaceRow(values);
 }
@@ -69,8 +69,8 @@ export function fromPlainRow(space: Space, plain: Input): Row {
 function readWireValue(plain: Input, field: SpaceField): unknown {
   try {
     const value = plain[field.graphqlName] ?? null;
-    const { scalar } = fieldTypeOf(field);
-    if (scalar === jsonScalar) return toStoredIn(field, value);
+    const { scalar } = getFieldType(field);
+    if (scalar === jsonScalar) return toStoredFieldValue(field, value);
     if (scalar === GraphQLID && value !== null) return toIdPart(field, value);
     return value;
   } catch (error) {

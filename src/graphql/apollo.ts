@@ -9,8 +9,8 @@ import {
 } from '@apollo/server/plugin/disabled';
 import { GraphQLError } from 'graphql';
 import type { Logger } from 'pino';
-import { within } from '../base/clock.js';
-import { asError, messageOf, OperatorError } from '../base/errors.js';
+import { runWithTimeout } from '../base/clock.js';
+import { asError, getErrorMessage, OperatorError } from '../base/errors.js';
 import {
   createPipelinePlugin,
   CheckedApolloRequest,
@@ -84,9 +84,9 @@ export class Apollo {
 
   /** Starts the server and its plugins. Rejects with OperatorError. */
   start(): Promise<void> {
-    return within(() => this.#server.start(), hookTimeoutMs, createHookTimeoutError).catch(
+    return runWithTimeout(() => this.#server.start(), hookTimeoutMs, createHookTimeoutError).catch(
       (cause: unknown) => {
-        throw new OperatorError('Cannot start the plugins', [messageOf(cause)], { cause });
+        throw new OperatorError('Cannot start the plugins', [getErrorMessage(cause)], { cause });
       },
     );
   }
@@ -95,8 +95,8 @@ export class Apollo {
   async stop(): Promise<void> {
     // Usage reporting records an operation one turn after its response, and only until the stop.
     await nextTurn();
-    await within(() => this.#server.stop(), hookTimeoutMs, createHookTimeoutError).catch((error: unknown) =>
-      this.#server.logger.error(`Cannot stop the plugins: ${messageOf(error)}`),
+    await runWithTimeout(() => this.#server.stop(), hookTimeoutMs, createHookTimeoutError).catch(
+      (error: unknown) => this.#server.logger.error(`Cannot stop the plugins: ${getErrorMessage(error)}`),
     );
   }
 
@@ -141,7 +141,7 @@ export class Apollo {
     };
 
     const timeoutMs = context.deadlineAt + deadlineGraceMs - context.clock.now();
-    return within(execute, timeoutMs, () => createDeadlineError(checked));
+    return runWithTimeout(execute, timeoutMs, () => createDeadlineError(checked));
   }
 
   /** Ends an operation for which Apollo Server has produced no usable response, and returns status 500. */

@@ -20,13 +20,13 @@ import { printHealthTypes } from '../leadership/health.type.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
 import { TopologySnapshot } from '../leadership/leadership.type.js';
 import { DeclarationProblem, ShardBuckets } from '../leadership/topology.type.js';
-import type { OwnOperation } from '../extensions/declaration.js';
+import type { CustomOperation } from '../extensions/declaration.js';
 import { addOperations } from '../extensions/schema.js';
-import { shapesOf } from '../extensions/type-defs.js';
-import { addSubgraphDirectives, entities } from '../records/api/entities.js';
-import { addFeatures, extend } from '../records/api/feature.js';
+import { listOperationShapes } from '../extensions/type-defs.js';
+import { addSubgraphDirectives, defineSubgraphQueries } from '../records/api/entities.js';
+import { addFeatures, applySchemaAdditions } from '../records/api/feature.js';
 import { addFormerNames } from '../records/api/former-names.js';
-import { avoiding, topologiesQueryOf } from '../records/model/names.js';
+import { avoidTakenNames, getTopologiesQueryName } from '../records/model/names.js';
 import type { Space } from '../records/model/space.js';
 import { firstFeatures, laterFeatures, rowTypesOf } from '../records/schema.js';
 import type { FieldAuthContext } from './authorization/field-authorization.js';
@@ -68,11 +68,11 @@ export interface SchemaOptions {
 export function buildGatewaySchema(
   spaces: readonly Space[],
   resolverClasses: readonly ClassType[] = defaultResolvers,
-  operations: readonly OwnOperation[] = [],
+  operations: readonly CustomOperation[] = [],
   { federation = false, introspection = false }: SchemaOptions = {},
 ): GraphQLSchema {
   renameConflictingTypes(listProjectTypeNames(spaces, operations));
-  renameTopologiesQuery(topologiesQueryOf(spaces));
+  renameTopologiesQuery(getTopologiesQueryName(spaces));
 
   let schema = buildSchemaSync({
     ...typeGraphqlOptions,
@@ -92,13 +92,13 @@ export function buildGatewaySchema(
   // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
   const requires = introspection ? [] : [subgraphPermission];
   const printSdl = () => printSubgraph(schema, spaces);
-  const federationFeature = () => entities(spaces, { requires, printSdl });
+  const federationFeature = () => defineSubgraphQueries(spaces, { requires, printSdl });
   return addFeatures(schema, spaces, [federationFeature]);
 }
 
-function listProjectTypeNames(spaces: readonly Space[], operations: readonly OwnOperation[]): string[] {
+function listProjectTypeNames(spaces: readonly Space[], operations: readonly CustomOperation[]): string[] {
   const rowTypeNames = spaces.map(({ names }) => names.type);
-  const operationTypes = operations.flatMap(shapesOf);
+  const operationTypes = operations.flatMap(listOperationShapes);
   const operationTypeNames = operationTypes.flatMap((type) => ('name' in type ? [type.name] : []));
   return [...rowTypeNames, ...operationTypeNames];
 }
@@ -106,8 +106,8 @@ function listProjectTypeNames(spaces: readonly Space[], operations: readonly Own
 /** Adds the types for the health of nodes, under names that are still free: their usual names are not reserved. */
 function addHealthTypes(schema: GraphQLSchema): GraphQLSchema {
   const takenNames = Object.keys(schema.getTypeMap());
-  const typeDefs = printHealthTypes((wantedName) => avoiding(wantedName, takenNames));
-  return extend(schema, [{ typeDefs, members: {} }], { assumeValidSDL: true });
+  const typeDefs = printHealthTypes((wantedName) => avoidTakenNames(wantedName, takenNames));
+  return applySchemaAdditions(schema, [{ typeDefs, members: {} }], { assumeValidSDL: true });
 }
 
 /** Renames built-in types whose names the project uses, in the global metadata of type-graphql. */
@@ -116,7 +116,7 @@ function renameConflictingTypes(takenNames: readonly string[]): void {
   const unreservedTypes = { DeclarationProblem, ShardBuckets, TopologySnapshot };
   for (const [name, type] of Object.entries(unreservedTypes)) {
     const metadata = getMetadataStorage().objectTypes.find(({ target }) => target === type);
-    if (metadata !== undefined) metadata.name = avoiding(name, takenNames);
+    if (metadata !== undefined) metadata.name = avoidTakenNames(name, takenNames);
   }
 }
 

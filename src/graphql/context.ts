@@ -1,10 +1,10 @@
-import { permissionsWith } from '../auth/field-permissions.js';
+import { listAllPermissions } from '../auth/field-permissions.js';
 import type { Identity } from '../auth/identity.js';
 import type { Clock } from '../base/clock.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
-import type { OwnOperationContext } from '../extensions/call.js';
+import type { CustomOperationContext } from '../extensions/call.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
@@ -12,14 +12,14 @@ import { GroupBudget } from '../records/store/group-budget.js';
 import { createStores } from '../records/store/store.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import { createBucketRouter } from '../shards/bucket-router.js';
-import { firstShard, type Shards } from '../shards/shards.js';
+import { getFirstShard, type Shards } from '../shards/shards.js';
 import { DeniedFields, type FieldAuthContext } from './authorization/field-authorization.js';
 import { OperationTracker } from './operation-tracker.js';
 import type { TransportInfo } from './transport.js';
 
 /** The context of resolvers: one per operation. */
 export interface GatewayContext
-  extends OwnOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
+  extends CustomOperationContext, LeadershipContext, FieldAuthContext, TransportInfo {
   readonly tracker: OperationTracker;
   readonly shards: Shards;
   /** The identity as the authenticator has made it. `identity` adds the permissions that the declared spaces imply. */
@@ -55,7 +55,7 @@ export interface ContextOptions {
  * Creates a function that extends the permissions of an identity to cover the former names of renamed spaces and, if
  * the identity has token claims, the row-level rules. For the same identity, the function returns the same object.
  */
-export function createRuledIdentities(spaces: readonly Space[]): (identity: Identity) => Identity {
+export function createIdentityExtender(spaces: readonly Space[]): (identity: Identity) => Identity {
   const hasNothingToAdd = spaces.every(({ rules, renamedFrom }) => rules.size === 0 && renamedFrom === null);
   if (hasNothingToAdd) return (identity) => identity;
 
@@ -86,13 +86,13 @@ export function createContextFactory(
 ): (source: OperationSource) => GatewayContext {
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const router = createBucketRouter(shards, clock);
-  const home = router?.home ?? firstShard(shards).replicaSet;
+  const home = router?.home ?? getFirstShard(shards).replicaSet;
   const openStore = createStores(
-    { spaces, router, clock, isPlain: shards.isPlain, home },
-    { permissions: permissionsWith(spaces), isReplaced },
+    { spaces, router, clock, isSelectOnly: shards.isSelectOnly, home },
+    { permissions: listAllPermissions(spaces), isReplaced },
   );
   const leadership = createLeadershipFeed(shards, clock);
-  const extendIdentity = createRuledIdentities(spaces);
+  const extendIdentity = createIdentityExtender(spaces);
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
   return (source) => {

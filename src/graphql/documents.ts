@@ -14,7 +14,7 @@ import type { ErrorCode } from './errors/error-codes.js';
 import { GraphQLHttpError } from './errors/http-error.js';
 import { addNestingHint } from './errors/nesting-hint.js';
 import { checkDocumentLimits, checkTokens } from './limits/document-limits.js';
-import type { Limits } from './limits/limits.js';
+import type { OperationLimits } from './limits/limits.js';
 import { addLiveHint } from './live/live-hints.js';
 
 interface ValidDocument {
@@ -54,7 +54,7 @@ export const hidesSuggestions = ({ introspection, disablesSuggestions = false }:
   !introspection || disablesSuggestions;
 
 export interface DocumentOptions extends SchemaVisibility {
-  readonly limits: Limits;
+  readonly limits: OperationLimits;
 }
 
 // Creating a validation error takes half a millisecond; the default of graphql-js, 100, would block the process for 70
@@ -140,7 +140,7 @@ const createTooLongError = (): GraphQLHttpError =>
   );
 
 /** @throws GraphQLError for a syntax error or an exceeded limit */
-function parseWithinLimits(text: string, limits: Limits): DocumentNode {
+function parseWithinLimits(text: string, limits: OperationLimits): DocumentNode {
   const source = new Source(text);
   checkTokens(source, limits);
 

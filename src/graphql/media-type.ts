@@ -39,7 +39,7 @@ const requestErrorCodes: ReadonlySet<unknown> = new Set([
  * Returns the HTTP status to send. By GraphQL over HTTP, 6.4.1, an invalid document or variable has status 400 as
  * `application/graphql-response+json`, but 200 as `application/json`, where a 400 could also come from a proxy.
  */
-export function statusForMediaType(
+export function adaptStatusToMediaType(
   status: number,
   { mediaType, errors }: { mediaType: string | null; errors: readonly GraphQLFormattedError[] },
 ): number {

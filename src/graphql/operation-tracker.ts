@@ -8,12 +8,12 @@ import type {
   ReadObserver,
   TraceContext,
 } from '../observability/operation-observer.js';
-import { kindOf } from '../base/operation-kind.js';
+import { getOperationKind } from '../base/operation-kind.js';
 import type { IdempotencyKeys } from '../records/query/idempotency-keys.js';
-import type { Transport } from './transport.js';
+import type { OperationTransport } from './transport.js';
 
 interface OperationTrackerOptions extends Pick<ObservedOperation, 'requestId' | 'subject'> {
-  readonly transport: Transport;
+  readonly transport: OperationTransport;
   readonly traceContext?: TraceContext | null;
   readonly clock: Clock;
   readonly observers: readonly OperationObserver[];
@@ -25,7 +25,7 @@ const noCodes: readonly string[] = [];
 export class OperationTracker implements ObservedOperation, ReadObserver {
   readonly requestId: string;
   readonly subject: string;
-  readonly transport: Transport;
+  readonly transport: OperationTransport;
   readonly traceContext: TraceContext | null;
   readonly startedAt: number;
   /** The text of the document. Null until it is known. */
@@ -65,7 +65,7 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
 
   /** True for a subscription, and for a live query (`query @live`). */
   get isSubscription(): boolean {
-    return this.definition !== null && kindOf(this.definition) === OperationTypeNode.SUBSCRIPTION;
+    return this.definition !== null && getOperationKind(this.definition) === OperationTypeNode.SUBSCRIPTION;
   }
 
   /** Reports that the operation has passed all checks. Further calls do nothing. */

@@ -7,13 +7,13 @@ import type {
 } from 'graphql';
 import type { Logger } from 'pino';
 import type { ClassType } from 'type-graphql';
-import { clusterPermissionsOf } from '../auth/field-permissions.js';
+import { buildClusterFieldPermissions } from '../auth/field-permissions.js';
 import { onExpiry, type Authenticator, type Identity } from '../auth/identity.js';
-import type { OwnOperation } from '../extensions/declaration.js';
+import type { CustomOperation } from '../extensions/declaration.js';
 import { addFieldAuthorization } from './authorization/field-authorization.js';
 import {
   collectAuthorizedFields,
-  fieldPermissionsOf,
+  buildPermissionTable,
   type FieldPermissions,
 } from './authorization/permission-table.js';
 import { buildGatewaySchema, type SchemaOptions } from './build-schema.js';
@@ -47,7 +47,7 @@ export interface PipelineOptions extends ContextOptions, PrepareOptions, Pick<Sc
   /** Resolver classes to serve in addition to the built-in resolvers. Default: the list in resolvers.ts. */
   readonly resolvers?: readonly ClassType[] | undefined;
   /** The custom operations of the project. */
-  readonly operations?: readonly OwnOperation[] | undefined;
+  readonly operations?: readonly CustomOperation[] | undefined;
   /**
    * Resolves to the pipeline that serves new operations, once a release in progress has ended. Default: this pipeline.
    */
@@ -86,8 +86,8 @@ export class Pipeline {
   constructor(options: PipelineOptions) {
     const { spaces, resolvers = defaultResolvers, operations = [], served = async () => this } = options;
     const schema = buildGatewaySchema(spaces, resolvers, operations, options);
-    const permissions = fieldPermissionsOf(schema, {
-      ...clusterPermissionsOf(spaces),
+    const permissions = buildPermissionTable(schema, {
+      ...buildClusterFieldPermissions(spaces),
       ...collectAuthorizedFields(resolvers),
     });
 

@@ -1,7 +1,7 @@
 import type { ApolloServerPlugin } from '@apollo/server';
 import { OperatorError } from '../base/errors.js';
 import type { PluginContext } from '../extensions/api.js';
-import { callerOf } from '../extensions/call.js';
+import { createPublicCaller } from '../extensions/call.js';
 import type { GatewayContext } from './context.js';
 
 export type Plugin = ApolloServerPlugin<GatewayContext & PluginContext>;
@@ -22,7 +22,7 @@ export const buildCallerCacheKey = ({ identity, store }: GatewayContext): string
 /** Returns the object that plugins get as `contextValue`. */
 export const createPluginContext = (context: GatewayContext): GatewayContext & PluginContext => ({
   ...context,
-  caller: callerOf(context.identity),
+  caller: createPublicCaller(context.identity),
   cacheKey: buildCallerCacheKey(context),
 });
 

@@ -6,7 +6,7 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { asError } from '../base/errors.js';
-import { kindOf } from '../base/operation-kind.js';
+import { getOperationKind } from '../base/operation-kind.js';
 import type { Space } from '../records/model/space.js';
 import { createOperationAuthorizer } from './authorization/operation-authorization.js';
 import type { FieldPermissions } from './authorization/permission-table.js';
@@ -23,7 +23,7 @@ import { collectFields, indexFragments } from './execution/collect-fields.js';
 import { createPlanner, type OperationPlan } from './execution/plan.js';
 import { createCostCheck } from './limits/cost-check.js';
 import type { CostBudget } from './limits/cost-meter.js';
-import { rateLimited, type RateLimiter } from './limits/rate-limiter.js';
+import { createRateLimitError, type RateLimiter } from './limits/rate-limiter.js';
 import { checkVariableDepth } from './limits/variable-depth.js';
 import { createLiveInspector, type LiveOperation } from './live/live-operation.js';
 import { PersistedQueries } from './persisted-queries.js';
@@ -124,7 +124,7 @@ export function createOperationPreparer(
     valid: ValidOperation,
     { context, charge }: PendingRequest,
   ): Pick<PreparedOperation, 'budget' | 'live'> | GraphQLError {
-    const transportError = checkOperationType(kindOf(valid.operation), context);
+    const transportError = checkOperationType(getOperationKind(valid.operation), context);
     if (transportError !== null) return transportError;
 
     const live = inspectLive(valid);
@@ -151,7 +151,7 @@ export function createOperationPreparer(
     // A subscription that resumes after a change of the schema was already charged at its start.
     const rateLimiter = context.isResumed ? null : options.rateLimiter;
     const waitMs = rateLimiter?.take(identity.subject) ?? 0;
-    if (waitMs > 0) return [rateLimited(waitMs)];
+    if (waitMs > 0) return [createRateLimitError(waitMs)];
 
     const depthError = checkVariableDepth(request.variables);
     if (depthError !== null) return [depthError];

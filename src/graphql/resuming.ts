@@ -1,4 +1,4 @@
-import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
 import type { RecordContext } from '../records/context.js';
 import { DeclarationReplacedError } from '../records/query/position.js';
 
@@ -44,10 +44,10 @@ export function resumeAcrossReleases(
   let results = initialResults;
   let isOpen = true;
 
-  const close = async (): Promise<typeof end> => {
+  const close = async (): Promise<typeof iteratorDone> => {
     isOpen = false;
     await results.return(undefined);
-    return end;
+    return iteratorDone;
   };
 
   const next = async (): Promise<IteratorResult<string, undefined>> => {
@@ -87,6 +87,6 @@ export function prependEvent(event: unknown, events: AsyncIterator<unknown>): As
       isRead = true;
       return { done: false, value: event };
     },
-    return: async () => (await events.return?.()) ?? end,
+    return: async () => (await events.return?.()) ?? iteratorDone,
   };
 }

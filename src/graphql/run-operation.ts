@@ -1,5 +1,5 @@
 import { getOperationAST, GraphQLError, OperationTypeNode } from 'graphql';
-import { kindOf } from '../base/operation-kind.js';
+import { getOperationKind } from '../base/operation-kind.js';
 import { asError } from '../base/errors.js';
 import { executePrepared } from './execute-prepared.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
@@ -53,7 +53,7 @@ export async function runOperation(
 /** True for a subscription, and for a live query (`query @live`). */
 export function isSubscription(operation: PreparedOperation): boolean {
   const definition = getOperationAST(operation.document, operation.operationName);
-  return definition != null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
+  return definition != null && getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION;
 }
 
 /** Closes the event source when the signal aborts, even while it waits for the next event. */

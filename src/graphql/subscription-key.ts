@@ -1,5 +1,5 @@
 import { getOperationAST, visit, type GraphQLSchema, type OperationDefinitionNode } from 'graphql';
-import { extensionsIn } from '../records/api/feature.js';
+import { iterateMemberExtensions } from '../records/api/feature.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import { collectFields, indexFragments } from './execution/collect-fields.js';
 import { buildCallerCacheKey } from './plugins.js';
@@ -46,7 +46,7 @@ function findPersonalFieldNames(schema: GraphQLSchema): ReadonlySet<string> {
   if (cached !== undefined) return cached;
 
   const names = new Set<string>();
-  for (const [coordinate, extensions] of extensionsIn(schema)) {
+  for (const [coordinate, extensions] of iterateMemberExtensions(schema)) {
     if (!extensions.isPersonal) continue;
     const [_typeName, fieldName = ''] = coordinate.split('.');
     names.add(fieldName);

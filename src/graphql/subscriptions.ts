@@ -6,7 +6,7 @@ import {
   type GraphQLFormattedError,
   type FormattedExecutionResult,
 } from 'graphql';
-import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
 import { RowChange } from '../records/store/changes/row-change.js';
 import { GroupBudget } from '../records/store/group-budget.js';
 import type { ContextOptions } from './context.js';
@@ -82,7 +82,7 @@ export function createSubscriptionOpener(
       }
 
       const { done, value: event } = await events.next();
-      if (done === true) return end;
+      if (done === true) return iteratorDone;
 
       if (event instanceof RowChange) {
         lastCursor = event.cursor;

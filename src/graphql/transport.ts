@@ -2,10 +2,10 @@ import { OperationTypeNode } from 'graphql';
 import { GraphQLHttpError } from './errors/http-error.js';
 
 /** How an operation arrives: plain HTTP, one of two WebSocket subprotocols, or server-sent events. */
-export type Transport = 'http' | 'graphql-transport-ws' | 'graphql-ws' | 'sse';
+export type OperationTransport = 'http' | 'graphql-transport-ws' | 'graphql-ws' | 'sse';
 
 export interface TransportInfo {
-  readonly transport: Transport;
+  readonly transport: OperationTransport;
   /** True for a GET request, which must not change anything. */
   readonly byGet: boolean;
 }

@@ -1,8 +1,13 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { type Authenticator, unauthenticated, type Credentials, type Identity } from '../auth/identity.js';
+import {
+  type Authenticator,
+  unauthenticatedIdentity,
+  type Credentials,
+  type Identity,
+} from '../auth/identity.js';
 import { asError } from '../base/errors.js';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../auth/errors.js';
-import { rateLimited, type RateLimiter } from '../graphql/limits/rate-limiter.js';
+import { createRateLimitError, type RateLimiter } from '../graphql/limits/rate-limiter.js';
 
 declare module 'fastify' {
   interface FastifyRequest {
@@ -19,7 +24,7 @@ export function addAuthentication(
   const protectedPaths = new Set<string | undefined>(paths);
   app.decorateRequest('identity');
   app.addHook('onRequest', (request, _reply, proceed) => {
-    request.identity = unauthenticated;
+    request.identity = unauthenticatedIdentity;
     if (!protectedPaths.has(request.routeOptions.url)) return proceed();
 
     let identity: Identity | Promise<Identity>;
@@ -53,8 +58,8 @@ export function addRateLimit(
   const limitedPaths = new Set<string | undefined>(paths);
   app.addHook('onRequest', ({ method, routeOptions, identity }, _reply, done) => {
     if (method !== 'POST' || !limitedPaths.has(routeOptions.url)) return done();
-    const waitMs = rateLimiter.waitMsOf(identity.subject);
-    return waitMs > 0 ? done(rateLimited(waitMs)) : done();
+    const waitMs = rateLimiter.peekWaitMs(identity.subject);
+    return waitMs > 0 ? done(createRateLimitError(waitMs)) : done();
   });
 }
 

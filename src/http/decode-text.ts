@@ -22,7 +22,7 @@ const utf8CompatibleCharset = /^(?:utf-?8|(?:us-)?ascii)$/i;
  * Decodes a JSON body in the charset of its content type, by default UTF-8. A UTF-16 byte order mark overrides the
  * charset. Invalid bytes are a failure and are never replaced, because the text would be stored garbled.
  */
-export function decodeText(bytes: Buffer, contentType: string): string | DecodingFailure {
+export function decodeRequestBody(bytes: Buffer, contentType: string): string | DecodingFailure {
   const charset = parseCharset(contentType);
   // The fast path for nearly all requests needs no TextDecoder.
   if (charset === 'utf-8') {

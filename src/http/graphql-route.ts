@@ -1,5 +1,5 @@
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { eventStream, negotiateMediaType, statusForMediaType } from '../graphql/media-type.js';
+import { eventStream, negotiateMediaType, adaptStatusToMediaType } from '../graphql/media-type.js';
 import type { OperationTracker } from '../graphql/operation-tracker.js';
 import type { HttpResult } from '../graphql/pipeline.js';
 import type { ServedApi } from '../graphql/served-api.js';
@@ -80,7 +80,7 @@ function setStatusAndHeaders(
 ): void {
   if (status !== 200) {
     const errors = result.errors ?? [];
-    void reply.code(statusForMediaType(status, { mediaType, errors }));
+    void reply.code(adaptStatusToMediaType(status, { mediaType, errors }));
   }
 
   for (const [name, value] of headers) {

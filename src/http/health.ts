@@ -1,8 +1,13 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Clock } from '../base/clock.js';
 import type { LeadershipState, NodeView, ReplicaSetView } from '../replicaset/view.js';
-import { countServedBuckets, nodesOf, type ObservedShards, viewsOf } from '../shards/observed-shards.js';
-import { firstShard } from '../shards/shards.js';
+import {
+  countServedBuckets,
+  listAllNodes,
+  type ObservedShards,
+  listReplicaSetViews,
+} from '../shards/observed-shards.js';
+import { getFirstShard } from '../shards/shards.js';
 
 export const healthPaths = ['/livez', '/startupz', '/readyz', '/readyz/accepting'] as const;
 
@@ -36,7 +41,7 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
   app.get('/livez', async () => ({ status: 'alive' }));
 
   app.get('/startupz', async (_request, reply) => {
-    if (nodesOf(shards).every(hasKnownState)) return { status: 'started' };
+    if (listAllNodes(shards).every(hasKnownState)) return { status: 'started' };
     return reply.code(503).send({ status: 'starting' });
   });
 
@@ -57,7 +62,7 @@ export function addHealthRoutes(app: FastifyInstance, options: HealthOptions): v
 
 /** Returns `ready`, or the state of the first shard without a leader. */
 function decideReadiness(shards: ObservedShards): 'ready' | LeadershipState {
-  const leaderlessShard = viewsOf(shards).find(({ leader }) => leader === null);
+  const leaderlessShard = listReplicaSetViews(shards).find(({ leader }) => leader === null);
   if (leaderlessShard === undefined) return 'ready';
 
   // A shard without buckets needs no leader.
@@ -67,7 +72,7 @@ function decideReadiness(shards: ObservedShards): 'ready' | LeadershipState {
 
 function describeCluster(shards: ObservedShards): object {
   const isSharded = shards.bucketCount !== null;
-  if (!isSharded) return describeLeadership(firstShard(shards).replicaSet.view);
+  if (!isSharded) return describeLeadership(getFirstShard(shards).replicaSet.view);
 
   const descriptions = shards.all.map(({ name, replicaSet }) => {
     const { view } = replicaSet;
@@ -92,16 +97,18 @@ function decideAcceptance(options: HealthOptions): 'accepting' | 'starting' | Le
     const { cutOffSince } = replicaSet;
     return cutOffSince !== null && clock.now() - cutOffSince >= requestTimeoutMs;
   });
-  return isCutOffFromAllShards ? firstShard(shards).replicaSet.view.state : 'accepting';
+  return isCutOffFromAllShards ? getFirstShard(shards).replicaSet.view.state : 'accepting';
 }
 
 function isStarting(shards: ObservedShards): boolean {
   // After the first leader, a node of unknown state is a new member. All gateways learn of it at the same time, and
   // must not all stop accepting requests.
-  const hasSeenLeader = viewsOf(shards).some((view) => view.leader !== null || view.previousLeader !== null);
+  const hasSeenLeader = listReplicaSetViews(shards).some(
+    (view) => view.leader !== null || view.previousLeader !== null,
+  );
   if (hasSeenLeader) return false;
 
-  const nodes = nodesOf(shards);
+  const nodes = listAllNodes(shards);
   return !nodes.every(hasKnownState) || isLockedOut(nodes);
 }
 

@@ -4,18 +4,18 @@ import { isLoopbackAddress, isLoopbackAuthority } from '../auth/loopback.js';
 import { isSameOrigin } from './cross-origin.js';
 
 const localActions = ['kill', 'freeze', 'resume', 'start'] as const;
-export type LocalAction = (typeof localActions)[number];
+export type LocalProcessAction = (typeof localActions)[number];
 
-export interface LocalNode {
+export interface LocalProcessStatus {
   readonly name: string;
   readonly state: 'running' | 'frozen' | 'ended';
 }
 
 /** Controls the processes of the database nodes that `npm start` runs on this machine. */
 export interface LocalNodeControl {
-  list(): Promise<readonly LocalNode[]>;
+  list(): Promise<readonly LocalProcessStatus[]>;
   /** Resolves to `done` when the process has its new state, or to the reason why the action was refused. */
-  act(name: string, action: LocalAction): Promise<'done' | { readonly refusal: string }>;
+  act(name: string, action: LocalProcessAction): Promise<'done' | { readonly refusal: string }>;
 }
 
 const listPath = '/local/nodes';

@@ -4,7 +4,7 @@ import type { FastifyRequest } from 'fastify';
 import type { OperationSource } from '../graphql/context.js';
 import { errorCodes, type ErrorCode } from '../graphql/errors/error-codes.js';
 import type { OperationRequest } from '../graphql/prepare-operation.js';
-import type { Transport } from '../graphql/transport.js';
+import type { OperationTransport } from '../graphql/transport.js';
 import { isObject, parseJson } from '../base/json.js';
 import type { CancelSignal } from '../replicaset/replica-set.js';
 
@@ -74,7 +74,7 @@ const missingQueryMessage =
 /** Collects the facts about an HTTP request from which the context of its operation is created. */
 export function buildOperationSource(
   request: FastifyRequest,
-  transport: Transport,
+  transport: OperationTransport,
   signal: CancelSignal,
 ): OperationSource {
   const { id: requestId, method, headers, identity } = request;

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { brotliDecompress, gunzip, inflate, inflateRaw, type ZlibOptions } from 'node:zlib';
 import type { FastifyBodyParser, FastifyInstance } from 'fastify';
-import { decodeText } from './decode-text.js';
+import { decodeRequestBody } from './decode-text.js';
 import { HttpRequestError, createBadRequestError } from './operation-request.js';
 
 type Decompress = (
@@ -60,7 +60,7 @@ function createBodyParser(app: FastifyInstance, maxBytes: number): FastifyBodyPa
     const encoding = request.headers['content-encoding'] ?? 'identity';
 
     function decodeAndParse(bytes: Buffer): void {
-      const decoded = decodeText(bytes, contentType);
+      const decoded = decodeRequestBody(bytes, contentType);
       if (typeof decoded === 'string') {
         void parseJson(request, decoded, done);
         return;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { type Address, formatAddress, urlOf } from '../base/address.js';
+import { type Address, formatAddress, getServerUrl } from '../base/address.js';
 import type { DevelopmentTokens } from '../auth/development-tokens.js';
 import { type Authenticator, allowAll } from '../auth/identity.js';
 import { OperatorError } from '../base/errors.js';
@@ -68,7 +68,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       await stop();
       throw createListenError(error, { host, port });
     }
-    return { url: urlOf(app.server, host) };
+    return { url: getServerUrl(app.server, host) };
   }
 
   async function shutDown(): Promise<void> {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { Limits } from '../graphql/limits/limits.js';
+import type { OperationLimits } from '../graphql/limits/limits.js';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
 import { packageRoot } from '../base/package-root.js';
 import { pageNames, type PageName } from './pages/page-names.js';
@@ -48,7 +48,7 @@ export interface HttpSettings {
   /** Other origins whose pages may use the API. */
   readonly corsOrigins?: readonly string[];
   /** Limits of an operation that differ from `defaultLimits`. */
-  readonly limits?: Partial<Limits>;
+  readonly limits?: Partial<OperationLimits>;
   /** How long a shutdown only reports that the gateway is not ready, so that load balancers notice. */
   readonly stopDelayMs?: number;
   /** How long a shutdown waits for requests in flight, after `stopDelayMs`. */

@@ -3,12 +3,12 @@ import { InputCoordinates } from '../graphql/authorization/input-coordinates.js'
 import type { FieldPermissions } from '../graphql/authorization/permission-table.js';
 import type { GatewayContext } from '../graphql/context.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
-import { refusalOf } from '../records/model/permissions.js';
+import { describeMissingPermission } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import type { Store } from '../records/store/store.js';
 
-export const formats = ['csv', 'jsonl'] as const;
-export type Format = (typeof formats)[number];
+export const fileFormats = ['csv', 'jsonl'] as const;
+export type FileFormat = (typeof fileFormats)[number];
 
 export interface FileJobOptions {
   readonly space: Space;
@@ -28,7 +28,7 @@ export interface FileJobOptions {
  * The caller needs the same permissions as for the equivalent parts of the GraphQL schema. A "coordinate" names such a part:
  * `Type.field`, `Input.field`, `Input.field: null` or `Enum.VALUE`.
  */
-export class Transfer {
+export class FileJob {
   readonly space: Space;
   readonly schema: GraphQLSchema;
   readonly parameters: ReadonlyMap<string, string>;
@@ -47,7 +47,7 @@ export class Transfer {
   }
 
   /** Resolves to a store for one batch of reads or writes, with a fresh deadline. Rejects if the job must end. */
-  async nextBatch(minTimeoutMs = 0): Promise<Store> {
+  async beginBatch(minTimeoutMs = 0): Promise<Store> {
     const { context, signal, requestTimeoutMs, admitBatch } = this.#options;
     await admitBatch?.();
     signal.throwIfAborted();
@@ -66,13 +66,13 @@ export class Transfer {
     const permission = this.#findMissingPermission(coordinate);
     if (permission === undefined) return;
 
-    const { message, extensions } = refusalOf(coordinate, permission);
+    const { message, extensions } = describeMissingPermission(coordinate, permission);
     throw new GraphQLHttpError(message, { ...extensions, code: 'FORBIDDEN' }, { status: 403, headers: {} });
   }
 
   /** Requires the permissions for all input fields and enum values that a coerced GraphQL input uses. */
   requireInput(value: unknown, type: GraphQLInputType): void {
-    const coordinates = new InputCoordinates().inValue(value, type);
+    const coordinates = new InputCoordinates().listUsed(value, type);
     for (const coordinate of coordinates) this.require(coordinate);
   }
 

@@ -1,8 +1,8 @@
 /** Receives the values that were published since its last call, oldest first. The list is never empty. */
-export type Listener<T> = (values: readonly T[]) => void;
+export type BroadcastListener<T> = (values: readonly T[]) => void;
 
 /** Adds a listener, and returns a function that removes the listener. */
-export type SubscribeToBroadcast<T> = (listener: Listener<T>) => () => void;
+export type SubscribeToBroadcast<T> = (listener: BroadcastListener<T>) => () => void;
 
 export interface BroadcasterOptions<T> {
   /** Starts to publish values, and returns a function that stops it. The source runs only while there are listeners. */
@@ -15,7 +15,7 @@ export interface BroadcasterOptions<T> {
 const listenersPerIteration = 100;
 
 interface Subscription<T> {
-  readonly listener: Listener<T>;
+  readonly listener: BroadcastListener<T>;
   /** The total number of published values when the listener was added or last notified. */
   seenCount: number;
 }

@@ -1,4 +1,4 @@
-import { createGenerator, end, type ClosableGenerator } from '../base/closable-generator.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../base/closable-generator.js';
 import type { SubscribeToBroadcast } from './broadcaster.js';
 
 type ReadResult<T> = IteratorResult<T, undefined>;
@@ -48,7 +48,7 @@ export function conflate<T>(
   }
 
   async function readNext(): Promise<ReadResult<T>> {
-    if (state.phase === 'closed') return end;
+    if (state.phase === 'closed') return iteratorDone;
     if (state.phase === 'waiting') throw new Error('Only one value can be read at a time');
     if (state.phase === 'new') {
       const value = getInitialValue();
@@ -69,7 +69,7 @@ export function conflate<T>(
     const previousState = state;
     state = { phase: 'closed' };
     unsubscribe?.();
-    if (previousState.phase === 'waiting') previousState.resolve(end);
+    if (previousState.phase === 'waiting') previousState.resolve(iteratorDone);
   }
 
   return createGenerator(readNext, close);

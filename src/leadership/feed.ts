@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.js';
 import { BadInputError } from '../base/errors.js';
-import { attachToShards, firstShard, type Shard, type Shards } from '../shards/shards.js';
+import { attachToShards, getFirstShard, type Shard, type Shards } from '../shards/shards.js';
 import { createBroadcaster } from './broadcaster.js';
 import { conflate } from './conflate.js';
 import { snapshotHistoryLength, type TopologySnapshot } from './leadership.type.js';
@@ -16,7 +16,7 @@ const snapshotIntervalMs = 1_000;
  */
 export interface LeadershipFeed {
   /** Returns the feed of the named shard, or of the first shard without a name. Throws BadInputError for an unknown name. */
-  of(shard?: string | null): ShardFeed;
+  getShardFeed(shard?: string | null): ShardFeed;
   topologies(): readonly Topology[];
   /** Yields a snapshot now, after each change, and every second. A slow subscriber gets only the newest one. */
   snapshots(): AsyncGenerator<TopologySnapshot>;
@@ -41,7 +41,7 @@ export function createLeadershipFeed(shards: Shards, clock: Clock): LeadershipFe
     if (shards.all.length > 1) history.sort((a, b) => a.at.getTime() - b.at.getTime());
 
     return {
-      topology: getOrCreateFeed(firstShard(shards)).topology(),
+      topology: getOrCreateFeed(getFirstShard(shards)).topology(),
       topologies: listTopologies(),
       history: history.slice(-snapshotHistoryLength),
       at: clock.date(),
@@ -62,8 +62,8 @@ export function createLeadershipFeed(shards: Shards, clock: Clock): LeadershipFe
   const subscribeToSnapshots = createBroadcaster({ source: startPublishing, maxPending: 1 });
 
   return {
-    of: (name) => {
-      const shard = name == null ? firstShard(shards) : getShardByName(name, shards);
+    getShardFeed: (name) => {
+      const shard = name == null ? getFirstShard(shards) : getShardByName(name, shards);
       return getOrCreateFeed(shard);
     },
     topologies: listTopologies,

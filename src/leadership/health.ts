@@ -64,6 +64,6 @@ export function findLastResignation(nodes: readonly NodeView[]): Resignation | n
 }
 
 /** Returns the sick leader that an obstacle keeps from resigning, or null. Writes are slow or fail while such a node leads. */
-export function findStayingLeader(nodes: readonly NodeView[]): SickNode | null {
+export function findLeaderUnableToResign(nodes: readonly NodeView[]): SickNode | null {
   return findSickNodes(nodes).find(({ sickness }) => sickness.obstacle !== null) ?? null;
 }

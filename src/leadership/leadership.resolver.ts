@@ -32,7 +32,7 @@ const ShardArg = () =>
 export class LeadershipResolver {
   @Query(() => Topology, { description: 'Nodes and replication, as last observed by this gateway.' })
   topology(@Ctx() { leadership }: LeadershipContext, @ShardArg() shard?: string | null): Topology {
-    return leadership.of(shard).topology();
+    return leadership.getShardFeed(shard).topology();
   }
 
   @Query(() => [Topology], {
@@ -56,7 +56,7 @@ export class LeadershipResolver {
     @Ctx() { leadership }: LeadershipContext,
     @ShardArg() shard?: string | null,
   ): readonly LeadershipChange[] {
-    return leadership.of(shard).history(last ?? defaultHistoryLength);
+    return leadership.getShardFeed(shard).history(last ?? defaultHistoryLength);
   }
 
   @Mutation(() => Topology, {
@@ -70,7 +70,7 @@ export class LeadershipResolver {
     @Ctx() { leadership, shards, deadlineAt }: LeadershipContext,
   ): Promise<Topology> {
     const { name, replicaSet } = getShardByNodeName(to, shards);
-    const feed = leadership.of(name);
+    const feed = leadership.getShardFeed(name);
     await replicaSet.transferLeadership(to, { deadlineAt });
     return feed.topology();
   }
@@ -80,7 +80,7 @@ export class LeadershipResolver {
       'Sends the current leader, then an event whenever a leader is lost or elected, or a detour to it begins or ends, in order. ' +
       'A slow subscriber gets only the newest event.',
     subscribe: ({ context, args }: SubscribeParameters) =>
-      context.leadership.of(args.shard).leadershipChanges(),
+      context.leadership.getShardFeed(args.shard).leadershipChanges(),
   })
   leadershipChanged(@Root() change: LeadershipChange, @ShardArg() _shard?: string | null): LeadershipChange {
     return change;
@@ -91,7 +91,7 @@ export class LeadershipResolver {
       'Sends the current topology, and sends it again whenever it changes. Changes of only `lsn`, lag or other times ' +
       'cause no event. A slow subscriber gets only the newest state.',
     subscribe: ({ context, args }: SubscribeParameters) =>
-      context.leadership.of(args.shard).topologyChanges(),
+      context.leadership.getShardFeed(args.shard).topologyChanges(),
   })
   topologyChanged(@Root() topology: Topology, @ShardArg() _shard?: string | null): Topology {
     return topology;

@@ -9,7 +9,7 @@ import { conflate } from './conflate.js';
 import { isElection } from './elections.js';
 import { toReasonValue } from './health.js';
 import type { LeadershipChange } from './leadership.type.js';
-import { computeTopologyDigest, nodeNamed, topologyOf } from './topology.js';
+import { computeTopologyDigest, findClusterNode, toTopology } from './topology.js';
 import type { Topology } from './topology.type.js';
 
 /** The changes that are kept during the second that it takes to notify 10,000 subscribers: five elections, each after a loss. */
@@ -46,7 +46,7 @@ export function createShardFeed(
   const shardName = shards.bucketCount === null ? null : shard.name;
   const feedSource = { observer, shardName };
 
-  const getTopology = () => topologyOf(observer.view, shardName);
+  const getTopology = () => toTopology(observer.view, shardName);
   const getLeadership = () => describeCurrentLeadership(feedSource, clock.date());
 
   const subscribeToTopology = createBroadcaster<Topology>({
@@ -98,8 +98,8 @@ function toLeadershipChange(event: LeadershipEvent, { observer, shardName }: Fee
   return {
     ...event,
     shard: shardName,
-    leader: nodeNamed(event.leader, view),
-    previousLeader: nodeNamed(event.previousLeader, view),
+    leader: findClusterNode(event.leader, view),
+    previousLeader: findClusterNode(event.previousLeader, view),
     isElection: isElection(event, history),
     via: event.via ?? null,
     reason: toReasonValue(event.reason),
@@ -109,7 +109,7 @@ function toLeadershipChange(event: LeadershipEvent, { observer, shardName }: Fee
 /** Builds the CURRENT event, with which each subscription starts. */
 function describeCurrentLeadership({ observer, shardName }: FeedSource, now: Date): LeadershipChange {
   const { view, history } = observer;
-  const leader = nodeNamed(view.leader, view);
+  const leader = findClusterNode(view.leader, view);
 
   const lastEvent = history.at(-1);
   const hasLostLeader = view.leader === null && lastEvent?.kind === 'LOST';
@@ -124,7 +124,7 @@ function describeCurrentLeadership({ observer, shardName }: FeedSource, now: Dat
     kind: 'CURRENT',
     term: view.term,
     leader,
-    previousLeader: nodeNamed(view.previousLeader, view),
+    previousLeader: findClusterNode(view.previousLeader, view),
     at: now,
     leaderlessMs,
     isElection: false,
@@ -141,9 +141,9 @@ function watchTopology(
   { observer, shardName }: FeedSource,
   onChange: (topology: Topology) => void,
 ): () => void {
-  let lastDigest = computeTopologyDigest(topologyOf(observer.view, shardName));
+  let lastDigest = computeTopologyDigest(toTopology(observer.view, shardName));
   return observer.onView((view) => {
-    const topology = topologyOf(view, shardName);
+    const topology = toTopology(view, shardName);
     const digest = computeTopologyDigest(topology);
     if (digest === lastDigest) return;
 

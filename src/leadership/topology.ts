@@ -1,16 +1,16 @@
 /** Converts a view, which is what the gateway knows about a replica set from its status polls, to the values of the GraphQL API. */
-import { bucketStatusOf, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
+import { findBucketStatus, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
 import { isHomeShard } from '../shards/bucket-report.js';
-import type { ReplicationStream as StreamStatus } from '../tarantool/node-status.js';
+import type { ReplicationStreamStatus as StreamStatus } from '../tarantool/node-status.js';
 import { toClusterNodeHealth } from './health.js';
 import type { NodeRole, ClusterNode, ReplicationStream, Topology } from './topology.type.js';
 
 const roleEnumValues = { leader: 'LEADER', follower: 'FOLLOWER', candidate: 'CANDIDATE' } as const;
 
 /** Converts a view to a `Topology`. `shard` is the name of the replica set, or null without sharding. */
-export function topologyOf(view: ReplicaSetView, shard: string | null = null): Topology {
+export function toTopology(view: ReplicaSetView, shard: string | null = null): Topology {
   const nodes = view.nodes.map((node) => toClusterNode(node, view));
-  const buckets = bucketStatusOf(view);
+  const buckets = findBucketStatus(view);
   return {
     shard,
     buckets: buckets && { ...buckets, total: buckets.count, isHome: isHomeShard(buckets) },
@@ -25,7 +25,7 @@ export function topologyOf(view: ReplicaSetView, shard: string | null = null): T
 }
 
 /** Returns the GraphQL value of the named node; null if the view has no such node. */
-export function nodeNamed(name: string | null, view: ReplicaSetView): ClusterNode | null {
+export function findClusterNode(name: string | null, view: ReplicaSetView): ClusterNode | null {
   const node = view.nodes.find((candidate) => candidate.name === name);
   return node === undefined ? null : toClusterNode(node, view);
 }

@@ -1,28 +1,33 @@
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import { checkAccessMode, webFeaturesOf } from '../config/access-mode.js';
+import { checkAccessMode, decideWebFeatures } from '../config/access-mode.js';
 import type { Address } from '../base/address.js';
 import { type Configuration, readConfiguration } from '../config/configuration.js';
 import { loadDotEnv } from '../config/dot-env.js';
 import type { Settings } from '../config/settings.js';
 import { DisposeStack } from '../base/dispose-stack.js';
-import { messageOf } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import type { LocalNodeControl } from '../http/local-nodes.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
-import { type ObservedShards, viewsOf, waitForViews } from '../shards/observed-shards.js';
+import { type ObservedShards, listReplicaSetViews, waitForViews } from '../shards/observed-shards.js';
 import { type Terminal, openTerminal } from '../base/terminal.js';
-import { timeoutSignal } from '../base/clock.js';
+import { createTimeoutSignal } from '../base/clock.js';
 import { planRestoration, type RestoreChoices } from '../admin/backup/restore-nodes.js';
 import { checkIsolation } from '../admin/backup/targets.js';
 import { installTarantoolPackage } from '../node-setup/debian-package.js';
 import type { LocalNodes } from './local-nodes.js';
-import { describeFailedNode, describeNodeExit, hasExitedWithError, renderSummary } from './messages.js';
+import {
+  createNodeExitError,
+  describeNodeExit,
+  hasExitedWithError,
+  renderStartupSummary,
+} from './messages.js';
 import { NodeControl } from './node-control.js';
 import { measureSecondsSinceCommand } from './npm-parent.js';
 import { checkLogin, checkClusterIsLocal } from './preflight.js';
 import { type NodePlan, addNewNodes, prepareNodes } from './prepare-nodes.js';
 import { ProjectWatcher, type ReloadableGateway } from './project-watcher.js';
-import { describeLateStart, listShardViews, reportShards } from './shard-reports.js';
+import { createStartTimeoutError, listShardViews, reportShards } from './shard-reports.js';
 import { type TarantoolBinary, findTarantool } from '../node-setup/tarantool-binary.js';
 
 /** A first start takes two or three seconds. */
@@ -47,7 +52,7 @@ interface ClusterService {
 
 export interface ClusterServiceFactory {
   /** Returns the address on which the gateway will listen; null for an observer. */
-  readonly listensOn: (settings: Settings) => Address | null;
+  readonly getListenAddress: (settings: Settings) => Address | null;
   readonly open: (
     configuration: Configuration,
     localNodes: LocalNodeControl,
@@ -83,7 +88,7 @@ interface LaunchContext {
  * Starts the Tarantool nodes of the configuration on this machine, and a service for them; prints a summary; then runs until shutdown.
  * Stops in this order: the service, the followers, the leaders. Resolves to the exit code.
  */
-export async function launch(
+export async function launchLocalCluster(
   shutdown: Shutdown,
   factory: ClusterServiceFactory,
   { backup }: { backup?: StartBackup | undefined } = {},
@@ -97,7 +102,7 @@ export async function launch(
   checkClusterIsLocal(configuration, backup?.folder);
   checkLogin(configuration);
 
-  const plan = { configuration, gateway: factory.listensOn(configuration.settings) };
+  const plan = { configuration, gateway: factory.getListenAddress(configuration.settings) };
   const gatewayWarnings = plan.gateway === null ? [] : await prepareGateway(configuration);
   printWarnings(terminal, [...configuration.warnings, ...gatewayWarnings]);
 
@@ -114,7 +119,7 @@ export async function launch(
   } finally {
     const released = releases.releaseAll();
     if (shutdown.signal.aborted) {
-      await terminal.during('Stopping', released);
+      await terminal.showProgress('Stopping', released);
       terminal.say(`Stopped. Data is kept in ${configuration.settings.dataDir}`);
     }
     await released;
@@ -132,7 +137,7 @@ async function prepareGateway(configuration: Configuration): Promise<readonly st
     // The types are written before a mistake in the project's code can fail the start, so that an editor can show that mistake.
     await writeSpaceTypes(configuration.cluster);
   } catch (error) {
-    warnings.push(messageOf(error));
+    warnings.push(getErrorMessage(error));
   }
   return warnings;
 }
@@ -180,8 +185,8 @@ async function runCluster(context: LaunchContext): Promise<void> {
 /** Returns a signal that is aborted, with an error for the user, when a node exits unexpectedly. */
 function watchForNodeExit(nodes: LocalNodes): { signal: AbortSignal; stopWatching: () => void } {
   const controller = new AbortController();
-  const stopWatching = nodes.onLost((node) => {
-    void describeFailedNode(node).then((error) => controller.abort(error));
+  const stopWatching = nodes.onUnexpectedExit((node) => {
+    void createNodeExitError(node).then((error) => controller.abort(error));
   });
   return { signal: controller.signal, stopWatching };
 }
@@ -192,14 +197,14 @@ function printSummary(
 ): void {
   const summary = {
     url: service.url,
-    pages: webFeaturesOf(configuration.settings).pages,
+    pages: decideWebFeatures(configuration.settings).pages,
     views: listShardViews(service.shards),
     pids: nodes.pids,
     tarantool,
     dataDir: configuration.settings.dataDir,
     seconds: startupSeconds,
   };
-  terminal.say(renderSummary(summary, terminal.paint));
+  terminal.say(renderStartupSummary(summary, terminal.paint));
 }
 
 /** Resolves to a function that restores the data of the nodes from the backup; to null without a backup. */
@@ -241,7 +246,7 @@ async function runUntilShutdown(
 
 /** Returns the leader of each shard, or its previous leader if it has none now. */
 function listLatestLeaders(shards: ObservedShards): readonly string[] {
-  const leaders = viewsOf(shards).map((view) => view.leader ?? view.previousLeader);
+  const leaders = listReplicaSetViews(shards).map((view) => view.leader ?? view.previousLeader);
   return leaders.filter((leader) => leader !== null);
 }
 
@@ -251,21 +256,21 @@ async function waitUntilReady(
   nodeExited: AbortSignal,
   { configuration, terminal, shutdown }: LaunchContext,
 ): Promise<void> {
-  const timeout = timeoutSignal(startTimeoutMs);
+  const timeout = createTimeoutSignal(startTimeoutMs);
   try {
     const ready = service.ready(AbortSignal.any([shutdown.signal, nodeExited, timeout]));
-    await terminal.during('Waiting for a leader', ready);
+    await terminal.showProgress('Waiting for a leader', ready);
   } catch (error) {
     nodeExited.throwIfAborted();
     if (timeout.aborted) {
-      throw describeLateStart(service.shards, startTimeoutMs, configuration.settings.dataDir);
+      throw createStartTimeoutError(service.shards, startTimeoutMs, configuration.settings.dataDir);
     }
     throw error;
   }
 }
 
 async function waitForFollowers({ shards }: ClusterService, shutdown: Shutdown): Promise<void> {
-  const timeout = timeoutSignal(followersTimeoutMs, shutdown.signal);
+  const timeout = createTimeoutSignal(followersTimeoutMs, shutdown.signal);
   try {
     await waitForViews(shards, ({ nodes }) => nodes.every(({ reach }) => reach === 'reachable'), timeout);
   } catch {
@@ -306,7 +311,7 @@ function superviseNodes(nodes: LocalNodes, context: LaunchContext): () => void {
     await startNodes(names);
   }
 
-  const stopReportingExits = nodes.onLost((node) => {
+  const stopReportingExits = nodes.onUnexpectedExit((node) => {
     terminal.say(describeNodeExit(node, process.pid));
     if (hasExitedWithError(node)) void restartAfterDelay(node.process.name).catch(reportError);
   });

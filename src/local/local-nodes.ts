@@ -54,7 +54,7 @@ export class LocalNodes {
   }
 
   /** Calls back when a node exits without being stopped. Returns a function that removes the listener. */
-  onLost(listener: (lost: ExitedNode) => void): () => void {
+  onUnexpectedExit(listener: (lost: ExitedNode) => void): () => void {
     this.#exitListeners.add(listener);
     return () => this.#exitListeners.delete(listener);
   }

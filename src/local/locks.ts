@@ -80,7 +80,7 @@ const isAddressInUse = (error: unknown): boolean =>
  * Resolves to one warning if another project has locked the address of a node, else to an empty list. All new projects have the
  * same addresses and passwords, so a command would otherwise use the nodes of the other project unnoticed.
  */
-export async function warnOfOtherProject(cluster: ClusterDefinition): Promise<readonly string[]> {
+export async function findOtherProjectWarnings(cluster: ClusterDefinition): Promise<readonly string[]> {
   const ownFolder = await resolveProjectFolder(cluster);
   for (const address of cluster.nodes.map(formatAddress)) {
     const holder = await readHolder(address);

@@ -5,7 +5,7 @@ import { isElection } from '../leadership/elections.js';
 import type { ErrorLine } from '../observability/log.js';
 import type { LeadershipEvent, ReplicaSetView } from '../replicaset/view.js';
 import { describeSicknessReason } from '../tarantool/health-text.js';
-import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
 import type { ExitedNode } from './local-nodes.js';
 import type { NodeExit } from './node-process.js';
@@ -18,7 +18,7 @@ export interface NamedShardView extends ReplicaSetView {
 }
 
 /** The state of a cluster that has just started. */
-export interface Summary {
+export interface StartupSummary {
   /** The URL of the gateway; null without one. */
   readonly url: string | null;
   /** The pages that the gateway serves. Default: all. */
@@ -45,7 +45,7 @@ interface SummaryRow {
 }
 
 /** Returns the output of `npm start` when the cluster is ready. `paint` adds terminal colors. */
-export function renderSummary(summary: Summary, paint: Paint): string {
+export function renderStartupSummary(summary: StartupSummary, paint: Paint): string {
   const { url, pages = pageNames, views, pids, tarantool, dataDir, seconds } = summary;
   const gatewayRows = url === null ? [] : describeGateway(url, pages);
   const rows = [
@@ -98,7 +98,7 @@ function describePages(url: string, servedPages: readonly PageName[]): SummaryRo
 }
 
 /** Returns a row for each node. Only the first node of each shard has a heading. */
-function describeNodes(views: readonly NamedShardView[], pids: Summary['pids']): SummaryRow[] {
+function describeNodes(views: readonly NamedShardView[], pids: StartupSummary['pids']): SummaryRow[] {
   const headings: string[] = [];
   const table: string[][] = [];
   for (const { shard, nodes, leader } of views) {
@@ -126,7 +126,7 @@ function describeTarantool({ engine, version, path }: TarantoolBinary): string {
 
 /** Lists what keeps the spaces (tables) from being as config.yaml declares them. An empty list means that all is solved. */
 export function describeDeclarationProblems(
-  problems: readonly DeclarationProblem[],
+  problems: readonly ReportedDeclarationProblem[],
   configPath: string,
 ): string {
   if (problems.length === 0) return `The spaces in ${configPath} have no problems any more`;
@@ -153,7 +153,7 @@ const describeExit = ({ code, signal }: NodeExit): string =>
   signal === null ? `exited with code ${code}` : `was ended by ${signal}`;
 
 /** Builds the error for a node that has exited during the start, with the end of its log. */
-export async function describeFailedNode({ process, exit }: ExitedNode): Promise<OperatorError> {
+export async function createNodeExitError({ process, exit }: ExitedNode): Promise<OperatorError> {
   const failure = `${process.name} ${describeExit(exit)} during the start`;
   const logLines = await process.lastLogLines().catch(() => '');
   if (logLines === '') return new OperatorError(`${failure} and logged nothing`, []);
@@ -166,13 +166,13 @@ export async function describeFailedNode({ process, exit }: ExitedNode): Promise
 const libraryFramePattern = /^ +at .*(?:node_modules\/|node:)/;
 
 /** Returns the lines of a stack trace, without the frames in packages or in Node. */
-export function stackInProject(stack: string | undefined): readonly string[] {
+export function listProjectStackLines(stack: string | undefined): readonly string[] {
   const lines = stack?.split('\n') ?? [];
   return lines.filter((line) => !libraryFramePattern.test(line));
 }
 
 export function describeLoggedError({ msg, err }: ErrorLine, logPath: string): string {
-  const lines = [`${msg} (see ${logPath})`, ...stackInProject(err?.stack)];
+  const lines = [`${msg} (see ${logPath})`, ...listProjectStackLines(err?.stack)];
   return lines.join('\n  ');
 }
 

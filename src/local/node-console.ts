@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
-import { messageOf } from '../base/errors.js';
-import { timeoutSignal } from '../base/clock.js';
-import type { Evaluate } from '../admin/node-steps.js';
-import { consoleSocket, nodeDirectory } from '../node-setup/node-command.js';
+import { getErrorMessage } from '../base/errors.js';
+import { createTimeoutSignal } from '../base/clock.js';
+import type { EvaluateOnNode } from '../admin/node-steps.js';
+import { getConsoleSocketPath, getNodeDirectory } from '../node-setup/node-command.js';
 
 /** The timeout is long because planning a schema change reads all rows of the affected spaces (tables). */
 const timeoutMs = 120_000;
@@ -14,16 +14,16 @@ const yamlDocumentEnd = '\n...\n';
  * Returns a function that evaluates a Lua expression on a local node. It uses the admin console of the node, a unix socket in
  * `dataDir`, so it needs no password. It resolves to the output of the console, or after a failure to the error message.
  */
-export function evaluateIn(dataDir: string): Evaluate {
+export function createConsoleEvaluator(dataDir: string): EvaluateOnNode {
   return (nodeName, expression, signal) => {
-    const path = consoleSocket(nodeDirectory(dataDir, nodeName));
-    const signalWithTimeout = timeoutSignal(timeoutMs, signal);
-    return evaluate(expression, { path, signal: signalWithTimeout }).catch(messageOf);
+    const path = getConsoleSocketPath(getNodeDirectory(dataDir, nodeName));
+    const signalWithTimeout = createTimeoutSignal(timeoutMs, signal);
+    return evaluateInConsole(expression, { path, signal: signalWithTimeout }).catch(getErrorMessage);
   };
 }
 
 /** Sends one line of Lua to the Tarantool console at the socket `path`. Resolves to all output up to the end of the reply. */
-export async function evaluate(
+export async function evaluateInConsole(
   line: string,
   options: { path: string; signal: AbortSignal },
 ): Promise<string> {

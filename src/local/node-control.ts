@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { LocalAction, LocalNode, LocalNodeControl } from '../http/local-nodes.js';
+import type { LocalProcessAction, LocalProcessStatus, LocalNodeControl } from '../http/local-nodes.js';
 import type { LocalNodes } from './local-nodes.js';
 import type { NodeProcess } from './node-process.js';
 
@@ -8,8 +8,8 @@ import type { NodeProcess } from './node-process.js';
 const signalTimeoutMs = 2_000;
 const pollIntervalMs = 2;
 
-type ProcessState = LocalNode['state'];
-type SignalAction = Exclude<LocalAction, 'start'>;
+type ProcessState = LocalProcessStatus['state'];
+type SignalAction = Exclude<LocalProcessAction, 'start'>;
 /** `refusal` tells the user why the action was not carried out. */
 type ActionResult = 'done' | { readonly refusal: string };
 
@@ -32,7 +32,7 @@ export class NodeControl implements LocalNodeControl {
   }
 
   /** Resolves to the name and the process state of each node. */
-  async list(): Promise<readonly LocalNode[]> {
+  async list(): Promise<readonly LocalProcessStatus[]> {
     const nodes = this.#nodes.names.map(async (name) => {
       const state = await readProcessState(this.#nodes.process(name));
       return { name, state };
@@ -41,7 +41,7 @@ export class NodeControl implements LocalNodeControl {
   }
 
   /** Carries out an action on a node, and resolves when it has taken effect. */
-  async act(name: string, action: LocalAction): Promise<ActionResult> {
+  async act(name: string, action: LocalProcessAction): Promise<ActionResult> {
     if (!this.#nodes.names.includes(name)) return { refusal: `Unknown node ${name}` };
     return action === 'start' ? this.#startNode(name) : this.#signalNode(name, action);
   }

@@ -4,11 +4,11 @@ import { isMap } from '../config/scopes.js';
 import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../base/errors.js';
 import { NodeSteps } from '../admin/node-steps.js';
-import { makePlan, type Plan, stages } from '../admin/release/plan.js';
+import { planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
-import { nodesOf, type ObservedShards } from '../shards/observed-shards.js';
+import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
-import { evaluateIn } from './node-console.js';
+import { createConsoleEvaluator } from './node-console.js';
 import { prefixWithShard, listShardViews } from './shard-reports.js';
 
 interface NodeReloaderOptions {
@@ -44,7 +44,7 @@ export class NodeReloader {
   #appliedText: string | null = null;
 
   constructor({ shards, dataDir, signal }: NodeReloaderOptions) {
-    this.#nodes = new NodeSteps(shards, { evaluate: evaluateIn(dataDir), signal });
+    this.#nodes = new NodeSteps(shards, { evaluate: createConsoleEvaluator(dataDir), signal });
     this.#dataDir = dataDir;
   }
 
@@ -66,7 +66,7 @@ export class NodeReloader {
     const previousText = await readConfigText(getAppliedConfigPath(this.#dataDir));
     checkReloadable(cluster.path, { previousText, text });
     assertLeaders(this.#nodes.shards);
-    const plan = await makePlan(this.#nodes, cluster);
+    const plan = await planRelease(this.#nodes, cluster);
 
     let needsRestoreOnFailure = false;
     const release = new Release({
@@ -86,11 +86,11 @@ export class NodeReloader {
       if (needsRestoreOnFailure) await this.#restore(previousText);
       throw error;
     }
-    this.#outdatedNodes = new Set(release.outdated);
+    this.#outdatedNodes = new Set(release.outdatedNodes);
     this.#appliedText = text;
 
     // Some steps can run only after all nodes and gateways have the new configuration.
-    const hasFinalSteps = plan.steps.some(({ stage }) => stage === stages.allAgree);
+    const hasFinalSteps = plan.steps.some(({ stage }) => stage === releaseStages.allAgree);
     if (hasFinalSteps) await release.finish();
     return listWarnings(plan);
   }
@@ -101,7 +101,7 @@ export class NodeReloader {
    */
   async describeErasuresAtStart(): Promise<readonly string[]> {
     const replies = await Promise.all(
-      this.#nodes.shards.all.map((shard) => this.#nodes.onLeader(shard, 'release.erasures')),
+      this.#nodes.shards.all.map((shard) => this.#nodes.runOnLeader(shard, 'release.erasures')),
     );
     const fields = replies.flatMap(({ result }) => result);
     const distinctFields = [...new Set(fields)];
@@ -113,21 +113,21 @@ export class NodeReloader {
     for (const name of this.#outdatedNodes) {
       if (!this.#nodes.isReachable(name)) continue;
       this.#outdatedNodes.delete(name);
-      await this.#nodes.whileReachable(name, 'release.reload');
+      await this.#nodes.runWhileReachable(name, 'release.reload');
     }
   }
 
   /** Writes an earlier configuration back, and makes all nodes read it. */
   async #restore(text: string): Promise<void> {
     await writeAppliedConfig(this.#dataDir, text);
-    this.#outdatedNodes = new Set(nodesOf(this.#nodes.shards).map(({ name }) => name));
+    this.#outdatedNodes = new Set(listAllNodes(this.#nodes.shards).map(({ name }) => name));
     // The caller reports the original failure, which an error here must not hide.
     await this.reloadOutdatedNodes().catch(() => {});
   }
 }
 
 /** Returns the warnings of a plan, and a line for each change that widens access or erases data. */
-function listWarnings(plan: Plan): string[] {
+function listWarnings(plan: ReleasePlan): string[] {
   const accessWarnings = plan.widenings.map((line) => `More access: ${line}`);
   const erasingSteps = plan.steps.filter((step) => step.work === 'erase');
   const erasureWarnings = erasingSteps.map((step) => `ERASES values: ${step.subject}: ${step.text}`);

@@ -6,9 +6,9 @@ import type { Configuration } from '../config/configuration.js';
 import type { DisposeStack } from '../base/dispose-stack.js';
 import { ConfigError, OperatorError } from '../base/errors.js';
 import { hasTemplate } from '../config/scopes.js';
-import { findObstacle } from '../node-setup/data-directory.js';
+import { findDataDirectoryProblem } from '../node-setup/data-directory.js';
 import { tryLock } from './locks.js';
-import { breaksLuaPath, nodeDirectory, ownApplication } from '../node-setup/node-command.js';
+import { breaksLuaPath, getNodeDirectory, bundledApplicationDir } from '../node-setup/node-command.js';
 import { probePort } from './ports.js';
 import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
 
@@ -24,13 +24,13 @@ export function checkClusterIsLocal({ cluster, settings }: Configuration, backup
     ]);
 
   // Such nodes do not run the Lua application of this package.
-  if (cluster.isPlain) throw createError('its roles lack roles.records');
+  if (cluster.isSelectOnly) throw createError('its roles lack roles.records');
 
   // An existing space is a table that another application has created, so empty nodes would not have it.
   const usesExistingSpaces = cluster.spaces.some(({ isExisting }) => isExisting);
   const hasData =
     backupFolder !== undefined ||
-    cluster.nodes.some(({ name }) => existsSync(nodeDirectory(settings.dataDir, name)));
+    cluster.nodes.some(({ name }) => existsSync(getNodeDirectory(settings.dataDir, name)));
   if (usesExistingSpaces && !hasData) {
     throw createError(`it has existing spaces, and its nodes have no data in ${settings.dataDir}`);
   }
@@ -55,8 +55,8 @@ export function checkLogin({ cluster, login }: Configuration): void {
 
 /** @throws OperatorError if Tarantool would misread a path */
 export function checkPaths(dataDir: string, { engine }: TarantoolBinary): void {
-  if (breaksLuaPath(ownApplication))
-    throw new OperatorError(`Lua cannot load modules from ${ownApplication}`, [
+  if (breaksLuaPath(bundledApplicationDir))
+    throw new OperatorError(`Lua cannot load modules from ${bundledApplicationDir}`, [
       'rename the folder that has "?" or ";" in its name',
     ]);
   if (engine === 'tarantool3' && hasTemplate(dataDir))
@@ -83,7 +83,7 @@ export async function checkStartAndLockPorts(plan: StartPlan): Promise<void> {
     listen.map((address) => lockAndCheckNodePort(name, address, plan)),
   );
   const directoryChecks = cluster.nodes.map(({ name }) =>
-    findObstacle(nodeDirectory(dataDir, name), tarantool),
+    findDataDirectoryProblem(getNodeDirectory(dataDir, name), tarantool),
   );
 
   const findings = await Promise.all([gatewayCheck, ...portChecks, ...directoryChecks]);

@@ -9,7 +9,7 @@ import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
 import { checkDataAccess, createNodeDirectories } from '../node-setup/data-directory.js';
 import { LocalNodes } from './local-nodes.js';
 import { lockDirectory } from './locks.js';
-import { breaksLuaPath, nodeCommand } from '../node-setup/node-command.js';
+import { breaksLuaPath, buildNodeCommand } from '../node-setup/node-command.js';
 import { findParentDeathWrapper, noParentDeathSignal } from './parent-death-signal.js';
 import { checkPaths, checkStartAndLockPorts } from './preflight.js';
 import type { TarantoolBinary } from '../node-setup/tarantool-binary.js';
@@ -58,7 +58,7 @@ export async function prepareNodes(
   if (paths.project !== undefined && breaksLuaPath(paths.project)) {
     terminal.say(`The nodes cannot load Lua modules from ${paths.project}: its path has "?" or ";"`);
   }
-  const commands = names.map((name) => nodeCommand(tarantool, { ...paths, name }, process.env));
+  const commands = names.map((name) => buildNodeCommand(tarantool, { ...paths, name }, process.env));
 
   // vshard is Tarantool's sharding module. Newer versions of Tarantool also load it just to validate `sharding` options.
   const isSharded = cluster.bucketCount !== null;
@@ -93,7 +93,7 @@ export async function addNewNodes(
 
   const paths = await provideConfigToNodes(plan, text);
   await createNodeDirectories(paths.dataDir, newNames);
-  for (const name of newNames) nodes.add(nodeCommand(tarantool, { ...paths, name }, process.env));
+  for (const name of newNames) nodes.add(buildNodeCommand(tarantool, { ...paths, name }, process.env));
   return names;
 }
 

@@ -3,13 +3,13 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import { type Configuration, validateConfiguration } from '../config/configuration.js';
-import { messageOf } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import type { Gateway } from '../gateway.js';
 import { asObject } from '../base/json.js';
-import { operationsFolderOf } from '../extensions/load.js';
+import { getOperationsFolder } from '../extensions/load.js';
 import { findSources } from '../extensions/sources.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
-import { type ObservedShards, viewsOf } from '../shards/observed-shards.js';
+import { type ObservedShards, listReplicaSetViews } from '../shards/observed-shards.js';
 import type { Terminal } from '../base/terminal.js';
 import { NodeReloader } from './node-reloader.js';
 
@@ -116,7 +116,7 @@ export class ProjectWatcher {
       this.#printNewWarnings(cluster);
       this.#print('green', `Reloaded ${dirname(path)}`);
     } catch (error) {
-      const message = `${messageOf(error)}\nNot reloaded: the last good version is still served`;
+      const message = `${getErrorMessage(error)}\nNot reloaded: the last good version is still served`;
       const isRepeated = message === this.#failure?.message;
       if (!isRepeated) this.#print('yellow', message);
       this.#failure = { message, clusterState };
@@ -160,7 +160,7 @@ export class ProjectWatcher {
 
   /** Returns a string that changes whenever a leader changes, or a node becomes reachable or unreachable. */
   #describeClusterState(): string {
-    const shardStates = viewsOf(this.#options.shards).map(({ leader, nodes }) => ({
+    const shardStates = listReplicaSetViews(this.#options.shards).map(({ leader, nodes }) => ({
       leader,
       reachability: nodes.map(({ reach }) => reach),
     }));
@@ -168,7 +168,7 @@ export class ProjectWatcher {
   }
 
   #printError(error: unknown): void {
-    this.#print('yellow', messageOf(error));
+    this.#print('yellow', getErrorMessage(error));
   }
 
   #print(color: 'green' | 'yellow', text: string): void {
@@ -200,7 +200,7 @@ async function readProjectVersion(options: ProjectWatcherOptions): Promise<Proje
 
 async function listWatchedPaths({ configuration, gateway }: ProjectWatcherOptions): Promise<string[]> {
   const { cluster } = configuration;
-  const sources = await findSources(operationsFolderOf(cluster)).catch(() => new Map<string, string>());
+  const sources = await findSources(getOperationsFolder(cluster)).catch(() => new Map<string, string>());
   const packageLists = packageListFiles.map((name) => join(dirname(cluster.path), name));
   const changedImports = gateway.importedFiles.findChanged();
   return [cluster.path, ...packageLists, ...changedImports, ...sources.values()].toSorted();

@@ -4,7 +4,7 @@
  */
 import { OperatorError } from '../base/errors.js';
 import { explainNotWritable, type ReplicaSetView } from '../replicaset/view.js';
-import { countServedBuckets, type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
+import { countServedBuckets, type ObservedShards, findLeaderStatus } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import type { Terminal } from '../base/terminal.js';
 import { describeDeclarationProblems, describeLeadershipChange, type NamedShardView } from './messages.js';
@@ -56,7 +56,11 @@ export function reportShards(
 }
 
 /** Builds the error for a start in which all nodes run, but the cluster does not become ready in time. */
-export function describeLateStart(shards: ObservedShards, timeoutMs: number, dataDir: string): OperatorError {
+export function createStartTimeoutError(
+  shards: ObservedShards,
+  timeoutMs: number,
+  dataDir: string,
+): OperatorError {
   const views = listShardViews(shards);
   const reasons = views.map(explainUnreadyShard).filter((reason) => reason !== null);
   if (reasons.length === 0) reasons.push(explainUnreadyCluster(shards));
@@ -75,7 +79,7 @@ export function describeLateStart(shards: ObservedShards, timeoutMs: number, dat
 
 /** Returns why a shard has no writable leader, or what its leader is still preparing; null if the shard looks ready. */
 function explainUnreadyShard(view: NamedShardView): string | null {
-  const reason = explainNotWritable(view) ?? statusOfLeader(view)?.buckets?.preparing;
+  const reason = explainNotWritable(view) ?? findLeaderStatus(view)?.buckets?.preparing;
   return reason == null ? null : prefixWithShard(view.shard, reason);
 }
 

@@ -60,7 +60,7 @@ function createUnwritableError(dataDir: string, cause: NodeJS.ErrnoException): O
 }
 
 /** Resolves to the reason why this Tarantool cannot use the directory of a node, with advice. Null if the directory is usable. */
-export async function findObstacle(
+export async function findDataDirectoryProblem(
   directory: string,
   { engine, version }: Pick<TarantoolBinary, 'engine' | 'version'>,
 ): Promise<string | null> {
@@ -78,7 +78,7 @@ export async function findObstacle(
   }
   if (snapshot === null) return null;
 
-  const snapshotVersion = await readWriter(snapshot);
+  const snapshotVersion = await readSnapshotVersion(snapshot);
   if (snapshotVersion === null) return null;
   const snapshotEngine = snapshotVersion.startsWith('2.') ? 'tarantool2' : 'tarantool3';
   if (snapshotEngine === engine) return null;
@@ -89,7 +89,7 @@ export async function findObstacle(
 }
 
 /** Resolves to the version of Tarantool that has written a snapshot, such as `3.3.0`. Null if the header has no version. */
-export async function readWriter(path: string): Promise<string | null> {
+export async function readSnapshotVersion(path: string): Promise<string | null> {
   const file = await open(path);
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(headerBytes), 0, headerBytes, 0);

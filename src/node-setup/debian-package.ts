@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import type { Terminal } from '../base/terminal.js';
-import { timeoutSignal } from '../base/clock.js';
+import { createTimeoutSignal } from '../base/clock.js';
 
 /** The time limit for one command: enough for a slow mirror. */
 const timeoutMs = 300_000;
@@ -40,13 +40,13 @@ export async function installDebianPackage(
   const install = () => runCommand([...aptGet, 'install', '-y', '--no-install-recommends', name], stopping);
   const startedAt = performance.now();
   terminal.say(`${title} is missing: installing the package "${name}" with apt-get`);
-  let result = await terminal.during('Installing', install());
+  let result = await terminal.showProgress('Installing', install());
   stopping.throwIfAborted();
 
   if (!result.hasSucceeded) {
     // The package lists can be missing or outdated.
-    await terminal.during('Updating the package lists', runCommand([...aptGet, 'update'], stopping));
-    result = await terminal.during('Installing', install());
+    await terminal.showProgress('Updating the package lists', runCommand([...aptGet, 'update'], stopping));
+    result = await terminal.showProgress('Installing', install());
     stopping.throwIfAborted();
   }
 
@@ -80,7 +80,7 @@ async function findAptGetCommand(stopping: AbortSignal): Promise<readonly string
 function runCommand(command: readonly string[], stopping: AbortSignal): Promise<CommandResult> {
   const [program = '', ...args] = command;
   return new Promise((resolve) => {
-    const signal = timeoutSignal(timeoutMs, stopping);
+    const signal = createTimeoutSignal(timeoutMs, stopping);
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
 
     let output = '';

@@ -24,27 +24,27 @@ interface NodeLocation {
   readonly dataDir: string;
   /** The folder with the project's migrations and Lua modules. Needed if `configPath` is a copy outside that folder. */
   readonly project?: string | undefined;
-  /** The directory of the Tarantool application; {@link ownApplication} by default. */
+  /** The directory of the Tarantool application; {@link bundledApplicationDir} by default. */
   readonly application?: string;
 }
 
 /** The directory of the Tarantool application (the Lua code of the nodes) that ships with this package. */
-export const ownApplication = join(packageRoot, 'cluster/instances.enabled/employees');
+export const bundledApplicationDir = join(packageRoot, 'cluster/instances.enabled/employees');
 
 /** Returns the directory of a node's data, log and pid file. */
-export const nodeDirectory = (dataDir: string, name: string): string => join(dataDir, name);
+export const getNodeDirectory = (dataDir: string, name: string): string => join(dataDir, name);
 
 /** Builds the command that starts a node. Tarantool 2 and 3 get the same config.yaml and the same TT_ variables. */
-export function nodeCommand(
+export function buildNodeCommand(
   binary: TarantoolBinary,
-  { name, configPath, dataDir, project, application = ownApplication }: NodeLocation,
+  { name, configPath, dataDir, project, application = bundledApplicationDir }: NodeLocation,
   environment: NodeJS.ProcessEnv,
 ): NodeCommand {
   // Tarantool 2 cannot read config.yaml by itself, so a script does that.
   const script = binary.engine === 'tarantool2' ? [join(application, 'tarantool2/start.lua')] : [];
-  const directory = nodeDirectory(dataDir, name);
+  const directory = getNodeDirectory(dataDir, name);
 
-  const baseEnvironment = forNodes(environment);
+  const baseEnvironment = toNodeEnvironment(environment);
   if (project !== undefined) {
     baseEnvironment['LUA_PATH'] = buildLuaPath(project, environment);
     baseEnvironment['RECORDS_MIGRATIONS_DIR'] = join(project, 'migrations');
@@ -61,7 +61,7 @@ export function nodeCommand(
       TT_SNAPSHOT_DIR: directory,
       TT_VINYL_DIR: directory,
       TT_PROCESS_PID_FILE: join(directory, 'tarantool.pid'),
-      TT_CONSOLE_SOCKET: consoleSocket(directory),
+      TT_CONSOLE_SOCKET: getConsoleSocketPath(directory),
     },
     logPath: join(directory, 'node.log'),
   };
@@ -83,7 +83,7 @@ function buildLuaPath(project: string, environment: NodeJS.ProcessEnv): string {
  * Returns a copy of the environment without what a node must not inherit: TT_ variables, which would override the
  * configuration of every node, and the gateway's password.
  */
-export function forNodes(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+export function toNodeEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const inheritedEntries = Object.entries(environment).filter(
     ([name]) => !name.startsWith('TT_') && !name.startsWith('TARANTOOL_PASSWORD'),
   );
@@ -94,7 +94,7 @@ export function forNodes(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 const isValidSocketPath = (path: string): boolean => /^[\w/.~!$&'()*+,;=@-]{1,107}$/.test(path);
 
 /** Returns the path of a node's console socket: in the node's directory if that path is valid, else in a temporary folder. */
-export function consoleSocket(directory: string): string {
+export function getConsoleSocketPath(directory: string): string {
   const preferredPath = join(directory, 'control.sock');
   if (isValidSocketPath(preferredPath)) return preferredPath;
 

@@ -1,6 +1,6 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { ClusterSource, ReplicaSetSource } from './cluster-source.js';
-import { SeriesCache, durationBuckets, prefix } from './prometheus.js';
+import { SeriesCache, durationBuckets, metricPrefix } from './prometheus.js';
 
 /** Measures the calls of stored functions on Tarantool nodes. Returns a function that stops measuring. */
 export function observeCalls(
@@ -8,20 +8,20 @@ export function observeCalls(
   cluster: ClusterSource<Pick<ReplicaSetSource, 'onCall'>>,
 ): () => void {
   const durations = new Histogram({
-    name: `${prefix}node_call_duration_seconds`,
+    name: `${metricPrefix}node_call_duration_seconds`,
     help: 'Time from sending a call to a node until its reply or its failure',
     labelNames: ['shard', 'node', 'function'],
     buckets: durationBuckets,
     registers: [registry],
   });
   const failures = new Counter({
-    name: `${prefix}node_call_failures_total`,
+    name: `${metricPrefix}node_call_failures_total`,
     help: 'Failed calls to nodes, by reason; most of them are retried on the leader',
     labelNames: ['shard', 'node', 'reason'],
     registers: [registry],
   });
   const retries = new Counter({
-    name: `${prefix}retries_total`,
+    name: `${metricPrefix}retries_total`,
     help: 'Calls to nodes that retry a failed call',
     labelNames: ['shard', 'function'],
     registers: [registry],

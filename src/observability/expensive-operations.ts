@@ -6,7 +6,7 @@ import {
   type SelectionSetNode,
 } from 'graphql';
 import type { Clock } from '../base/clock.js';
-import { kindOf } from '../base/operation-kind.js';
+import { getOperationKind } from '../base/operation-kind.js';
 import type {
   ObservedOperation,
   ObservedRead,
@@ -68,7 +68,7 @@ export class ExpensiveOperations implements OperationObserver {
   /** Adds the duration of a query or a mutation, unless it was rejected before its execution. */
   completed({ definition, isAdmitted }: ObservedOperation, { durationMs }: OperationResult): void {
     if (!isAdmitted || definition === null) return;
-    if (kindOf(definition) === OperationTypeNode.SUBSCRIPTION) return;
+    if (getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION) return;
 
     const cost = this.#getOrAddCurrentCost(definition);
     cost.count += 1;
@@ -171,7 +171,7 @@ function getOrAddCost(costs: CostsBySignature, signature: string): OperationCost
 
 function printSignature(definition: OperationDefinitionNode): string {
   const name = definition.name ? ` ${definition.name.value}` : '';
-  const text = `${kindOf(definition)}${name}${printSelectionSet(definition.selectionSet)}`;
+  const text = `${getOperationKind(definition)}${name}${printSelectionSet(definition.selectionSet)}`;
   return text.length > maxSignatureLength ? `${text.slice(0, maxSignatureLength)}…` : text;
 }
 

@@ -22,15 +22,15 @@ export interface ErrorLine {
 }
 
 /** A logger and the output that it writes to. */
-export interface OpenLog {
+export interface LoggerWithOutput {
   readonly logger: Logger;
   readonly output: LogOutput;
 }
 
 /** Logs to standard output: a JSON object per line, or readable lines on a terminal. */
-export async function openLog(settings: LogSettings): Promise<OpenLog> {
+export async function openLog(settings: LogSettings): Promise<LoggerWithOutput> {
   const output = new LogOutput(openStandardOutput());
-  const destination = process.stdout.isTTY ? await makeReadable(output) : output;
+  const destination = process.stdout.isTTY ? await createPrettyDestination(output) : output;
   const logger = createLog(settings, destination);
   reportDroppedLines(logger, output);
   return { logger, output };
@@ -46,7 +46,7 @@ export function openLogFile(
   path: string,
   settings: LogSettings,
   onError?: (line: ErrorLine) => void,
-): OpenLog {
+): LoggerWithOutput {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
   if (size > maxFileBytes) truncateSync(path);
 
@@ -70,7 +70,7 @@ export function createLog({ logLevel }: LogSettings, destination: DestinationStr
 }
 
 /** Wraps a destination so that JSON lines are formatted for a terminal. Loads pino-pretty on demand. */
-export async function makeReadable(destination: DestinationStream): Promise<DestinationStream> {
+export async function createPrettyDestination(destination: DestinationStream): Promise<DestinationStream> {
   const { prettyFactory } = await import('pino-pretty');
   const colorize = (process.env['NO_COLOR'] ?? '') === '';
   const format = prettyFactory({ colorize, translateTime: 'SYS:HH:MM:ss.l', ignore: 'pid,hostname' });
@@ -80,8 +80,8 @@ export async function makeReadable(destination: DestinationStream): Promise<Dest
 function serializeErrorWithoutTuples(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const { message, stack, ...rest } = pino.stdSerializers.err(error);
-  return { ...rest, message: cutTuples(message), stack: cutTuples(stack) };
+  return { ...rest, message: redactTuples(message), stack: redactTuples(stack) };
 }
 
 /** Removes tuples (rows) from a message. Tarantool quotes rejected rows in its errors, with personal data such as salaries. */
-export const cutTuples = (text: string): string => text.replaceAll(/\btuple - \[.*\]/g, 'tuple - [...]');
+export const redactTuples = (text: string): string => text.replaceAll(/\btuple - \[.*\]/g, 'tuple - [...]');

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { type Address, urlOf } from '../base/address.js';
-import { OperatorError, messageOf } from '../base/errors.js';
+import { type Address, getServerUrl } from '../base/address.js';
+import { OperatorError, getErrorMessage } from '../base/errors.js';
 import type { Metrics } from './metrics.js';
 
 type ServedMetrics = Pick<Metrics, 'contentType' | 'text' | 'stop'>;
@@ -33,12 +33,12 @@ export class MetricsServer {
       this.#server.listen(port, host);
       await once(this.#server, 'listening');
     } catch (cause) {
-      const reason = messageOf(cause);
+      const reason = getErrorMessage(cause);
       throw new OperatorError('Cannot serve metrics', [`${reason}: set METRICS_ADDRESS to another address`], {
         cause,
       });
     }
-    return { url: `${urlOf(this.#server, host)}/metrics` };
+    return { url: `${getServerUrl(this.#server, host)}/metrics` };
   }
 
   /** Stops collecting metrics, and closes the server with all its connections. */

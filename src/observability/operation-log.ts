@@ -3,7 +3,7 @@ import { OperationTypeNode } from 'graphql';
 import type { Logger } from 'pino';
 import type { Clock } from '../base/clock.js';
 import { withDeprecatedKeys } from '../base/deprecated-names.js';
-import { kindOf } from '../base/operation-kind.js';
+import { getOperationKind } from '../base/operation-kind.js';
 import type { ObservedOperation, OperationObserver, OperationResult } from './operation-observer.js';
 
 interface OperationLogOptions {
@@ -110,7 +110,7 @@ const describeResult = ({ durationMs, codes }: OperationResult): object => ({
 });
 
 const isSubscription = ({ definition }: ObservedOperation): boolean =>
-  definition !== null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
+  definition !== null && getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION;
 
 /** Limits log lines per second and counts the suppressed ones. */
 class LogRateLimiter {

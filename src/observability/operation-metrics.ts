@@ -1,8 +1,8 @@
 import { OperationTypeNode } from 'graphql';
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
-import { kindOf } from '../base/operation-kind.js';
+import { getOperationKind } from '../base/operation-kind.js';
 import type { OperationObserver } from './operation-observer.js';
-import { addCounter, SeriesCache, durationBuckets, prefix } from './prometheus.js';
+import { addCounter, SeriesCache, durationBuckets, metricPrefix } from './prometheus.js';
 
 /** `unknown` if the operation was rejected before its type was known. */
 type KindLabel = OperationTypeNode | 'unknown';
@@ -41,7 +41,8 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
   return {
     addErrorCodes,
     started({ transport, definition }) {
-      const isSubscription = definition !== null && kindOf(definition) === OperationTypeNode.SUBSCRIPTION;
+      const isSubscription =
+        definition !== null && getOperationKind(definition) === OperationTypeNode.SUBSCRIPTION;
       if (isSubscription) subscriptions.inc({ transport });
     },
     eventSent: (_operation, codes) => countErrors(codes),
@@ -49,7 +50,7 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     repeated: (mutationName) => repetitions.inc({ operation: mutationName }),
     requestRejected: (code) => errors.inc({ code }),
     completed({ transport, definition, isAdmitted }, { codes, durationMs }) {
-      const kind = definition === null ? 'unknown' : kindOf(definition);
+      const kind = definition === null ? 'unknown' : getOperationKind(definition);
       operationSeries.get(transport, kind).inc();
       countErrors(codes);
 
@@ -67,38 +68,38 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
 
 function registerMetrics(registry: Registry) {
   const operations = new Counter({
-    name: `${prefix}operations_total`,
+    name: `${metricPrefix}operations_total`,
     help: 'Completed and rejected operations; kind is unknown if the document could not be read',
     labelNames: ['transport', 'kind'],
     registers: [registry],
   });
   const durations = new Histogram({
-    name: `${prefix}operation_duration_seconds`,
+    name: `${metricPrefix}operation_duration_seconds`,
     help: 'Time from receipt to response, of queries and mutations that were not rejected',
     labelNames: ['transport', 'kind'],
     buckets: durationBuckets,
     registers: [registry],
   });
   const subscriptions = new Gauge({
-    name: `${prefix}subscriptions`,
+    name: `${metricPrefix}subscriptions`,
     help: 'Open subscriptions',
     labelNames: ['transport'],
     registers: [registry],
   });
   const errors = new Counter({
-    name: `${prefix}errors_total`,
+    name: `${metricPrefix}errors_total`,
     help: 'Errors in responses to clients, by code',
     labelNames: ['code'],
     registers: [registry],
   });
   const mutations = new Counter({
-    name: `${prefix}mutations_total`,
+    name: `${metricPrefix}mutations_total`,
     help: 'Executed mutations, by outcome',
     labelNames: ['outcome'],
     registers: [registry],
   });
   const repetitions = new Counter({
-    name: `${prefix}mutation_repetitions_total`,
+    name: `${metricPrefix}mutation_repetitions_total`,
     help: 'Runs of serializable mutations that were repeated, because what they had read had changed',
     labelNames: ['operation'],
     registers: [registry],

@@ -2,7 +2,7 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 import { deprecatedMetrics } from '../base/deprecated-names.js';
 
 /** The prefix of all metrics of the gateway. Metrics without this prefix describe the process and come from prom-client. */
-export const prefix = 'employee_gateway_';
+export const metricPrefix = 'employee_gateway_';
 
 /** The buckets of duration histograms, in seconds: from one read in a node's memory to the default REQUEST_TIMEOUT_MS. */
 export const durationBuckets = [
@@ -32,7 +32,7 @@ export function addGauge(
 
   for (const [deprecatedName, currentName] of Object.entries(deprecatedMetrics)) {
     if (currentName !== description.name) continue;
-    const help = `Deprecated: use ${prefix}${currentName}`;
+    const help = `Deprecated: use ${metricPrefix}${currentName}`;
     addGauge(registry, { ...description, name: deprecatedName, help }, read);
   }
 }
@@ -49,7 +49,7 @@ export function addCounter(
 /** Returns options for prom-client, which calls `collect` at each scrape. That replaces all series with the result of `read`. */
 const buildMetricConfig = (description: MetricDescription, read: () => readonly MetricSample[]) => ({
   ...description,
-  name: `${prefix}${description.name}`,
+  name: `${metricPrefix}${description.name}`,
   registers: [],
   collect(this: Counter | Gauge) {
     this.reset();

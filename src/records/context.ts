@@ -1,7 +1,7 @@
 import type { CancelSignal } from '../replicaset/replica-set.js';
 import type { Space } from './model/space.js';
 import type { IdempotencyKeys } from './query/idempotency-keys.js';
-import type { Position, Positions } from './query/position.js';
+import type { ChangeLogPosition, ChangeLogPositions } from './query/position.js';
 import type { ReadMode } from './query/read-mode.js';
 import type { Store } from './store/store.js';
 
@@ -33,5 +33,5 @@ export interface RecordContext {
    * Where a subscription continues when it is restarted because the declaration of the spaces has changed. Overrides the
    * argument `after`. A string is an encoded cursor.
    */
-  readonly resumeAfter?: Position | Positions | string | null;
+  readonly resumeAfter?: ChangeLogPosition | ChangeLogPositions | string | null;
 }

@@ -1,15 +1,15 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import { beginMutation, type MutationCall } from './api/mutations/mutation.js';
-import { parsePageRequest, readPage } from './api/page.js';
+import { parsePageRequest, readConnection } from './api/page.js';
 import type { RecordContext } from './context.js';
 import { withPresentKeys } from './model/former-names.js';
 import { parseId } from './model/ids.js';
 import type { Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
-import { toStoredIn } from './model/values.js';
-import { valuesIn, type Input } from './query/inputs.js';
+import { toStoredFieldValue } from './model/values.js';
+import { parseGivenFields, type Input } from './query/inputs.js';
 import { leaderMode } from './query/read-mode.js';
-import { maxSteps, type Origin, type Step } from './query/write.js';
+import { maxSteps, type WriteOrigin, type WriteStep } from './query/write.js';
 
 /** The id of a row, its new values, and optionally the values that the row must still have. */
 type RowUpdate = Input & { readonly id: number | string; readonly expected?: Input };
@@ -21,7 +21,7 @@ type RowUpdate = Input & { readonly id: number | string; readonly expected?: Inp
 export class CustomMutation {
   readonly #context: RecordContext;
   readonly #call: MutationCall;
-  readonly #origin: Extract<Origin, { kind: 'resolver' }>;
+  readonly #origin: Extract<WriteOrigin, { kind: 'resolver' }>;
 
   /** `args` are all arguments of the mutation. Reusing a key with different arguments fails with IDEMPOTENCY_KEY_REUSED. */
   constructor(args: Input, context: RecordContext, info: GraphQLResolveInfo) {
@@ -39,7 +39,7 @@ export class CustomMutation {
   async find(space: string, filter: Input): Promise<readonly Row[]> {
     const { spaces, store } = this.#context;
     const request = parsePageRequest(findSpace(space, spaces), { filter, first: maxSteps + 1 }, { spaces });
-    const { nodes } = await readPage(request, store, leaderMode);
+    const { nodes } = await readConnection(request, store, leaderMode);
     return store.revealAll(request.space, nodes);
   }
 
@@ -58,11 +58,11 @@ export class CustomMutation {
     return store.revealAll(declaredSpace, rows ?? []);
   }
 
-  #toStep(space: Space, { id, expected = {}, ...changes }: RowUpdate): Step {
+  #toStep(space: Space, { id, expected = {}, ...changes }: RowUpdate): WriteStep {
     const path = this.#origin.name;
     const toStoredValues = (input: Input) => {
       const withCurrentNames = withPresentKeys(space, input, path);
-      return valuesIn(space, withCurrentNames, (value, field) => toStoredIn(field, value));
+      return parseGivenFields(space, withCurrentNames, (value, field) => toStoredFieldValue(field, value));
     };
     return {
       kind: 'update',

@@ -15,7 +15,7 @@ import { rowsFeature } from './api/rows.js';
 import { transactionsFeature } from './api/mutations/transaction.js';
 import { updateRowFeature, updateManyFeature } from './api/mutations/update.js';
 import { upsertFeature } from './api/mutations/upsert.js';
-import { rowClassOf, type Row } from './model/row.js';
+import { getRowClass, type Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
 
 /*
@@ -63,11 +63,11 @@ let currentSpaces: readonly Space[] = [];
  */
 export function rowTypesOf(spaces: readonly Space[]): (typeof Row)[] {
   currentSpaces = spaces;
-  return spaces.map(rowClassOf);
+  return spaces.map(getRowClass);
 }
 
 /**
  * Returns the row type of a declared space, for custom resolvers. Call it inside a type function:
  * `@Query(() => recordType('employees'))`.
  */
-export const recordType = (space: string): typeof Row => rowClassOf(findSpace(space, currentSpaces));
+export const recordType = (space: string): typeof Row => getRowClass(findSpace(space, currentSpaces));

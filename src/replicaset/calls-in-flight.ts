@@ -1,6 +1,6 @@
 import { NodeError } from '../tarantool/errors.js';
 import type { Reply } from '../tarantool/reply.js';
-import { SwapRemoveSet, type Indexed } from '../tarantool/swap-remove-set.js';
+import { SwapRemoveSet, type SwapRemoveMember } from '../tarantool/swap-remove-set.js';
 import type { ReplicaSetView } from './view.js';
 
 interface CallDestination {
@@ -9,7 +9,7 @@ interface CallDestination {
   readonly toLeader: boolean;
 }
 
-interface PendingCall extends Indexed {
+interface PendingCall extends SwapRemoveMember {
   readonly destination: CallDestination;
   /** Rejects the call. Does nothing once the call has settled. */
   readonly abort: (reason: string) => void;
@@ -53,7 +53,7 @@ export class CallsInFlight {
     this.#leader = leader;
     if (leader === null) return;
 
-    for (const { destination, abort } of this.#calls.all()) {
+    for (const { destination, abort } of this.#calls.toArray()) {
       if (destination.toLeader && destination.node !== leader) abort(`${leader} leads now`);
     }
   }

@@ -1,12 +1,12 @@
 /** A declaration problem is a part of a space's declaration in config.yaml that the nodes cannot apply. */
 import {
-  type DeclarationProblem,
-  listDeclarationProblems,
+  type ReportedDeclarationProblem,
+  normalizeDeclarationProblems,
   type NodeStatus,
 } from '../tarantool/node-status.js';
 
 /** A list of declaration problems, with undefined in place of an empty list. */
-type ProblemList = readonly DeclarationProblem[] | undefined;
+type ProblemList = readonly ReportedDeclarationProblem[] | undefined;
 
 /**
  * The time that a new leader gets to look for rows that contradict the declaration. Until then, its list of problems can be
@@ -32,16 +32,16 @@ export function reduceDeclarationProblems(
     problems.push(...notYetReported);
   }
 
-  const sortedProblems = listDeclarationProblems(problems);
+  const sortedProblems = normalizeDeclarationProblems(problems);
   const isUnchanged = JSON.stringify(sortedProblems) === JSON.stringify(known);
   return isUnchanged ? known : sortedProblems;
 }
 
 /** Returns the problems of the spaces that the arguments of a request name. */
-export function problemsOfRequest(
+export function findProblemsForRequest(
   problems: ProblemList,
   args: readonly unknown[],
-): readonly DeclarationProblem[] {
+): readonly ReportedDeclarationProblem[] {
   if (problems === undefined) return [];
   return problems.filter(({ space }) => mentionsSpace(args, space));
 }

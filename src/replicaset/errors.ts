@@ -1,7 +1,7 @@
 /** The errors with which a request to a replica set, or a transfer of its leadership, can fail. */
 import { GraphQLError } from 'graphql';
 import type { NodeError } from '../tarantool/errors.js';
-import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 
 /** The cluster lacks something, such as an index or a privilege. The message of the reply says what to add. Nothing was applied. */
 export class NotAvailableError extends GraphQLError {
@@ -68,7 +68,7 @@ export class OutcomeUnknownError extends Error {
 }
 
 /** Returns an OutcomeUnknownError if one of the attempts may have been applied; else null. */
-export function unknownOutcomeOf(
+export function toOutcomeUnknownError(
   attempts: readonly FailedAttempts[],
   cause: unknown,
 ): OutcomeUnknownError | null {
@@ -140,7 +140,7 @@ export class NodeOutdatedError extends Error {
   /** `problems` lists the parts of the requested space's declaration that the node cannot apply. */
   constructor(
     node: string,
-    { problems = [], ...options }: { problems?: readonly DeclarationProblem[]; cause?: unknown } = {},
+    { problems = [], ...options }: { problems?: readonly ReportedDeclarationProblem[]; cause?: unknown } = {},
   ) {
     const reason =
       problems.length === 0

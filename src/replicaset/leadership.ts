@@ -30,7 +30,7 @@ export interface Leadership {
 }
 
 /** Returns the number of nodes that elects a leader and confirms a write: more than half of the voters. */
-export function quorumOf(nodes: readonly ReplicaSetMember[]): number {
+export function computeQuorum(nodes: readonly ReplicaSetMember[]): number {
   const voterCount = nodes.filter(isVoter).length;
   return Math.floor(voterCount / 2) + 1;
 }
@@ -51,7 +51,7 @@ export function decideLeadership(
   memory: ElectionMemory,
   now: number,
 ): Leadership {
-  const quorum = quorumOf(nodes);
+  const quorum = computeQuorum(nodes);
   const statuses = listCurrentStatuses(nodes.filter(isVoter));
 
   const term = Math.max(memory.term, findMajorityTerm(statuses, quorum), ...listElectedTerms(statuses));

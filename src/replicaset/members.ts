@@ -8,7 +8,7 @@ type LeaderAndNodes = Pick<ReplicaSetView, 'leader' | 'nodes'>;
  * Returns the registered members and their quorum, as the leader reports them, or else any reachable node. The list is empty if no
  * node reports members, as with older nodes and nodes that do not run our Lua role.
  */
-export function membershipOf({ leader, nodes }: LeaderAndNodes): NonNullable<NodeStatus['membership']> {
+export function getMembership({ leader, nodes }: LeaderAndNodes): NonNullable<NodeStatus['membership']> {
   const reportingNodes = nodes.filter(({ reach, status }) => reach === 'reachable' && status?.membership);
   const source = reportingNodes.find(({ name }) => name === leader) ?? reportingNodes[0];
   return source?.status?.membership ?? { members: [], quorum: null };
@@ -18,14 +18,14 @@ const isSameNode = (member: RegisteredMember, { name, status }: NodeView): boole
   member.name === name || member.uuid === status?.instanceUuid;
 
 /** Returns the id under which a node is registered, even while it is unreachable; undefined if no member matches. */
-export function memberIdOf(node: NodeView, view: LeaderAndNodes): number | undefined {
-  const { members } = membershipOf(view);
+export function findMemberId(node: NodeView, view: LeaderAndNodes): number | undefined {
+  const { members } = getMembership(view);
   return members.find((member) => isSameNode(member, node))?.id;
 }
 
 /** Returns the registered members that config.yaml does not list. */
-export function unlistedMembersOf(view: LeaderAndNodes): readonly RegisteredMember[] {
-  const { members } = membershipOf(view);
+export function findUnlistedMembers(view: LeaderAndNodes): readonly RegisteredMember[] {
+  const { members } = getMembership(view);
   const isListed = (member: RegisteredMember) => view.nodes.some((node) => isSameNode(member, node));
   return members.filter((member) => !isListed(member));
 }
@@ -33,8 +33,8 @@ export function unlistedMembersOf(view: LeaderAndNodes): readonly RegisteredMemb
 /** Returns a warning and its fix for each registered member that config.yaml does not list. */
 export function explainUnlistedMembers(view: LeaderAndNodes): readonly { text: string; fix: string }[] {
   // The quorum is null on Tarantool 2.6, where only the nodes of config.yaml count for it.
-  const effect = membershipOf(view).quorum === null ? 'is registered' : 'counts for the quorum';
-  return unlistedMembersOf(view).map(({ id, name, uuid }) => ({
+  const effect = getMembership(view).quorum === null ? 'is registered' : 'counts for the quorum';
+  return findUnlistedMembers(view).map(({ id, name, uuid }) => ({
     text: `member ${id} (${name ?? uuid}) ${effect}, but is not in config.yaml`,
     fix: `add it there, or run employee-gateway expel ${id}`,
   }));

@@ -3,7 +3,7 @@
  * replica set: which nodes are reachable, and which node leads.
  */
 import type { Clock } from '../base/clock.js';
-import { messageOf } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import { explainOpenFileLimit } from '../base/open-files.js';
 import type { NodeError } from '../tarantool/errors.js';
 import { parseNodeStatus, type NodeStatus } from '../tarantool/node-status.js';
@@ -219,7 +219,7 @@ class PollLoop {
       if (status.name === node) return { kind: 'answered', node, asOf, status };
       return { kind: 'unreachable', node, asOf, problem: `${node}: the node there is ${status.name}` };
     } catch (error) {
-      return { kind: 'unreachable', node, asOf, problem: messageOf(error) };
+      return { kind: 'unreachable', node, asOf, problem: getErrorMessage(error) };
     }
   }
 

@@ -24,7 +24,7 @@ import {
   claimsToLead,
   decideLeadership,
   explainIgnoredClaim,
-  quorumOf,
+  computeQuorum,
   type ClaimBackoff,
   type ElectionMemory,
   type Leadership,
@@ -49,7 +49,7 @@ export type Observation = { readonly node: string; readonly asOf: number } & (
 );
 
 /** The time of an observation, on both clocks. */
-export interface Moment {
+export interface ObservationTime {
   /** Monotonic milliseconds. */
   readonly now: number;
   readonly date: Date;
@@ -61,7 +61,7 @@ export interface ReplicaSetState {
   /** The number of applied observations. */
   readonly revision: number;
   /** The revision at which the last observation of each node was applied, by node name. */
-  readonly observedAt: ReadonlyMap<string, number>;
+  readonly revisionByNode: ReadonlyMap<string, number>;
   /** The first leader of the current term, even if it was lost since; null if the term has had no leader. */
   readonly leaderOfTerm: string | null;
   /** The term of the last leader before the current observation; 0 before the first one. */
@@ -77,24 +77,24 @@ export interface ReplicaSetState {
 }
 
 /** The result of one step. `state` is the unchanged input if the observation was dropped. */
-export interface Reduction {
+export interface ReplicaSetReduction {
   readonly state: ReplicaSetState;
   readonly event: LeadershipEvent | null;
 }
 
-export function initialState(nodes: readonly ReplicaSetMember[], date: Date): ReplicaSetState {
+export function createReplicaSetState(nodes: readonly ReplicaSetMember[], date: Date): ReplicaSetState {
   return {
     view: {
       state: 'no-quorum',
       term: 0,
       leader: null,
       previousLeader: null,
-      quorum: quorumOf(nodes),
+      quorum: computeQuorum(nodes),
       nodes: nodes.map(createUnobservedNode),
       observedAt: date,
     },
     revision: 0,
-    observedAt: new Map(),
+    revisionByNode: new Map(),
     leaderOfTerm: null,
     lastLedTerm: 0,
     claimBackoff: null,
@@ -122,8 +122,8 @@ const createUnobservedNode = ({ name, uri, isAnonymous }: ReplicaSetMember): Nod
 export function changeMembers(
   state: ReplicaSetState,
   members: readonly ReplicaSetMember[],
-  moment: Moment,
-): Reduction {
+  moment: ObservationTime,
+): ReplicaSetReduction {
   const knownNodes = new Map(state.view.nodes.map((node) => [node.name, node]));
   const revision = state.revision + 1;
   const revisionByNode = new Map<string, number>();
@@ -133,24 +133,24 @@ export function changeMembers(
     const knownNode = knownNodes.get(member.name);
     if (knownNode !== undefined && knownNode.uri === member.uri) {
       nodes.push({ ...knownNode, isAnonymous: member.isAnonymous });
-      revisionByNode.set(member.name, state.observedAt.get(member.name) ?? 0);
+      revisionByNode.set(member.name, state.revisionByNode.get(member.name) ?? 0);
     } else {
       nodes.push(createUnobservedNode(member));
       revisionByNode.set(member.name, revision);
     }
   }
 
-  return reduceLeadership({ ...state, revision, observedAt: revisionByNode }, nodes, moment);
+  return reduceLeadership({ ...state, revision, revisionByNode }, nodes, moment);
 }
 
 /** Applies one observation, unless it is stale or its node is unknown. */
 export function reduceReplicaSet(
   state: ReplicaSetState,
   observation: Observation,
-  moment: Moment,
-): Reduction {
+  moment: ObservationTime,
+): ReplicaSetReduction {
   const oldNode = state.view.nodes.find((node) => node.name === observation.node);
-  const lastObservedRevision = state.observedAt.get(observation.node) ?? 0;
+  const lastObservedRevision = state.revisionByNode.get(observation.node) ?? 0;
   const isStale = observation.asOf < lastObservedRevision;
   if (oldNode === undefined || isStale) return { state, event: null };
 
@@ -164,12 +164,12 @@ export function reduceReplicaSet(
 
   const nodes = state.view.nodes.map((node) => (node === oldNode ? newNode : node));
   const revision = state.revision + 1;
-  const revisionByNode = new Map(state.observedAt).set(newNode.name, revision);
-  return reduceLeadership({ ...state, revision, observedAt: revisionByNode, claimBackoff }, nodes, moment);
+  const revisionByNode = new Map(state.revisionByNode).set(newNode.name, revision);
+  return reduceLeadership({ ...state, revision, revisionByNode, claimBackoff }, nodes, moment);
 }
 
 /** Returns the node after an observation, or null if the observation changes nothing. */
-function reduceNode(node: NodeView, observation: Observation, moment: Moment): NodeView | null {
+function reduceNode(node: NodeView, observation: Observation, moment: ObservationTime): NodeView | null {
   const { date } = moment;
   switch (observation.kind) {
     case 'answered': {
@@ -207,13 +207,17 @@ function reduceNode(node: NodeView, observation: Observation, moment: Moment): N
  * Returns how far the clocks of a node are ahead of the gateway's. The reply took some time, so the true offset is at least this
  * large, and a deadline that is converted to the node's clock is never too late.
  */
-const compareClocks = ({ monotonicMs, wallMs }: NodeClocks, { now, date }: Moment): NodeClocks => ({
+const compareClocks = ({ monotonicMs, wallMs }: NodeClocks, { now, date }: ObservationTime): NodeClocks => ({
   monotonicMs: monotonicMs - now,
   wallMs: wallMs - date.getTime(),
 });
 
 /** Returns the state with the updated `nodes` and their leader, and the event that announces a change. */
-function reduceLeadership(state: ReplicaSetState, nodes: readonly NodeView[], moment: Moment): Reduction {
+function reduceLeadership(
+  state: ReplicaSetState,
+  nodes: readonly NodeView[],
+  moment: ObservationTime,
+): ReplicaSetReduction {
   const nextState = computeNextState(state, nodes, moment);
   const event = createLeadershipEvent({
     before: state.view,
@@ -230,7 +234,7 @@ function reduceLeadership(state: ReplicaSetState, nodes: readonly NodeView[], mo
 function computeNextState(
   state: ReplicaSetState,
   nodes: readonly NodeView[],
-  { now, date }: Moment,
+  { now, date }: ObservationTime,
 ): ReplicaSetState {
   const oldView = state.view;
   const memory = recallElections(state, nodes);
@@ -254,7 +258,7 @@ function computeNextState(
     term,
     leader,
     previousLeader,
-    quorum: quorumOf(nodes),
+    quorum: computeQuorum(nodes),
     nodes: nodes.map((node) => annotateIgnoredClaim(node, leadership)),
     declarationProblems: reduceDeclarationProblems(oldView.declarationProblems, leaderStatus, leadsForMs),
     observedAt: date,

@@ -3,7 +3,7 @@
  * term that it knows, or it would ignore the new leader as outdated.
  */
 import type { NodeStatus } from '../tarantool/node-status.js';
-import { claimsToLead, countSupporters, quorumOf } from './leadership.js';
+import { claimsToLead, countSupporters, computeQuorum } from './leadership.js';
 import { isVoter, type NodeView } from './view.js';
 
 /**
@@ -41,7 +41,9 @@ export function isReplaced(nodes: readonly NodeView[], known: KnownTerm): boolea
   const leadersOfUsedTerms = restartedVoters.filter(
     (status) => claimsToLead(status) && isUsedTerm(status.term, known),
   );
-  return leadersOfUsedTerms.some((leader) => countSupporters(leader, restartedVoters) >= quorumOf(nodes));
+  return leadersOfUsedTerms.some(
+    (leader) => countSupporters(leader, restartedVoters) >= computeQuorum(nodes),
+  );
 }
 
 /** Returns the statuses of the reachable voters that have restarted since `boots` was recorded. */

@@ -1,6 +1,6 @@
 import type { Log } from '../observability/log.js';
 import { describeObstacle, describeResignation, describeSicknessReason } from '../tarantool/health-text.js';
-import { type DeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
+import { type ReportedDeclarationProblem, describeDeclarationProblem } from '../tarantool/node-status.js';
 import { claimsToLead } from './leadership.js';
 import { describeUnreachable, type LeadershipEvent, type NodeView, type ReplicaSetView } from './view.js';
 
@@ -143,7 +143,7 @@ function logSickness(log: Log, before: NodeView | undefined, { name, status }: N
   }
 }
 
-function logDeclarationProblems(log: Log, declarationProblems: readonly DeclarationProblem[]): void {
+function logDeclarationProblems(log: Log, declarationProblems: readonly ReportedDeclarationProblem[]): void {
   if (declarationProblems.length === 0) {
     log.info({}, 'The declared spaces have no problems any more');
     return;

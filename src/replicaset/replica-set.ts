@@ -17,19 +17,19 @@ export interface CancelSignal {
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
-export interface WriteOptions {
+export interface ReplicaSetRequestOptions {
   /** The time at which the request expires, on the monotonic clock (`Clock.now()`). */
   readonly deadlineAt: number;
   /** Aborted when the client has cancelled: the request leaves the queue and is not retried. */
   readonly signal?: CancelSignal | null;
 }
 
-export interface RetriedWriteOptions extends WriteOptions {
+export interface RetriedWriteOptions extends ReplicaSetRequestOptions {
   /** Called with the attempts that have failed, if any, just before the write resolves. */
   readonly onRetried?: (attempts: readonly FailedAttempts[]) => void;
 }
 
-export interface ReadOptions extends WriteOptions {
+export interface ReplicaSetReadOptions extends ReplicaSetRequestOptions {
   readonly target: ReadTarget;
   /** Called with the node that replied, just before the read resolves. */
   readonly onAnsweredBy?: (node: string) => void;
@@ -47,7 +47,7 @@ export interface ReplicaSet {
    * or connection. A named node is never replaced by another: if it is unreachable, the read fails at once.
    * Rejects with ClusterUnavailableError, OverloadedError, CancelledError, StoppingError or UnknownNodeError.
    */
-  read(fn: string, args: readonly unknown[], options: ReadOptions): Promise<Reply>;
+  read(fn: string, args: readonly unknown[], options: ReplicaSetReadOptions): Promise<Reply>;
   /**
    * Calls a function that writes, on the writable leader. Retries it until the deadline after any failure, on the same leader or
    * the next, so the function must be idempotent.

@@ -16,7 +16,7 @@
  */
 import type { Clock } from '../base/clock.js';
 import { DeadlineSet } from '../tarantool/deadline-set.js';
-import type { Indexed } from '../tarantool/swap-remove-set.js';
+import type { SwapRemoveMember } from '../tarantool/swap-remove-set.js';
 import { OverloadedError, StoppingError } from './errors.js';
 import type { CancelSignal, ReadTarget } from './replica-set.js';
 
@@ -63,7 +63,7 @@ interface RequestBufferOptions {
 /** The number of requests that a drain releases first. At about 50 µs for a write, a leader finishes them within one round trip. */
 export const initialWindow = 8;
 
-interface Waiter extends QueuedRequest, Indexed {
+interface Waiter extends QueuedRequest, SwapRemoveMember {
   readonly queue: Queue;
   readonly resolve: (result: WaitResult) => void;
   readonly reject: (error: Error) => void;
@@ -110,7 +110,7 @@ export class RequestBuffer {
     return this.#waiting;
   }
 
-  stateOf(target: ReadTarget): 'idle' | 'buffering' | 'draining' {
+  getQueueState(target: ReadTarget): 'idle' | 'buffering' | 'draining' {
     const queue = this.#queues.get(toQueueKey(target));
     if (queue === undefined) return 'idle';
     if (queue.drain !== null) return 'draining';

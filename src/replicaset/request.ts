@@ -4,16 +4,16 @@
  */
 import type { Clock } from '../base/clock.js';
 import type { NodeError } from '../tarantool/errors.js';
-import { problemsOfRequest } from './declaration-problems.js';
+import { findProblemsForRequest } from './declaration-problems.js';
 import {
   CancelledError,
   ClusterUnavailableError,
   NodeOutdatedError,
   StoppingError,
-  unknownOutcomeOf,
+  toOutcomeUnknownError,
   type FailedAttempts,
 } from './errors.js';
-import type { CancelSignal, ReadOptions, ReadTarget } from './replica-set.js';
+import type { CancelSignal, ReplicaSetReadOptions, ReadTarget } from './replica-set.js';
 import type { QueuedRequest } from './request-buffer.js';
 import type { ReplicaSetView } from './view.js';
 
@@ -45,7 +45,13 @@ export interface RoutedRequest {
 
 export function createRequest(
   { kind, fn, args, startedAt }: Pick<RoutedRequest, 'kind' | 'fn' | 'args' | 'startedAt'>,
-  { target, deadlineAt, signal = null, onAnsweredBy = doNothing, isBackground = false }: ReadOptions,
+  {
+    target,
+    deadlineAt,
+    signal = null,
+    onAnsweredBy = doNothing,
+    isBackground = false,
+  }: ReplicaSetReadOptions,
 ): RoutedRequest {
   return {
     kind,
@@ -162,7 +168,7 @@ export class RequestFailure extends Error {
   constructor(result: Exclude<RequestResult, 'completed'>, error: Error, { failedAttempts }: RoutedRequest) {
     super(error.message);
     this.result = result;
-    this.error = unknownOutcomeOf(failedAttempts, error) ?? error;
+    this.error = toOutcomeUnknownError(failedAttempts, error) ?? error;
   }
 }
 
@@ -208,6 +214,6 @@ export function toFinalError(error: NodeError, { args }: RoutedRequest, view: Re
   if (error.code !== 'UNSUPPORTED' && error.code !== 'NOT_READY') return error;
 
   const status = view.nodes.find(({ name }) => name === error.node)?.status;
-  const problems = problemsOfRequest(status?.declarationProblems ?? view.declarationProblems, args);
+  const problems = findProblemsForRequest(status?.declarationProblems ?? view.declarationProblems, args);
   return new NodeOutdatedError(error.node, { problems, cause: error });
 }

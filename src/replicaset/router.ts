@@ -25,7 +25,7 @@ import type { TarantoolNode } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import type { CallsInFlight } from './calls-in-flight.js';
 import { OutOfMemoryError, OverloadedError, UnknownNodeError } from './errors.js';
-import type { ReadOptions, ReadTarget, ReplicaSet, RetriedWriteOptions } from './replica-set.js';
+import type { ReplicaSetReadOptions, ReadTarget, ReplicaSet, RetriedWriteOptions } from './replica-set.js';
 import {
   recordFailedAttempt,
   createCancelledFailure,
@@ -41,7 +41,7 @@ import {
 } from './request.js';
 import type { WaitResult, RequestBuffer } from './request-buffer.js';
 import { decideRetry } from './retry-policy.js';
-import { chooseNode, type Choice } from './selection.js';
+import { chooseNode, type NodeChoice } from './selection.js';
 import type { ReplicaSetTracker } from './tracker.js';
 import { isSetUp } from './view.js';
 
@@ -102,7 +102,7 @@ export class Router implements ReplicaSet {
     return () => this.#waitListeners.delete(listener);
   }
 
-  read(fn: string, args: readonly unknown[], options: ReadOptions): Promise<Reply> {
+  read(fn: string, args: readonly unknown[], options: ReplicaSetReadOptions): Promise<Reply> {
     const { nodes } = this.#deps;
     const { target } = options;
     if (target.kind === 'node' && !nodes.has(target.name)) {
@@ -192,16 +192,16 @@ export class Router implements ReplicaSet {
    * True if the request skips the queue: either it must fail at once, or it is new, has a node, and overtakes no queued request.
    * Throws if too many requests are in flight.
    */
-  #admitWithoutQueueing(request: RoutedRequest, choice: Choice): boolean {
+  #admitWithoutQueueing(request: RoutedRequest, choice: NodeChoice): boolean {
     if (choice.kind === 'fail') return true;
     if (request.admission !== 'new') return false;
-    if (this.#deps.buffer.stateOf(request.target) !== 'idle') return false;
+    if (this.#deps.buffer.getQueueState(request.target) !== 'idle') return false;
 
     this.#throwIfOverloaded(request);
     return choice.kind === 'use';
   }
 
-  #chooseNode({ target, lastFailure }: RoutedRequest): Choice {
+  #chooseNode({ target, lastFailure }: RoutedRequest): NodeChoice {
     const { view } = this.#deps.tracker;
     // Only the leader knows whether the write of a bookmark exists.
     if (lastFailure?.code === 'BEHIND' && view.leader !== null) return { kind: 'use', node: view.leader };

@@ -2,7 +2,7 @@ import type { NodeStatus } from '../tarantool/node-status.js';
 import type { ReadTarget } from './replica-set.js';
 import type { NodeView, ReplicaSetView } from './view.js';
 
-export type Choice =
+export type NodeChoice =
   | { readonly kind: 'use'; readonly node: string }
   /** No node can serve the request yet, but that can change with the next status poll. */
   | { readonly kind: 'wait' }
@@ -28,7 +28,11 @@ const lagToleranceSeconds = 0.1;
  * A named node is used whatever its role. If it is unreachable the request fails at once, because the client wants to know
  * about this node; the request waits only for the first connection to it.
  */
-export function chooseNode(view: ReplicaSetView, target: ReadTarget, preference: ReplicaPreference): Choice {
+export function chooseNode(
+  view: ReplicaSetView,
+  target: ReadTarget,
+  preference: ReplicaPreference,
+): NodeChoice {
   switch (target.kind) {
     case 'leader':
       return useOrWait(view.leader);
@@ -41,14 +45,15 @@ export function chooseNode(view: ReplicaSetView, target: ReadTarget, preference:
   }
 }
 
-function chooseNamedNode(view: ReplicaSetView, name: string): Choice {
+function chooseNamedNode(view: ReplicaSetView, name: string): NodeChoice {
   const node = view.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) return { kind: 'fail', message: `Node ${name} was removed` };
   if (node.reach === 'unreachable') return { kind: 'fail', message: `Node ${name} is unreachable` };
   return useOrWait(node.reach === 'reachable' ? name : null);
 }
 
-const useOrWait = (node: string | null): Choice => (node === null ? { kind: 'wait' } : { kind: 'use', node });
+const useOrWait = (node: string | null): NodeChoice =>
+  node === null ? { kind: 'wait' } : { kind: 'use', node };
 
 /**
  * Chooses among the healthy followers with the least lag, in turn. Falls back to the leader, and then to the follower that has just

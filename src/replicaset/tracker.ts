@@ -2,11 +2,11 @@ import type { Clock } from '../base/clock.js';
 import type { Log } from '../observability/log.js';
 import {
   changeMembers,
-  initialState,
+  createReplicaSetState,
   reduceReplicaSet,
-  type Moment,
+  type ObservationTime,
   type Observation,
-  type Reduction,
+  type ReplicaSetReduction,
   type ReplicaSetState,
 } from './reducer.js';
 import type { ReplicaSetObserver } from './replica-set.js';
@@ -42,7 +42,7 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
     this.#clock = options.clock;
     this.#log = options.log;
     this.#changeLogger = new ReplicaSetLogger(options.log);
-    this.#state = initialState(options.nodes, options.clock.date());
+    this.#state = createReplicaSetState(options.nodes, options.clock.date());
   }
 
   get view(): ReplicaSetView {
@@ -65,7 +65,7 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
 
   /** Returns the named node if it was observed after `revision`; else undefined. */
   findNodeObservedAfter(revision: number, name: string): NodeView | undefined {
-    const observedRevision = this.#state.observedAt.get(name) ?? 0;
+    const observedRevision = this.#state.revisionByNode.get(name) ?? 0;
     if (observedRevision <= revision) return undefined;
     return this.view.nodes.find((node) => node.name === name);
   }
@@ -88,12 +88,12 @@ export class ReplicaSetTracker implements ReplicaSetObserver {
     this.#commit(changeMembers(this.#state, members, this.#readClocks()));
   }
 
-  #readClocks(): Moment {
+  #readClocks(): ObservationTime {
     return { now: this.#clock.now(), date: this.#clock.date() };
   }
 
   /** Stores the new state, logs the change, and notifies the listeners. */
-  #commit({ state, event }: Reduction): void {
+  #commit({ state, event }: ReplicaSetReduction): void {
     const previous = this.#state;
     if (state === previous) return;
 

@@ -3,7 +3,12 @@
  * with Raft, and a term is the number of an election.
  */
 import type { SicknessReason } from '../tarantool/node-health.js';
-import type { BucketStatus, DeclarationProblem, NodeClocks, NodeStatus } from '../tarantool/node-status.js';
+import type {
+  BucketStatus,
+  ReportedDeclarationProblem,
+  NodeClocks,
+  NodeStatus,
+} from '../tarantool/node-status.js';
 
 /** A node of the replica set. */
 export interface ReplicaSetMember {
@@ -56,7 +61,7 @@ export interface ReplicaSetView {
   readonly quorum: number;
   readonly nodes: readonly NodeView[];
   /** The parts of the space declarations in config.yaml that the leader cannot apply; absent if it can apply all. */
-  readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
+  readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   readonly observedAt: Date;
 }
 
@@ -90,7 +95,7 @@ export const listCurrentStatuses = (nodes: readonly NodeView[]): NodeStatus[] =>
   nodes.map(getCurrentStatus).filter((status) => status !== null);
 
 /** Returns the sharding buckets that the leader reports, or else any reachable node; null if no node reports buckets. */
-export function bucketStatusOf({
+export function findBucketStatus({
   leader,
   nodes,
 }: Pick<ReplicaSetView, 'leader' | 'nodes'>): BucketStatus | null {

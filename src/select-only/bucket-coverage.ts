@@ -1,6 +1,6 @@
 import { BucketSet } from '../shards/bucket-set.js';
 import type { StoredBuckets } from './buckets.js';
-import type { Session } from './session.js';
+import type { SelectSession } from './session.js';
 
 /**
  * Tracks the buckets that one call reads on a shard. A bucket is a group of rows that vshard can move to another shard at any time,
@@ -26,7 +26,7 @@ export class BucketCoverage {
   }
 
   /** Rejects with an error that makes the call repeat, if vshard can have removed rows of a covered bucket meanwhile. */
-  async assertStillIntact(session: Session): Promise<void> {
+  async assertStillIntact(session: SelectSession): Promise<void> {
     if (this.#coveredSets.length === 0) return;
     const { intact } = await this.#readBuckets();
     const hasLostBucket = this.#coveredSets.some((coveredSet) => !coveredSet.difference(intact).isEmpty);

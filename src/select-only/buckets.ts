@@ -1,18 +1,18 @@
-import { luaTextOf } from '../records/store/sharded/bucket-of.js';
+import { formatAsLuaString } from '../records/store/sharded/bucket-of.js';
 import { BucketSet } from '../shards/bucket-set.js';
-import { bucketOfText } from '../shards/hash.js';
-import { Extension } from '../tarantool/extensions.js';
-import { decodeValue, type Tuple } from '../tarantool/msgpack.js';
+import { hashToBucket } from '../shards/hash.js';
+import { MsgpackExtension } from '../tarantool/extensions.js';
+import { decodeValue, type EncodedTuple } from '../tarantool/msgpack.js';
 import type { BucketStatus } from '../tarantool/node-status.js';
 import { parseTuples } from '../tarantool/plain-requests.js';
-import type { Session } from './session.js';
+import type { SelectSession } from './session.js';
 
 /*
  * Tarantool's sharding module, vshard, hashes the sharding key of each row to a bucket, and moves whole buckets between shards.
  * Each node lists its buckets and their statuses in the space `_bucket`.
  */
 
-export const bucketSpace = '_bucket';
+export const bucketSpaceName = '_bucket';
 
 export interface StoredBuckets {
   /** Every listed bucket, including those that are arriving or have left. */
@@ -35,7 +35,7 @@ const noLimit = 2 ** 31;
 export class BucketReader {
   #lastReply: { readonly body: Buffer; readonly buckets: StoredBuckets } | null = null;
 
-  async read(bucketSpaceId: number, session: Session): Promise<StoredBuckets> {
+  async read(bucketSpaceId: number, session: SelectSession): Promise<StoredBuckets> {
     // A single request sees all buckets at one moment. The connection limits the size of the reply.
     const body = await session.selectBody({
       space: bucketSpaceId,
@@ -50,7 +50,7 @@ export class BucketReader {
   }
 }
 
-function parseBuckets(tuples: readonly Tuple[]): StoredBuckets {
+function parseBuckets(tuples: readonly EncodedTuple[]): StoredBuckets {
   const buckets = tuples.map(([id, status]) => ({
     id: Number(decodeValue(id)),
     status: decodeValue(status),
@@ -72,7 +72,7 @@ function parseBuckets(tuples: readonly Tuple[]): StoredBuckets {
 }
 
 /** How the rows of a space are assigned to buckets. */
-export interface Placement {
+export interface BucketPlacement {
   /** The positions of the fields of the sharding key in a tuple. */
   readonly key: readonly number[];
   /** The position of the bucket id in a tuple. */
@@ -80,24 +80,24 @@ export interface Placement {
   readonly bucketCount: number;
 }
 
-export const bucketIn = (tuple: Tuple, bucketField: number): number =>
+export const readBucketId = (tuple: EncodedTuple, bucketField: number): number =>
   Number(decodeValue(tuple[bucketField]));
 
 /** True if the row is in the bucket that vshard's `bucket_id_strcrc32` computes from its sharding key. */
-export function isPlacedBy({ key, bucketField, bucketCount }: Placement, tuple: Tuple): boolean {
+export function isPlacedBy({ key, bucketField, bucketCount }: BucketPlacement, tuple: EncodedTuple): boolean {
   const hashInputs = key.map((position) => toHashInput(tuple[position]));
   if (hashInputs.includes(null)) return false;
 
-  const expectedBucket = bucketOfText(hashInputs.join(''), bucketCount);
-  return expectedBucket === bucketIn(tuple, bucketField);
+  const expectedBucket = hashToBucket(hashInputs.join(''), bucketCount);
+  return expectedBucket === readBucketId(tuple, bucketField);
 }
 
 /** Returns the string that vshard hashes for an encoded field. Null if a sharding key cannot have the value. */
 function toHashInput(field: Buffer | undefined): string | null {
   const value = decodeValue(field);
   if (typeof value === 'string' || Buffer.isBuffer(value)) return String(value);
-  if (value instanceof Extension) return value.text;
-  if (typeof value === 'bigint') return luaTextOf(String(value), { type: 'integer' });
-  if (typeof value === 'number') return luaTextOf(value, { type: 'number' });
+  if (value instanceof MsgpackExtension) return value.text;
+  if (typeof value === 'bigint') return formatAsLuaString(String(value), { type: 'integer' });
+  if (typeof value === 'number') return formatAsLuaString(value, { type: 'number' });
   return null;
 }

@@ -1,6 +1,6 @@
-import { decodeValue, encodeValue, type Tuple, type Value } from '../tarantool/msgpack.js';
+import { decodeValue, encodeValue, type EncodedTuple, type MsgpackValue } from '../tarantool/msgpack.js';
 import { hasKnownCollation, type IndexPart } from './order.js';
-import { PrivilegeMissingError, type Session } from './session.js';
+import { PrivilegeMissingError, type SelectSession } from './session.js';
 
 /* Reads the definitions of spaces (tables) from Tarantool's system views `_vspace` and `_vindex`. They list the spaces on which the user has any privilege. */
 
@@ -26,7 +26,7 @@ export interface ForeignKey {
   /** The id of the referenced space. */
   readonly space: number;
   /** The fields of the key, each given by its name or its position. */
-  readonly pairs: readonly (readonly [referencingField: Value, referencedField: Value])[];
+  readonly pairs: readonly (readonly [referencingField: MsgpackValue, referencedField: MsgpackValue])[];
 }
 
 export interface StoredSpace {
@@ -58,7 +58,7 @@ const maxSpaces = 5_000;
 const maxIndexes = 128;
 
 /** Reads all spaces that the user can see, except for system spaces. */
-export async function readStoredSpaces(session: Session): Promise<readonly StoredSpace[]> {
+export async function readStoredSpaces(session: SelectSession): Promise<readonly StoredSpace[]> {
   const key = [encodeValue(firstUserSpaceId)];
   const { tuples } = await session.select({ ...spacesById, iterator: 'GE', key, limit: maxSpaces });
   const spaces: StoredSpace[] = [];
@@ -67,22 +67,22 @@ export async function readStoredSpaces(session: Session): Promise<readonly Store
 }
 
 /** Resolves to null if the space does not exist, or the user cannot see it. */
-export async function readStoredSpace(name: string, session: Session): Promise<StoredSpace | null> {
+export async function readStoredSpace(name: string, session: SelectSession): Promise<StoredSpace | null> {
   const key = [encodeValue(name)];
   const { tuples } = await session.select({ ...spacesByName, iterator: 'EQ', key, limit: 1 });
   return tuples[0] === undefined ? null : readSpaceDetails(tuples[0], session);
 }
 
 /** Returns null if the option is not set, or `options` is no map. */
-const getOption = (options: Value | undefined, name: string): Value =>
+const getOption = (options: MsgpackValue | undefined, name: string): MsgpackValue =>
   options instanceof Map ? (options.get(name) ?? null) : null;
-const asList = (value: Value | undefined): Value[] => (Array.isArray(value) ? value : []);
-const asString = (value: Value | undefined): string => (typeof value === 'string' ? value : '');
+const asList = (value: MsgpackValue | undefined): MsgpackValue[] => (Array.isArray(value) ? value : []);
+const asString = (value: MsgpackValue | undefined): string => (typeof value === 'string' ? value : '');
 
-const decodeTuple = (tuple: Tuple): Value[] => tuple.map((field) => decodeValue(field));
+const decodeTuple = (tuple: EncodedTuple): MsgpackValue[] => tuple.map((field) => decodeValue(field));
 
 /** Parses a tuple of `_vspace`, reads the indexes of that space, and tries whether the user can read it. */
-async function readSpaceDetails(spaceTuple: Tuple, session: Session): Promise<StoredSpace> {
+async function readSpaceDetails(spaceTuple: EncodedTuple, session: SelectSession): Promise<StoredSpace> {
   const [id, _owner, name, engine, _fieldCount, flags, format] = decodeTuple(spaceTuple);
   const spaceId = Number(id);
   const idAsKey = spaceTuple.slice(0, 1);
@@ -114,7 +114,7 @@ async function readSpaceDetails(spaceTuple: Tuple, session: Session): Promise<St
   };
 }
 
-function parseField(field: Value): StoredField {
+function parseField(field: MsgpackValue): StoredField {
   // A field that was added to a large space has its real type in `checked_as`, which a constraint enforces (catalog/formats.lua).
   const type = getOption(field, 'checked_as') ?? getOption(field, 'type');
   return {
@@ -126,7 +126,7 @@ function parseField(field: Value): StoredField {
 
 /** Parses the foreign keys in the options of the field at `position`, or in the options of the space if `position` is null. */
 function parseForeignKeys(
-  options: Value | undefined,
+  options: MsgpackValue | undefined,
   { spaceId, position }: { spaceId: number; position: number | null },
 ): readonly ForeignKey[] {
   const keysByName = getOption(options, 'foreign_key');
@@ -141,7 +141,7 @@ function parseForeignKeys(
   });
 }
 
-async function canRead(spaceId: number, session: Session): Promise<boolean> {
+async function canRead(spaceId: number, session: SelectSession): Promise<boolean> {
   try {
     await session.select({ space: spaceId, index: 0, iterator: 'ALL', key: [], limit: 0 });
     return true;
@@ -151,7 +151,7 @@ async function canRead(spaceId: number, session: Session): Promise<boolean> {
   }
 }
 
-function parseIndex(indexTuple: Tuple): StoredIndex {
+function parseIndex(indexTuple: EncodedTuple): StoredIndex {
   const [_spaceId, id, name, type, options, rawParts] = decodeTuple(indexTuple);
   const parts = asList(rawParts).map(parsePart);
   const kind = asString(type).toLowerCase();
@@ -168,13 +168,13 @@ function parseIndex(indexTuple: Tuple): StoredIndex {
   };
 }
 
-const hasUnsupportedOption = (part: Value): boolean =>
+const hasUnsupportedOption = (part: MsgpackValue): boolean =>
   getOption(part, 'path') !== null ||
   getOption(part, 'exclude_null') === true ||
   getOption(part, 'sort_order') === 'desc';
 
 /** Parses a part of an index, which is stored as a map of options or as the list `[field, type]`. */
-function parsePart(part: Value): IndexPart {
+function parsePart(part: MsgpackValue): IndexPart {
   const [listedField, listedType] = asList(part);
   return {
     field: Number(listedField ?? getOption(part, 'field')),
@@ -185,7 +185,7 @@ function parsePart(part: Value): IndexPart {
 }
 
 /** Replaces the type names of Tarantool 1.6, and those of fixed-size numbers such as `uint8`, `int32` and `float64`. */
-function normalizeTypeName(rawName: Value): string {
+function normalizeTypeName(rawName: MsgpackValue): string {
   const name = asString(rawName).toLowerCase();
   if (name === 'num' || /^uint\d+$/.test(name)) return 'unsigned';
   if (/^int\d*$/.test(name)) return 'integer';

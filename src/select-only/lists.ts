@@ -1,9 +1,9 @@
-import { rowClassOf } from '../records/model/row.js';
+import { getRowClass } from '../records/model/row.js';
 import type { Space } from '../records/model/space.js';
-import type { Scan } from '../records/protocol/reads.js';
-import { matcherOf, type RowFilter } from '../records/query/filter.js';
-import { encodeValue, type Tuple } from '../tarantool/msgpack.js';
-import { bucketIn } from './buckets.js';
+import type { ScanRequest } from '../records/protocol/reads.js';
+import { createRowMatcher, type RowFilter } from '../records/query/filter.js';
+import { encodeValue, type EncodedTuple } from '../tarantool/msgpack.js';
+import { readBucketId } from './buckets.js';
 import { findNarrowestRanges } from './index-choice.js';
 import { readAllIfFew, scanDistinctTuples, scanRangesInSequence } from './many-ranges.js';
 import { createTupleComparator } from './order.js';
@@ -33,11 +33,14 @@ import { toWireRow } from './wire.js';
 /** The narrowest ranges are read whole and sorted up to the larger of these sizes. With more rows, the ordered ranges are likely to fill a page sooner. */
 const sortLimits = { rows: 2_000, pages: 3 };
 
-export async function readPageTuples(reader: TableReader, scan: Scan): Promise<readonly Tuple[]> {
+export async function readPageTuples(
+  reader: TableReader,
+  scan: ScanRequest,
+): Promise<readonly EncodedTuple[]> {
   const matches = createTupleMatcher(reader.table.space, scan.filter);
   reader.setLimitFor(scan.filter);
 
-  const page: Tuple[] = [];
+  const page: EncodedTuple[] = [];
   for await (const tuple of scanCandidates(reader, scan, matches)) {
     if (!matches(tuple)) continue;
     page.push(tuple);
@@ -47,7 +50,10 @@ export async function readPageTuples(reader: TableReader, scan: Scan): Promise<r
 }
 
 /** Yields all rows that match a filter, in no particular order. */
-export async function* scanMatchingTuples(reader: TableReader, filter: RowFilter): AsyncGenerator<Tuple> {
+export async function* scanMatchingTuples(
+  reader: TableReader,
+  filter: RowFilter,
+): AsyncGenerator<EncodedTuple> {
   const matches = createTupleMatcher(reader.table.space, filter);
   reader.setLimitFor(filter);
 
@@ -81,15 +87,15 @@ async function countAllTuples(reader: TableReader): Promise<number> {
   let count = 0;
   for (const { first, last } of reader.buckets.ranges) {
     const search = { index: bucketIndex.id, iterator: 'GE', key: [encodeValue(first)] } as const;
-    count += await reader.countWhile(search, (tuple) => bucketIn(tuple, bucketField) <= last);
+    count += await reader.countWhile(search, (tuple) => readBucketId(tuple, bucketField) <= last);
   }
   return count;
 }
 
-function createTupleMatcher(space: Space, filter: RowFilter): (tuple: Tuple) => boolean {
+function createTupleMatcher(space: Space, filter: RowFilter): (tuple: EncodedTuple) => boolean {
   if (isEmptyFilter(filter)) return () => true;
-  const matches = matcherOf(space, filter);
-  const Row = rowClassOf(space);
+  const matches = createRowMatcher(space, filter);
+  const Row = getRowClass(space);
   return (tuple) => matches(new Row(toWireRow(space, tuple)));
 }
 
@@ -104,9 +110,9 @@ function isEmptyFilter(filter: RowFilter): boolean {
 /** Yields the rows between the cursors that can match, in the order of the scan. */
 async function* scanCandidates(
   reader: TableReader,
-  requestedScan: Scan,
-  matches: (tuple: Tuple) => boolean,
-): AsyncGenerator<Tuple> {
+  requestedScan: ScanRequest,
+  matches: (tuple: EncodedTuple) => boolean,
+): AsyncGenerator<EncodedTuple> {
   const { table } = reader;
   const scan = { ...requestedScan, filter: await expandSpellings(reader, requestedScan.filter) };
   const narrowestRanges = findNarrowestRanges(table, scan.filter);
@@ -129,7 +135,7 @@ async function* scanCandidates(
 }
 
 /** Scans a primary index that is a hash. Its order is arbitrary, so it cannot be reversed, bounded by `before`, or merged across shards. */
-function scanPrimaryHash(reader: TableReader, scan: Scan): AsyncGenerator<Tuple> {
+function scanPrimaryHash(reader: TableReader, scan: ScanRequest): AsyncGenerator<EncodedTuple> {
   const { space, primary } = reader.table;
   if (scan.descending || scan.before !== null || reader.buckets !== null) throw createNeedsTreeError(space);
 
@@ -144,12 +150,12 @@ function scanPrimaryHash(reader: TableReader, scan: Scan): AsyncGenerator<Tuple>
  */
 async function* scanInIndexOrder(
   reader: TableReader,
-  scan: Scan,
+  scan: ScanRequest,
   {
     orderedRanges,
     narrowestRanges,
   }: { orderedRanges: IndexRanges | undefined; narrowestRanges: IndexRanges },
-): AsyncGenerator<Tuple> {
+): AsyncGenerator<EncodedTuple> {
   const { table } = reader;
   const range = orderedRanges?.[0] ?? createFullRange(table.primary);
   const { after, before } = cursorsToTuples(scan, { space: table.space, range });
@@ -160,7 +166,7 @@ async function* scanInIndexOrder(
   const maxRows = Math.max(sortLimits.rows, sortLimits.pages * scan.limit);
   const fewTuples = isWorthSorting ? await readAllIfFew(reader, narrowestRanges, maxRows) : null;
 
-  let tuples: Iterable<Tuple> | AsyncIterable<Tuple>;
+  let tuples: Iterable<EncodedTuple> | AsyncIterable<EncodedTuple>;
   if (fewTuples !== null) {
     tuples = fewTuples.toSorted(compare).filter((tuple) => after === null || compare(tuple, after) > 0);
   } else if (orderedRanges !== undefined) {
@@ -179,8 +185,8 @@ async function* scanInIndexOrder(
 function scanOrderedRanges(
   reader: TableReader,
   ranges: IndexRanges,
-  { descending, limit, after }: Pick<Scan, 'descending' | 'limit'> & { after: Tuple | null },
-): AsyncGenerator<Tuple> {
+  { descending, limit, after }: Pick<ScanRequest, 'descending' | 'limit'> & { after: EncodedTuple | null },
+): AsyncGenerator<EncodedTuple> {
   const rangesInScanOrder = descending ? ranges.toReversed() : ranges;
   const scans = rangesInScanOrder.flatMap((range): RangeScan[] => {
     const wholeRange = { ...range, descending, after: null, batchSize: limit };
@@ -197,9 +203,9 @@ function scanOrderedRanges(
 
 /** Converts the cursors of a scan to tuples that can be compared with the rows of a range. An absent cursor stays null. */
 function cursorsToTuples(
-  scan: Scan,
+  scan: ScanRequest,
   { space, range }: { space: Space; range: IndexRange },
-): { after: Tuple | null; before: Tuple | null } {
+): { after: EncodedTuple | null; before: EncodedTuple | null } {
   const fields = listSortKeyFields(space, scan);
   return {
     after: scan.after ? sortKeyToTuple(scan.after, { fields, range }) : null,

@@ -1,4 +1,4 @@
-import type { Tuple } from '../tarantool/msgpack.js';
+import type { EncodedTuple } from '../tarantool/msgpack.js';
 import { scanRange, type RangeScan } from './range-scan.js';
 import type { IndexRanges } from './ranges.js';
 import type { TableReader } from './table-reader.js';
@@ -19,7 +19,7 @@ const fullScanBatchSize = 100;
 export async function* scanRangesInSequence(
   reader: TableReader,
   scans: readonly RangeScan[],
-): AsyncGenerator<Tuple> {
+): AsyncGenerator<EncodedTuple> {
   let groupStart = 0;
   let groupSize = 1;
   while (groupStart < scans.length) {
@@ -43,7 +43,10 @@ export async function* scanRangesInSequence(
 }
 
 /** Yields each row of the ranges once, even if the ranges overlap. */
-export async function* scanDistinctTuples(reader: TableReader, ranges: IndexRanges): AsyncGenerator<Tuple> {
+export async function* scanDistinctTuples(
+  reader: TableReader,
+  ranges: IndexRanges,
+): AsyncGenerator<EncodedTuple> {
   const scans = ranges.map((range) => ({
     ...range,
     descending: false,
@@ -71,9 +74,9 @@ export function readAllIfFew(
   reader: TableReader,
   ranges: IndexRanges,
   maxRows: number,
-): Promise<readonly Tuple[] | null> {
+): Promise<readonly EncodedTuple[] | null> {
   return reader.attempt(async () => {
-    const tuples: Tuple[] = [];
+    const tuples: EncodedTuple[] = [];
     for await (const tuple of scanDistinctTuples(reader, ranges)) {
       tuples.push(tuple);
       if (tuples.length > maxRows) return null;

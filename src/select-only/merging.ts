@@ -1,5 +1,5 @@
-import type { Scan } from '../records/protocol/reads.js';
-import type { Key } from '../records/query/order.js';
+import type { ScanRequest } from '../records/protocol/reads.js';
+import type { RowSortKey } from '../records/query/order.js';
 import { createTupleComparator, hasBinaryOrder } from './order.js';
 import { createFullRange } from './ranges.js';
 import {
@@ -18,14 +18,18 @@ import { createThenByComparator } from './then-by.js';
  */
 
 /** True if an index has a collation on a field that orders the scan. config.yaml need not declare that collation. */
-export function hasCollatedOrder({ space, indexes }: ReadableTable, scan: Scan): boolean {
+export function hasCollatedOrder({ space, indexes }: ReadableTable, scan: ScanRequest): boolean {
   const orderPositions = new Set(listSortKeyFields(space, scan).map(({ index }) => index));
   const allParts = indexes.flatMap(({ parts }) => parts);
   return allParts.some((part) => orderPositions.has(part.field) && !hasBinaryOrder(part));
 }
 
 /** Sorts keys as the scan would sort their rows. Returns the indexes into `keys`, in sorted order. */
-export function sortKeyIndexes(table: ReadableTable, scan: Scan, keys: readonly Key[]): number[] {
+export function sortKeyIndexes(
+  table: ReadableTable,
+  scan: ScanRequest,
+  keys: readonly RowSortKey[],
+): number[] {
   // The comparator must be the one by which the pages were read: that of the gateway's own sorting, or that of an index.
   const orderedRanges = findOrderedRanges(table, scan);
   const range = orderedRanges?.[0] ?? createFullRange(table.primary);

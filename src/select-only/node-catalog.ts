@@ -1,15 +1,15 @@
 import type { Clock } from '../base/clock.js';
 import type { Space } from '../records/model/space.js';
 import type { TarantoolNode } from '../tarantool/node.js';
-import { BucketReader, bucketSpace, type StoredBuckets } from './buckets.js';
+import { BucketReader, bucketSpaceName, type StoredBuckets } from './buckets.js';
 import { readStoredSpace, type StoredSpace } from './catalog.js';
-import type { NodeInfo, Session } from './session.js';
+import type { NodeInfo, SelectSession } from './session.js';
 import { findShardingMismatch } from './sharded-table.js';
-import { grantRead, openTable, type ReadableTable } from './table.js';
+import { formatGrantRead, openTable, type ReadableTable } from './table.js';
 
 /** A session, and what the node has reported about itself at its start. */
 export interface NodeSession {
-  readonly session: Session;
+  readonly session: SelectSession;
   readonly node: NodeInfo;
 }
 
@@ -57,9 +57,9 @@ export class NodeCatalog {
   async readBuckets({ session, node }: NodeSession): Promise<StoredBuckets | string> {
     const { user, bucketCount } = this.#options;
     const cache = this.#getOrRenewCache(node);
-    cache.bucketSpace ??= await readStoredSpace(bucketSpace, session);
+    cache.bucketSpace ??= await readStoredSpace(bucketSpaceName, session);
     if (cache.bucketSpace === null || !cache.bucketSpace.isReadable)
-      return `needs the buckets of vshard: run ${grantRead(user, bucketSpace)}`;
+      return `needs the buckets of vshard: run ${formatGrantRead(user, bucketSpaceName)}`;
 
     const buckets = await this.#bucketReader.read(cache.bucketSpace.id, session);
     const highestBucket = buckets.all.ranges.at(-1)?.last ?? 0;

@@ -1,6 +1,6 @@
 import { compareExactly } from '../records/values/exact-number.js';
-import { Extension, instantOf, isExtension } from '../tarantool/extensions.js';
-import { decodeScalar, nil, type Scalar, type Tuple } from '../tarantool/msgpack.js';
+import { MsgpackExtension, decodeEpochNanoseconds, isExtension } from '../tarantool/extensions.js';
+import { decodeScalar, nil, type MsgpackScalar, type EncodedTuple } from '../tarantool/msgpack.js';
 
 /* Reproduces the order of Tarantool's indexes. A SELECT has a start key but no end key, so the gateway has to compare keys itself. */
 
@@ -14,7 +14,7 @@ export interface IndexPart {
   readonly isNullable: boolean;
 }
 
-export type TupleComparator = (a: Tuple, b: Tuple) => number;
+export type TupleComparator = (a: EncodedTuple, b: EncodedTuple) => number;
 
 /** The collations that the gateway can reproduce. All other collations have higher ids. */
 export const collationIds = { none: 0, unicode: 1, unicodeCi: 2, binary: 3 };
@@ -54,9 +54,9 @@ const typeRanks = {
   datetime: 9,
 };
 
-function getTypeRank(value: Scalar, part: IndexPart): number {
+function getTypeRank(value: MsgpackScalar, part: IndexPart): number {
   if (value === null) return typeRanks.null;
-  if (value instanceof Extension) return typeRanks[value.type];
+  if (value instanceof MsgpackExtension) return typeRanks[value.type];
   if (typeof value === 'string' || part.type === 'string') return typeRanks.string;
   if (typeof value === 'object') return typeRanks.varbinary;
   if (typeof value === 'boolean') return typeRanks.boolean;
@@ -73,21 +73,22 @@ export function compareEncodedFields(first: Buffer = nil, second: Buffer = nil, 
   // Times sort after all other types, and are compared without decoding them to strings.
   const isFirstTime = isExtension(first, 'datetime');
   const isSecondTime = isExtension(second, 'datetime');
-  if (isFirstTime && isSecondTime) return Number(instantOf(first) - instantOf(second));
+  if (isFirstTime && isSecondTime)
+    return Number(decodeEpochNanoseconds(first) - decodeEpochNanoseconds(second));
   if (isFirstTime) return 1;
   if (isSecondTime) return -1;
 
   return compareScalars(decodeScalar(first), decodeScalar(second), part);
 }
 
-function compareScalars(first: Scalar, second: Scalar, part: IndexPart): number {
+function compareScalars(first: MsgpackScalar, second: MsgpackScalar, part: IndexPart): number {
   const firstRank = getTypeRank(first, part);
   const secondRank = getTypeRank(second, part);
   if (first === null || second === null || firstRank !== secondRank) return firstRank - secondRank;
 
   // Decimals and UUIDs are MessagePack extensions, and are compared in their string form.
-  const a = first instanceof Extension ? first.text : first;
-  const b = second instanceof Extension ? second.text : second;
+  const a = first instanceof MsgpackExtension ? first.text : first;
+  const b = second instanceof MsgpackExtension ? second.text : second;
   const hasDecimalString = firstRank === typeRanks.decimal && (isStringOrBytes(a) || isStringOrBytes(b));
   if (hasDecimalString) return compareExactly(a, b);
   if (isStringOrBytes(a) && isStringOrBytes(b)) return compareStrings(a, b, part.collation);

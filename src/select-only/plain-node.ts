@@ -1,12 +1,12 @@
 import { findSpace, type Space } from '../records/model/space.js';
 import { NodeError } from '../tarantool/errors.js';
-import type { BucketStatus, DeclarationProblem } from '../tarantool/node-status.js';
+import type { BucketStatus, ReportedDeclarationProblem } from '../tarantool/node-status.js';
 import { TarantoolNode, type TarantoolNodeOptions } from '../tarantool/node.js';
 import type { Reply } from '../tarantool/reply.js';
 import { BucketCoverage } from './bucket-coverage.js';
 import { NodeCatalog, type NodeSession } from './node-catalog.js';
 import { answerReadCall, isReadCall, type OpenTableReader } from './read-functions.js';
-import { addRoleAdvice, CallRefusedError, Session, type NodeInfo } from './session.js';
+import { addRoleAdvice, CallRefusedError, SelectSession, type NodeInfo } from './session.js';
 import { TableReader } from './table-reader.js';
 import { describeMissingIndexes } from './table.js';
 
@@ -17,19 +17,19 @@ import { describeMissingIndexes } from './table.js';
 
 interface NodeOpenerOptions {
   /** True for select-only mode. */
-  readonly isPlain: boolean;
+  readonly isSelectOnly: boolean;
   readonly spaces: readonly Space[];
   /** The number of buckets into which vshard divides the rows. Null if the cluster is not sharded. */
   readonly bucketCount: number | null;
 }
 
 /** Creates the function that opens the connections to the nodes of one replica set. */
-export function nodeOpenerOf({
-  isPlain,
+export function createNodeOpener({
+  isSelectOnly,
   spaces,
   bucketCount,
 }: NodeOpenerOptions): (options: TarantoolNodeOptions) => TarantoolNode {
-  if (!isPlain) return (options) => new TarantoolNode(options);
+  if (!isSelectOnly) return (options) => new TarantoolNode(options);
   const leader = new InferredLeader();
   return (options) => new SelectOnlyNode(options, { spaces, bucketCount, leader });
 }
@@ -79,7 +79,7 @@ class SelectOnlyNode extends TarantoolNode {
   }
 
   override async call(functionName: string, args: readonly unknown[], deadlineAt: number): Promise<Reply> {
-    const session = new Session(this, deadlineAt);
+    const session = new SelectSession(this, deadlineAt);
     try {
       const result =
         functionName === 'replicaset.status'
@@ -93,7 +93,7 @@ class SelectOnlyNode extends TarantoolNode {
     }
   }
 
-  async #emulateRead(call: readonly unknown[], session: Session): Promise<object> {
+  async #emulateRead(call: readonly unknown[], session: SelectSession): Promise<object> {
     if (!isReadCall(call))
       throw new CallRefusedError(`The gateway can only read this cluster: ${addRoleAdvice}`);
     const [_functionName, _request, freshness] = call;
@@ -101,7 +101,7 @@ class SelectOnlyNode extends TarantoolNode {
     if (consistency === 'linearizable' || bookmark !== undefined)
       throw new CallRefusedError(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRoleAdvice}`);
 
-    const node = await session.info();
+    const node = await session.readNodeInfo();
     if (consistency === 'leader' && !node.isWritable)
       throw session.createRetryableError('READ_ONLY', 'The node is read-only');
 
@@ -127,9 +127,9 @@ class SelectOnlyNode extends TarantoolNode {
   }
 
   /** Builds the reply of `replicaset.status`, and updates the inferred leader. */
-  async #emulateStatus(session: Session): Promise<object> {
+  async #emulateStatus(session: SelectSession): Promise<object> {
     const { name, leader, spaces } = this.#options;
-    const node = await session.info();
+    const node = await session.readNodeInfo();
     const problems = await Promise.all(spaces.map((space) => this.#findProblems(space, { session, node })));
     const buckets = await this.#readBucketStatus({ session, node });
     leader.update(name, node);
@@ -152,7 +152,10 @@ class SelectOnlyNode extends TarantoolNode {
   }
 
   /** Returns the reason why a declared space cannot be read on this node, or else the declared indexes that it lacks. */
-  async #findProblems(space: Space, nodeSession: NodeSession): Promise<readonly DeclarationProblem[]> {
+  async #findProblems(
+    space: Space,
+    nodeSession: NodeSession,
+  ): Promise<readonly ReportedDeclarationProblem[]> {
     try {
       const tableOrProblem = await this.#catalog.loadTable(space, nodeSession);
       const messages =

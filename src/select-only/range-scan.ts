@@ -1,7 +1,7 @@
-import { nil, type Tuple } from '../tarantool/msgpack.js';
+import { nil, type EncodedTuple } from '../tarantool/msgpack.js';
 import { compareEncodedFields, createTupleComparator } from './order.js';
 import { isUniqueKey, type IndexRange } from './ranges.js';
-import { CallRefusedError, isAtLeast } from './session.js';
+import { CallRefusedError, hasVersionAtLeast } from './session.js';
 import type { IndexSearch, TableReader, TupleBatch } from './table-reader.js';
 import { chooseEqualityIterator } from './table.js';
 import { hasMisplacedTime, splitIntoTimeSpans } from './time-hints.js';
@@ -15,7 +15,7 @@ import { hasMisplacedTime, splitIntoTimeSpans } from './time-hints.js';
 export interface RangeScan extends IndexRange {
   readonly descending: boolean;
   /** The row after which the scan starts, with at least the fields of the index and of the primary key. Null scans the whole range. */
-  readonly after: Tuple | null;
+  readonly after: EncodedTuple | null;
   /** The number of rows to request next. */
   readonly batchSize: number;
   /** True if the range comes from `splitIntoTimeSpans`. */
@@ -26,7 +26,7 @@ export interface RangeScan extends IndexRange {
 const batchGrowthFactor = 4;
 
 /** Yields the rows of a range. Rejects if the reader fails or reaches a limit. */
-export async function* scanRange(reader: TableReader, scan: RangeScan): AsyncGenerator<Tuple> {
+export async function* scanRange(reader: TableReader, scan: RangeScan): AsyncGenerator<EncodedTuple> {
   // Tarantool keeps some times out of order, so an index of times is read in spans, each of which is in order (time-hints.ts).
   const spans = await splitIntoTimeSpans(reader, scan);
   if (spans === null) {
@@ -43,7 +43,7 @@ export async function* scanRange(reader: TableReader, scan: RangeScan): AsyncGen
   }
 }
 
-async function* scanBatches(reader: TableReader, initialScan: RangeScan): AsyncGenerator<Tuple> {
+async function* scanBatches(reader: TableReader, initialScan: RangeScan): AsyncGenerator<EncodedTuple> {
   let scan = initialScan;
   for (;;) {
     const { tuples, isLast } =
@@ -93,7 +93,7 @@ function buildFirstSearch({ index, prefix, low, high, descending }: RangeScan): 
 /** Tells where a tuple is relative to the bounds of a range, in the direction of the scan. Ignores the prefix. */
 function locateTuple(
   { index, prefix, low, high, descending }: RangeScan,
-  tuple: Tuple,
+  tuple: EncodedTuple,
 ): 'before' | 'inside' | 'after' {
   const part = index.parts[prefix.length];
   if (part === undefined) return 'inside';
@@ -111,7 +111,7 @@ function locateTuple(
   return 'inside';
 }
 
-function isPastEnd(scan: RangeScan, tuple: Tuple): boolean {
+function isPastEnd(scan: RangeScan, tuple: EncodedTuple): boolean {
   const { index, prefix } = scan;
   const hasPrefix = index.parts.every(
     (part, partNumber) =>
@@ -124,7 +124,11 @@ function isPastEnd(scan: RangeScan, tuple: Tuple): boolean {
   return scan.isTimeSpan ? location !== 'inside' : location === 'after';
 }
 
-async function selectBatchAfter(reader: TableReader, scan: RangeScan, after: Tuple): Promise<TupleBatch> {
+async function selectBatchAfter(
+  reader: TableReader,
+  scan: RangeScan,
+  after: EncodedTuple,
+): Promise<TupleBatch> {
   const { index, descending, batchSize } = scan;
   const key = index.parts.map(({ field }) => after[field] ?? nil);
   const search = { index: index.id, iterator: descending ? 'LE' : 'GE', key } as const;
@@ -134,7 +138,7 @@ async function selectBatchAfter(reader: TableReader, scan: RangeScan, after: Tup
     // option searches without hints, and so goes wrong if the index has a time out of order.
     const isOptionUnreliable =
       reader.table.stored.engine === 'memtx' && (await hasMisplacedTime(reader, index));
-    if (isAtLeast(reader.node, '2.11') && !isOptionUnreliable)
+    if (hasVersionAtLeast(reader.node, '2.11') && !isOptionUnreliable)
       return reader.select({ ...search, after }, batchSize);
     return selectByOffset(reader, scan, { search, after });
   }
@@ -162,11 +166,11 @@ const maxOverlap = 32;
 async function selectByOffset(
   reader: TableReader,
   scan: RangeScan,
-  { search, after }: { search: IndexSearch; after: Tuple },
+  { search, after }: { search: IndexSearch; after: EncodedTuple },
 ): Promise<TupleBatch> {
   const compareIndexKeys = createTupleComparator(scan.index.parts, scan);
   const comparePrimaryKeys = createTupleComparator(reader.table.primary.parts, scan);
-  const isPassed = (tuple: Tuple): boolean =>
+  const isPassed = (tuple: EncodedTuple): boolean =>
     compareIndexKeys(tuple, after) === 0 && comparePrimaryKeys(tuple, after) <= 0;
 
   const passedCount = await reader.countWhile(search, isPassed);

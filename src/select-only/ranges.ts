@@ -1,6 +1,6 @@
 import type { Space, SpaceField } from '../records/model/space.js';
 import type { RowFilter } from '../records/query/filter.js';
-import { endOfPrefix } from '../records/values/collation.js';
+import { getPrefixUpperBound } from '../records/values/collation.js';
 import { findUsedOperators, maxListLength } from '../records/values/filter-operators.js';
 import { encodeValue, nil } from '../tarantool/msgpack.js';
 import type { StoredIndex } from './catalog.js';
@@ -93,7 +93,7 @@ function findBounds({ part, field, conditions }: FilteredPart): Pick<IndexRange,
 
   const start = conditions['starts_with'];
   if (typeof start === 'string') {
-    const end = hasBinaryOrder(part) ? encodeBinaryPrefixEnd(start) : encodeValue(endOfPrefix(start));
+    const end = hasBinaryOrder(part) ? encodeBinaryPrefixEnd(start) : encodeValue(getPrefixUpperBound(start));
     return {
       low: { value: encodeValue(start), isExclusive: false },
       high: { value: end, isExclusive: true },

@@ -1,18 +1,18 @@
-import { rowClassOf } from '../records/model/row.js';
+import { getRowClass } from '../records/model/row.js';
 import type { ChangesRequest } from '../records/protocol/changes.js';
-import { partialGroupMakerOf, type PartialGroup } from '../records/protocol/groups.js';
+import { createPartialGroupMapper, type PartialGroup } from '../records/protocol/groups.js';
 import type {
   CountRequest,
-  Freshness,
-  ListRequest,
-  Replies,
+  ReadCallOptions,
+  NodeListRequest,
+  ReadReplies,
   RowsRequest,
-  Scan,
-  Target,
+  ScanRequest,
+  RequestTarget,
 } from '../records/protocol/reads.js';
-import { allOf } from '../records/query/filter.js';
+import { intersectFilters } from '../records/query/filter.js';
 import { maxFrameLength } from '../tarantool/frames.js';
-import type { Tuple } from '../tarantool/msgpack.js';
+import type { EncodedTuple } from '../tarantool/msgpack.js';
 import { countMatchingTuples, readPageTuples, scanMatchingTuples } from './lists.js';
 import { hasCollatedOrder, sortKeyIndexes } from './merging.js';
 import { addRoleAdvice, CallRefusedError } from './session.js';
@@ -26,18 +26,18 @@ import { encodeKeyPart, toWireRow } from './wire.js';
  */
 
 /** Opens a reader for the space that a request names. */
-export type OpenTableReader = (target: Target) => Promise<TableReader>;
+export type OpenTableReader = (target: RequestTarget) => Promise<TableReader>;
 
-type RowsReply = Replies['records.get'] & { readonly bytes: number };
+type RowsReply = ReadReplies['records.get'] & { readonly bytes: number };
 
 /** The concurrency of one call. The node also serves its own application, and by default handles only 768 requests at a time. */
 const maxInFlight = { lookups: 32, pages: 8 };
 
 /** A call of a stored function. No emulated reply stops in the middle of a page, so each cursor in a request was made by this gateway. */
 type ReadCall =
-  | readonly [functionName: 'records.get', request: RowsRequest | ChangesRequest, freshness?: Freshness]
-  | readonly [functionName: 'records.pages', request: readonly Scan[], freshness: Freshness]
-  | readonly [functionName: 'records.count', request: CountRequest, freshness: Freshness];
+  | readonly [functionName: 'records.get', request: RowsRequest | ChangesRequest, freshness?: ReadCallOptions]
+  | readonly [functionName: 'records.pages', request: readonly ScanRequest[], freshness: ReadCallOptions]
+  | readonly [functionName: 'records.count', request: CountRequest, freshness: ReadCallOptions];
 
 /** True if the call is of a function that reads. Its arguments need no check, because this process has built them. */
 export function isReadCall(call: readonly unknown[]): call is ReadCall {
@@ -74,7 +74,7 @@ async function readRowsById(
   const remainingKeys = keys.filter((key) => !key.includes(undefined));
 
   const iterator = chooseEqualityIterator(table, table.primary);
-  const foundTuples: Tuple[] = [];
+  const foundTuples: EncodedTuple[] = [];
   while (remainingKeys.length > 0) {
     const nextKeys = remainingKeys.splice(0, Math.min(maxInFlight.lookups, reader.rowsPerBatch));
     const batches = await Promise.all(nextKeys.map((key) => reader.select({ index: 0, iterator, key }, 1)));
@@ -86,9 +86,9 @@ async function readRowsById(
 
 /** Reads one page for each scan. Omits the last pages if the reply gets too large; the caller then asks for them again. */
 async function readPages(
-  scans: readonly Scan[],
+  scans: readonly ScanRequest[],
   openReader: OpenTableReader,
-): Promise<Replies['records.pages']> {
+): Promise<ReadReplies['records.pages']> {
   const pages: RowsReply[] = [];
   let bytes = 0;
   while (pages.length < scans.length && bytes < maxFrameLength) {
@@ -102,7 +102,7 @@ async function readPages(
   return { pages };
 }
 
-async function readPage(scan: Scan, openReader: OpenTableReader) {
+async function readPage(scan: ScanRequest, openReader: OpenTableReader) {
   const reader = await openReader(scan);
   const { table, buckets } = reader;
   // A scan with `merge` asks for no rows, only for the order of the keys that several shards have returned.
@@ -118,7 +118,7 @@ async function readPage(scan: Scan, openReader: OpenTableReader) {
 async function countOrAggregate(
   request: CountRequest,
   openReader: OpenTableReader,
-): Promise<Replies['records.count']> {
+): Promise<ReadReplies['records.count']> {
   const reader = await openReader(request);
   const { filter } = addAccessRule(request);
   if (request.groups === undefined) {
@@ -128,8 +128,8 @@ async function countOrAggregate(
 
   // Each row becomes a partial group of its own. The caller merges the groups with equal keys.
   const { space } = reader.table;
-  const toPartialGroup = partialGroupMakerOf(space, request.groups);
-  const Row = rowClassOf(space);
+  const toPartialGroup = createPartialGroupMapper(space, request.groups);
+  const Row = getRowClass(space);
   const groups: PartialGroup[] = [];
   for await (const tuple of scanMatchingTuples(reader, filter)) {
     const row = new Row(toWireRow(space, tuple));
@@ -139,16 +139,16 @@ async function countOrAggregate(
 }
 
 /** Returns the request with the caller's row-level rule added to its filter. Conditions on other spaces were resolved earlier in both. */
-function addAccessRule<Request extends ListRequest>(request: Request): Request {
+function addAccessRule<Request extends NodeListRequest>(request: Request): Request {
   if (request.access === undefined) return request;
-  return { ...request, filter: allOf([request.filter, request.access]) };
+  return { ...request, filter: intersectFilters([request.filter, request.access]) };
 }
 
 /** Returns the part of a reply that names the buckets (vshard's groups of rows) that it covers. Empty without sharding. */
 const describeBuckets = ({ buckets }: TableReader): { buckets?: string } =>
   buckets === null ? {} : { buckets: String(buckets) };
 
-function buildRowsReply(reader: TableReader, tuples: readonly Tuple[]): RowsReply {
+function buildRowsReply(reader: TableReader, tuples: readonly EncodedTuple[]): RowsReply {
   const rows = tuples.map((tuple) => toWireRow(reader.table.space, tuple));
   let bytes = 0;
   for (const tuple of tuples) {

@@ -1,7 +1,7 @@
 import type { Space, SpaceField } from '../records/model/space.js';
-import type { Scan } from '../records/protocol/reads.js';
-import type { Key } from '../records/query/order.js';
-import type { Tuple } from '../tarantool/msgpack.js';
+import type { ScanRequest } from '../records/protocol/reads.js';
+import type { RowSortKey } from '../records/query/order.js';
+import type { EncodedTuple } from '../tarantool/msgpack.js';
 import { listIndexChoices } from './index-choice.js';
 import type { IndexRange, IndexRanges } from './ranges.js';
 import { listOrderingParts, type ReadableTable } from './table.js';
@@ -14,23 +14,23 @@ import { encodeKeyPart } from './wire.js';
  */
 
 /** Returns the fields that a scan names in `order`, and in `then` or `then_by`. */
-export function listNamedOrderFields(space: Space, scan: Scan): readonly SpaceField[] {
+export function listNamedOrderFields(space: Space, scan: ScanRequest): readonly SpaceField[] {
   const { order, then = [], then_by: thenBy = [] } = scan;
   const names = [order, ...then, ...thenBy.map(({ field }) => field)];
   return names.flatMap((name) => space.fields.filter((field) => field.name === name));
 }
 
-const isOrderedByPrimaryKey = (space: Space, scan: Scan): boolean =>
+const isOrderedByPrimaryKey = (space: Space, scan: ScanRequest): boolean =>
   scan.order === space.key[0].name && !scan.then_by;
 
 /** Returns all fields that order a scan. A sort key, such as a cursor, has one value for each of them. */
-export function listSortKeyFields(space: Space, scan: Scan): readonly SpaceField[] {
+export function listSortKeyFields(space: Space, scan: ScanRequest): readonly SpaceField[] {
   if (isOrderedByPrimaryKey(space, scan)) return space.key;
   return [...listNamedOrderFields(space, scan), ...space.key];
 }
 
 /** Returns the narrowest ranges that have all matching rows, ordered by the fields of the scan. Undefined if no index has that order. */
-export function findOrderedRanges(table: ReadableTable, scan: Scan): IndexRanges | undefined {
+export function findOrderedRanges(table: ReadableTable, scan: ScanRequest): IndexRanges | undefined {
   const fields = listSortKeyFields(table.space, scan);
   return listIndexChoices(table, scan.filter).find((ranges) => isOrderedBy(fields, { ranges, table }));
 }
@@ -61,7 +61,7 @@ function isOrderedBy(
 /** True if the gateway must sort the rows of a scan itself. `orderedRanges` is the result of `findOrderedRanges`. */
 export function needsSorting(
   table: ReadableTable,
-  scan: Scan,
+  scan: ScanRequest,
   orderedRanges: IndexRanges | undefined,
 ): boolean {
   if (orderedRanges !== undefined) return !canIndexServeThenBy(table, scan);
@@ -78,9 +78,9 @@ export function prefixToTuple({ index, prefix }: IndexRange): (Buffer | undefine
 
 /** Converts a sort key to a sparse tuple that can be compared with the rows of a range. The prefix of the range supplies the other index parts. */
 export function sortKeyToTuple(
-  key: Key,
+  key: RowSortKey,
   { fields, range }: { fields: readonly SpaceField[]; range: IndexRange },
-): Tuple {
+): EncodedTuple {
   const tuple = prefixToTuple(range);
   for (const [keyIndex, field] of fields.entries())
     tuple[field.index] = encodeKeyPart(key[keyIndex] ?? null, field);

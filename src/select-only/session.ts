@@ -1,20 +1,20 @@
-import { replyTooLarge } from '../tarantool/connection.js';
+import { replyTooLargeCode } from '../tarantool/connection.js';
 import {
   classifyTarantoolError,
   NodeError,
   type NodeErrorCode,
-  privilegeMissing,
+  accessDeniedErrorNumber,
 } from '../tarantool/errors.js';
 import { maxFrameLength } from '../tarantool/frames.js';
 import type { PlainRequest } from '../tarantool/iproto.js';
-import type { Tuple } from '../tarantool/msgpack.js';
+import type { EncodedTuple } from '../tarantool/msgpack.js';
 import type { TarantoolNode } from '../tarantool/node.js';
 import {
   type Ballot,
   parseBallot,
   parseTuples,
-  type Select,
-  selectRequest,
+  type SelectParameters,
+  buildSelectRequest,
   splitFrame,
   voteRequest,
 } from '../tarantool/plain-requests.js';
@@ -35,8 +35,8 @@ export class CallRefusedError extends Error {
 
 export class PrivilegeMissingError extends CallRefusedError {}
 
-export class TooLarge extends CallRefusedError {
-  override readonly code = replyTooLarge;
+export class SelectTooLargeError extends CallRefusedError {
+  override readonly code = replyTooLargeCode;
 
   constructor(maxBytes: number) {
     super(`The rows have more than ${maxBytes} bytes`, { max: maxBytes });
@@ -57,11 +57,11 @@ export interface NodeInfo extends Ballot {
 /** Compares digits as numbers, so that 2.11 is later than 2.6. */
 const versionCollator = new Intl.Collator('en', { numeric: true });
 
-export const isAtLeast = ({ version }: NodeInfo, minVersion: string): boolean =>
+export const hasVersionAtLeast = ({ version }: NodeInfo, minVersion: string): boolean =>
   versionCollator.compare(version, minVersion) >= 0;
 
 /** A series of requests to one node that share a deadline, and must see one version of its schema. Methods reject with CallRefusedError or NodeError. */
-export class Session {
+export class SelectSession {
   readonly #node: TarantoolNode;
   readonly #deadlineAt: number;
   /** The schema version of the first reply. Null before that reply. */
@@ -73,21 +73,23 @@ export class Session {
   }
 
   /** Asks the node about itself with a VOTE request. Its reply, the ballot, says whether the node is writable. */
-  async info(): Promise<NodeInfo> {
+  async readNodeInfo(): Promise<NodeInfo> {
     const { body, greeting, schemaVersion } = await this.#send(voteRequest);
     // The greeting of a connection is "Tarantool <version> (Binary) <uuid>".
     const [_product, version = '', _protocol, uuid = ''] = greeting.split(' ');
     return { ...parseBallot(body), version, uuid, schemaVersion };
   }
 
-  async select(select: Select): Promise<{ readonly tuples: Tuple[]; readonly bytes: number }> {
+  async select(
+    select: SelectParameters,
+  ): Promise<{ readonly tuples: EncodedTuple[]; readonly bytes: number }> {
     const body = await this.selectBody(select);
     return { tuples: parseTuples(body), bytes: body.length };
   }
 
   /** Sends a SELECT, and resolves to the unparsed body of the reply. */
-  async selectBody(select: Select): Promise<Buffer> {
-    const { body } = await this.#send(selectRequest(select));
+  async selectBody(select: SelectParameters): Promise<Buffer> {
+    const { body } = await this.#send(buildSelectRequest(select));
     return body;
   }
 
@@ -98,9 +100,9 @@ export class Session {
 
   async #send(request: PlainRequest): Promise<{ body: Buffer; greeting: string; schemaVersion: number }> {
     const reply = await this.#node.request(request, this.#deadlineAt);
-    if (reply.kind === 'too-large') throw new TooLarge(maxFrameLength);
+    if (reply.kind === 'too-large') throw new SelectTooLargeError(maxFrameLength);
     if (reply.kind === 'refused') {
-      if (reply.errorNumber === privilegeMissing) throw new PrivilegeMissingError(reply.message);
+      if (reply.errorNumber === accessDeniedErrorNumber) throw new PrivilegeMissingError(reply.message);
       const { code } = classifyTarantoolError(reply.errorNumber);
       throw this.createRetryableError(code, reply.message);
     }

@@ -1,7 +1,7 @@
 import { bucketFieldName, bucketTypes } from '../records/declaration/declared-sharding.js';
 import { isPlacedBy } from './buckets.js';
 import type { StoredSpace } from './catalog.js';
-import type { Session } from './session.js';
+import type { SelectSession } from './session.js';
 import type { ReadableTable } from './table.js';
 
 /*
@@ -15,7 +15,7 @@ const sampleSize = 4;
 const advice = 'employee-gateway adopt prints its declaration';
 
 /** Returns the position of the bucket id in the rows of a space, or null if the space has no index of bucket ids. */
-export function bucketFieldOf({ indexes, format }: StoredSpace): number | null {
+export function findBucketFieldPosition({ indexes, format }: StoredSpace): number | null {
   const candidates = indexes.flatMap(({ name, parts }) => {
     const [firstPart] = parts;
     if (firstPart === undefined || !bucketTypes.includes(firstPart.type)) return [];
@@ -32,9 +32,9 @@ export function bucketFieldOf({ indexes, format }: StoredSpace): number | null {
 /** Resolves to the reason why the gateway would look for rows on the wrong shard, or to null if it would not. Rejects if a request fails. */
 export async function findShardingMismatch(
   { space, stored }: ReadableTable,
-  { session, bucketCount }: { session: Session; bucketCount: number },
+  { session, bucketCount }: { session: SelectSession; bucketCount: number },
 ): Promise<string | null> {
-  const bucketField = bucketFieldOf(stored);
+  const bucketField = findBucketFieldPosition(stored);
   if (space.shardingKey === null)
     return bucketField === null ? null : `is sharded, and needs a sharding_key; ${advice}`;
   if (bucketField !== space.bucketField?.index)

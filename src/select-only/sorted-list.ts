@@ -1,6 +1,6 @@
 import type { SpaceField } from '../records/model/space.js';
-import type { Scan } from '../records/protocol/reads.js';
-import { nil, type Tuple } from '../tarantool/msgpack.js';
+import type { ScanRequest } from '../records/protocol/reads.js';
+import { nil, type EncodedTuple } from '../tarantool/msgpack.js';
 import { readAllIfFew, scanDistinctTuples, scanRangesInSequence } from './many-ranges.js';
 import { compareEncodedFields, createTupleComparator } from './order.js';
 import type { RangeScan } from './range-scan.js';
@@ -16,20 +16,20 @@ const maxCandidates = 8_000;
 
 interface SortedPageRequest {
   /** The filter, direction and size of the page. */
-  readonly scan: Scan;
+  readonly scan: ScanRequest;
   /** The fields that order the page, without the primary key that breaks ties. */
   readonly fields: readonly SpaceField[];
   /** The index ranges that have all matching rows, with the fewest other rows. */
   readonly narrowestRanges: IndexRanges;
   /** The page has only rows that sort after this tuple. Null for no such bound. */
-  readonly after: Tuple | null;
+  readonly after: EncodedTuple | null;
   /** The page has only rows that sort before this tuple. Null for no such bound. */
-  readonly before: Tuple | null;
-  readonly matches: (tuple: Tuple) => boolean;
+  readonly before: EncodedTuple | null;
+  readonly matches: (tuple: EncodedTuple) => boolean;
 }
 
 interface Candidates {
-  readonly tuples: Iterable<Tuple> | AsyncIterable<Tuple>;
+  readonly tuples: Iterable<EncodedTuple> | AsyncIterable<EncodedTuple>;
   /** True if the tuples come in the order of the first field, so that reading can stop early. */
   readonly isOrderedByFirstField: boolean;
 }
@@ -38,7 +38,7 @@ interface Candidates {
 export async function readSortedPage(
   reader: TableReader,
   request: SortedPageRequest,
-): Promise<readonly Tuple[]> {
+): Promise<readonly EncodedTuple[]> {
   const { table } = reader;
   const { scan, fields, after, before, matches } = request;
   const { tuples, isOrderedByFirstField } = await openCandidates(reader, request);
@@ -47,7 +47,7 @@ export async function readSortedPage(
   const firstFieldParts = fields.slice(0, 1).map((field) => findComparisonPart(table, field));
   const compareFirstField = createTupleComparator(firstFieldParts, scan);
 
-  let bestTuples: Tuple[] = [];
+  let bestTuples: EncodedTuple[] = [];
   // No row from the cutoff on can enter the page. Once a page is full, its last row is the cutoff.
   let cutoff = before;
   for await (const tuple of tuples) {

@@ -1,11 +1,11 @@
 import type { SpaceField } from '../records/model/space.js';
-import { combined, type Conditions, type RowFilter } from '../records/query/filter.js';
+import { createCompoundFilter, type FieldConditions, type RowFilter } from '../records/query/filter.js';
 import {
   compareCollated,
-  continuationsOf,
-  endOfPrefix,
-  piecesOf,
-  startsWith,
+  findJoiningSuffixes,
+  getPrefixUpperBound,
+  splitIntoSpellingVariants,
+  startsWithCollated,
 } from '../records/values/collation.js';
 import { maxListLength } from '../records/values/filter-operators.js';
 import { decodeScalar, encodeValue } from '../tarantool/msgpack.js';
@@ -26,7 +26,7 @@ type PrefixProbe = (prefix: string) => Promise<boolean>;
  * only to choose index ranges. Rejects if the reader fails or reaches a limit.
  */
 export async function expandSpellings(reader: TableReader, filter: RowFilter): Promise<RowFilter> {
-  const conditionsByField: Record<string, Conditions> = { ...filter };
+  const conditionsByField: Record<string, FieldConditions> = { ...filter };
   for (const field of reader.table.space.fields) {
     const conditions = filter[field.name];
     if (field.collation === null || conditions === undefined) continue;
@@ -41,11 +41,11 @@ export async function expandSpellings(reader: TableReader, filter: RowFilter): P
   const combinations: { $and?: RowFilter[]; $or?: RowFilter[] } = {};
   if (filter.$and) combinations.$and = await expandAll(filter.$and);
   if (filter.$or) combinations.$or = await expandAll(filter.$or);
-  return combined(combinations, conditionsByField);
+  return createCompoundFilter(combinations, conditionsByField);
 }
 
 /** Turns `eq` and `in` into a list of spellings, and `starts_with` into one range around all spellings. Too many spellings leave no condition. */
-async function expandConditions(conditions: Conditions, probe: PrefixProbe): Promise<Conditions> {
+async function expandConditions(conditions: FieldConditions, probe: PrefixProbe): Promise<FieldConditions> {
   const valueOrList = conditions['eq'] ?? conditions['in'];
   if (valueOrList !== undefined) {
     const values = [valueOrList].flat().map(String);
@@ -57,12 +57,12 @@ async function expandConditions(conditions: Conditions, probe: PrefixProbe): Pro
   if (typeof prefix !== 'string') return conditions;
 
   // Some characters merge with the end of the prefix into a letter that sorts elsewhere: "и" with a breve is "й".
-  const continuedPrefixes = continuationsOf(prefix).map((char) => prefix + char);
+  const continuedPrefixes = findJoiningSuffixes(prefix).map((char) => prefix + char);
   const spellings = await findAllSpellings([prefix, ...continuedPrefixes], probe);
   if (spellings === null) return {};
 
   const lowestStart = spellings.toSorted(compareCollated).at(0);
-  const highestEnd = spellings.map(endOfPrefix).toSorted(compareCollated).at(-1);
+  const highestEnd = spellings.map(getPrefixUpperBound).toSorted(compareCollated).at(-1);
   // Without a stored spelling, no row matches.
   if (lowestStart === undefined || highestEnd === undefined) return { in: [] };
   return { gte: lowestStart, lt: highestEnd };
@@ -80,7 +80,7 @@ async function findAllSpellings(
 /** Builds the spellings of a string piece by piece. After a piece with several variants, drops what is not stored. Null if too many remain. */
 async function findSpellings(text: string, probe: PrefixProbe): Promise<readonly string[] | null> {
   let spellings = [''];
-  for (const variants of piecesOf(text)) {
+  for (const variants of splitIntoSpellingVariants(text)) {
     spellings = spellings.flatMap((start) => variants.map((variant) => start + variant));
     if (variants.length > 1) {
       const isStored = await Promise.all(spellings.map(probe));
@@ -112,7 +112,7 @@ function createPrefixProbe(reader: TableReader, field: SpaceField, otherConditio
       const key = [...range.prefix, encodeValue(textPrefix)];
       const { tuples } = await reader.select({ index: range.index.id, iterator: 'GE', key }, 1);
       const storedText = decodeScalar(tuples[0]?.[field.index]);
-      if (typeof storedText === 'string' && startsWith(storedText, textPrefix)) return true;
+      if (typeof storedText === 'string' && startsWithCollated(storedText, textPrefix)) return true;
     }
     return false;
   };

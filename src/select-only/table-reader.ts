@@ -3,18 +3,18 @@ import type { RowFilter } from '../records/query/filter.js';
 import { maxResponseBytes } from '../records/store/operation.js';
 import { isPortableDecimal, maxPortableDigits } from '../records/values/exact-number.js';
 import type { BucketSet } from '../shards/bucket-set.js';
-import { Extension, isExtension } from '../tarantool/extensions.js';
-import { decodeScalar, nil, type Tuple } from '../tarantool/msgpack.js';
-import type { Select } from '../tarantool/plain-requests.js';
-import { bucketIn } from './buckets.js';
+import { MsgpackExtension, isExtension } from '../tarantool/extensions.js';
+import { decodeScalar, nil, type EncodedTuple } from '../tarantool/msgpack.js';
+import type { SelectParameters } from '../tarantool/plain-requests.js';
+import { readBucketId } from './buckets.js';
 import { findUnindexedFields, searchesInsideStrings } from './index-choice.js';
 import {
   addRoleAdvice,
   CallRefusedError,
-  isAtLeast,
-  TooLarge,
+  hasVersionAtLeast,
+  SelectTooLargeError,
   type NodeInfo,
-  type Session,
+  type SelectSession,
 } from './session.js';
 import { formatCreateIndex, type ReadableTable } from './table.js';
 
@@ -36,10 +36,10 @@ const probeGrowthFactor = 4;
 const rowsPerBatchByTable = new WeakMap<ReadableTable, number>();
 
 /** Where a SELECT starts in an index, and in which direction it goes. */
-export type IndexSearch = Omit<Select, 'space' | 'limit'>;
+export type IndexSearch = Omit<SelectParameters, 'space' | 'limit'>;
 
 export interface TupleBatch {
-  readonly tuples: readonly Tuple[];
+  readonly tuples: readonly EncodedTuple[];
   /** True if no more rows follow. */
   readonly isLast: boolean;
 }
@@ -48,7 +48,7 @@ export interface TupleBatch {
 function isLongDecimal(encoded: Buffer = nil): boolean {
   if (!isExtension(encoded, 'decimal')) return false;
   const value = decodeScalar(encoded);
-  return value instanceof Extension && !isPortableDecimal(value.text);
+  return value instanceof MsgpackExtension && !isPortableDecimal(value.text);
 }
 
 /**
@@ -60,7 +60,7 @@ export class TableReader {
   readonly node: NodeInfo;
   /** The buckets (vshard's groups of rows) to which the read is restricted. Null for all rows. */
   readonly buckets: BucketSet | null;
-  readonly #session: Session;
+  readonly #session: SelectSession;
   #examinedRows = 0;
   #receivedBytes = 0;
   #rowLimit = maxExaminedRows;
@@ -69,7 +69,7 @@ export class TableReader {
 
   constructor(
     table: ReadableTable,
-    { session, node, buckets }: { session: Session; node: NodeInfo; buckets: BucketSet | null },
+    { session, node, buckets }: { session: SelectSession; node: NodeInfo; buckets: BucketSet | null },
   ) {
     this.table = table;
     this.node = node;
@@ -93,10 +93,10 @@ export class TableReader {
   }
 
   /** False for a row outside `buckets`, such as a row that is being moved between shards. */
-  isInBuckets(tuple: Tuple): boolean {
+  isInBuckets(tuple: EncodedTuple): boolean {
     const { bucketField } = this.table.space;
     if (this.buckets === null || bucketField === null) return true;
-    return this.buckets.has(bucketIn(tuple, bucketField.index));
+    return this.buckets.has(readBucketId(tuple, bucketField.index));
   }
 
   /** Sets the limit on examined rows. It is low if the filter lacks an index, or the caller passes the fields of an order that does. */
@@ -126,7 +126,7 @@ export class TableReader {
   /** Selects one batch, which has fewer than `maxRows` rows if they are large. */
   async select(search: IndexSearch, maxRows: number): Promise<TupleBatch> {
     if (this.#examinedRows > this.#rowLimit) throw this.#createTooManyRowsError(this.#rowLimit);
-    if (this.#receivedBytes > maxResponseBytes) throw new TooLarge(maxResponseBytes);
+    if (this.#receivedBytes > maxResponseBytes) throw new SelectTooLargeError(maxResponseBytes);
 
     if (this.#hasUnsupportedDecimal(search)) {
       // No stored value can equal such a decimal.
@@ -142,7 +142,7 @@ export class TableReader {
       this.#recordBatch(tuples.length, bytes);
       return { tuples, isLast: tuples.length < limit };
     } catch (error) {
-      const canRetrySmaller = error instanceof TooLarge && limit !== 1;
+      const canRetrySmaller = error instanceof SelectTooLargeError && limit !== 1;
       if (!canRetrySmaller) throw error;
       return this.select(search, Math.min(minBatchRows, Math.floor(limit / 2)));
     }
@@ -152,7 +152,7 @@ export class TableReader {
    * Counts the leading rows of a search for which `predicate` is true. It must be false for all later rows. Probes single rows at
    * growing offsets and then bisects, so few rows are sent.
    */
-  async countWhile(search: IndexSearch, predicate: (tuple: Tuple) => boolean): Promise<number> {
+  async countWhile(search: IndexSearch, predicate: (tuple: EncodedTuple) => boolean): Promise<number> {
     const maxOffset = this.#getMaxOffset(search);
     // The count is always between `low` and `high`.
     let low = 0;
@@ -171,7 +171,7 @@ export class TableReader {
   /** True if the search has a decimal that is too long for the node. Such a key must not be sent: Tarantool 2 does not validate it. */
   #hasUnsupportedDecimal({ key, after }: IndexSearch): boolean {
     const values = [...key, ...(after ?? [])];
-    return values.some(isLongDecimal) && !isAtLeast(this.node, '3.5');
+    return values.some(isLongDecimal) && !hasVersionAtLeast(this.node, '3.5');
   }
 
   /** Counts a batch against the limits, and adapts the size of later batches to the size of its rows. */
@@ -190,7 +190,7 @@ export class TableReader {
     const { stored, indexes } = this.table;
     if (stored.engine !== 'memtx') return maxExaminedRows;
     const isTree = indexes.some(({ id, kind }) => id === index && kind === 'tree');
-    return isTree && isAtLeast(this.node, '3.3') ? unlimitedOffset : maxMemtxOffset;
+    return isTree && hasVersionAtLeast(this.node, '3.3') ? unlimitedOffset : maxMemtxOffset;
   }
 
   #createTooManyRowsError(maxRows: number): CallRefusedError {

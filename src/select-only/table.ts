@@ -2,7 +2,7 @@ import type { Space, SpaceField } from '../records/model/space.js';
 import { isTypeName, fieldTypes } from '../records/values/field-types.js';
 import { readStoredSpace, type StoredField, type StoredIndex, type StoredSpace } from './catalog.js';
 import { isUnicodeCi, type IndexPart } from './order.js';
-import { PrivilegeMissingError, type Session } from './session.js';
+import { PrivilegeMissingError, type SelectSession } from './session.js';
 
 /** A space as config.yaml declares it, matched with the space that a node actually stores. */
 export interface ReadableTable {
@@ -14,32 +14,33 @@ export interface ReadableTable {
 }
 
 /** Returns the Lua statement that lets a user read a space. */
-export const grantRead = (user: string, space: string): string =>
+export const formatGrantRead = (user: string, space: string): string =>
   `box.schema.user.grant(${JSON.stringify(user)}, "read", "space", ${JSON.stringify(space)})`;
 
 /** Resolves to the table, or to a message that follows the name of the space and says why it cannot be read. Rejects if a request fails. */
 export async function openTable(
   space: Space,
-  { session, user }: { session: Session; user: string },
+  { session, user }: { session: SelectSession; user: string },
 ): Promise<ReadableTable | string> {
   let stored: StoredSpace | null;
   try {
     stored = await readStoredSpace(space.name, session);
   } catch (error) {
     if (!(error instanceof PrivilegeMissingError)) throw error;
-    return `${error.message}: run ${grantRead(user, '_vspace')} ${grantRead(user, '_vindex')}`;
+    return `${error.message}: run ${formatGrantRead(user, '_vspace')} ${formatGrantRead(user, '_vindex')}`;
   }
 
   if (stored === null || !stored.isReadable)
-    return `does not exist, or ${user} cannot read it: correct its name, or run ${grantRead(user, space.name)}`;
+    return `does not exist, or ${user} cannot read it: correct its name, or run ${formatGrantRead(user, space.name)}`;
   return matchDeclaration(space, stored);
 }
 
 /** Returns the table, or a message if the stored primary index does not fit the declaration. */
 function matchDeclaration(space: Space, stored: StoredSpace): ReadableTable | string {
   const [storedPrimary] = stored.indexes;
-  const unhashableField = storedPrimary && unhashableIn(storedPrimary, space.fields);
-  if (unhashableField !== undefined) return `cannot be served: ${hashProblem(space.name, unhashableField)}`;
+  const unhashableField = storedPrimary && findUnhashableField(storedPrimary, space.fields);
+  if (unhashableField !== undefined)
+    return `cannot be served: ${describeHashProblem(space.name, unhashableField)}`;
 
   const indexes = stored.indexes.filter((index) => isUsableIndex(index, space));
   const [primary] = indexes;
@@ -56,7 +57,7 @@ const beginsWithFields = ({ parts }: StoredIndex, fields: readonly SpaceField[])
   fields.every((field, partNumber) => parts[partNumber]?.field === field.index);
 
 function isUsableIndex(index: StoredIndex, { fields }: Space): boolean {
-  if (index.kind === 'other' || unhashableIn(index, fields) !== undefined) return false;
+  if (index.kind === 'other' || findUnhashableField(index, fields) !== undefined) return false;
   return index.parts.every((part) => {
     const field = fields[part.field];
     if (field === undefined) return false;
@@ -79,7 +80,7 @@ type TypedField = Pick<StoredField, 'name' | 'type'>;
  * Returns a field in which a hash index can miss equal values, or undefined if there is none. The index hashes bytes, and equal
  * values can have different bytes: a time has a zone, and a decimal has a scale.
  */
-export function unhashableIn(
+export function findUnhashableField(
   { kind, parts }: StoredIndex,
   fields: readonly TypedField[],
 ): TypedField | undefined {
@@ -88,7 +89,7 @@ export function unhashableIn(
   return indexedFields.find(({ type }) => isTypeName(type) && fieldTypes[type].isUnhashable);
 }
 
-export const hashProblem = (space: string, { name, type }: TypedField): string =>
+export const describeHashProblem = (space: string, { name, type }: TypedField): string =>
   `a hash index misses equal values of the ${type} ${name}; run box.space['${space}'].index[0]:alter({type = 'tree'})`;
 
 /**

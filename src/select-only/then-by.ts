@@ -1,6 +1,6 @@
 import type { SpaceField } from '../records/model/space.js';
-import type { Scan } from '../records/protocol/reads.js';
-import { nil, type Tuple } from '../tarantool/msgpack.js';
+import type { ScanRequest } from '../records/protocol/reads.js';
+import { nil, type EncodedTuple } from '../tarantool/msgpack.js';
 import {
   collationIds,
   compareEncodedFields,
@@ -17,7 +17,7 @@ import { encodeKeyPart } from './wire.js';
  */
 
 /** True if an index could have the order of `then_by`. An index has one direction, and knows nothing of defaults. */
-export function canIndexServeThenBy({ space }: ReadableTable, scan: Scan): boolean {
+export function canIndexServeThenBy({ space }: ReadableTable, scan: ScanRequest): boolean {
   const hasNoDefault = (name: string) =>
     space.fields.some((field) => field.name === name && field.default === null);
   const steps = scan.then_by ?? [];
@@ -36,7 +36,7 @@ export function findComparisonPart({ indexes }: ReadableTable, field: SpaceField
 /** Creates the comparator for a scan. `fields` has its first field, followed by those of `then` or `then_by`. The primary key breaks ties. */
 export function createThenByComparator(
   table: ReadableTable,
-  scan: Scan,
+  scan: ScanRequest,
   fields: readonly SpaceField[],
 ): TupleComparator {
   const comparators = fields.map((field, fieldNumber) => {
@@ -62,7 +62,7 @@ function createComparatorWithDefault(
   { part, descending }: { part: IndexPart; descending: boolean },
 ): TupleComparator {
   const defaultValue = encodeKeyPart(field.default, field);
-  const readValue = (tuple: Tuple) => {
+  const readValue = (tuple: EncodedTuple) => {
     const value = tuple[field.index] ?? nil;
     return value.equals(nil) ? defaultValue : value;
   };

@@ -1,8 +1,8 @@
-import { timeBytes } from '../tarantool/extensions.js';
+import { encodeEpochTime } from '../tarantool/extensions.js';
 import type { StoredIndex } from './catalog.js';
 import { compareEncodedFields, type IndexPart } from './order.js';
 import type { IndexRange, IndexRanges, RangeBound } from './ranges.js';
-import { CallRefusedError, isAtLeast } from './session.js';
+import { CallRefusedError, hasVersionAtLeast } from './session.js';
 import type { TableReader } from './table-reader.js';
 
 /*
@@ -14,7 +14,7 @@ import type { TableReader } from './table-reader.js';
 
 /** Creates an inclusive bound from a Unix time. */
 const createTimeBound = (seconds: number, nanoseconds: number): RangeBound => ({
-  value: timeBytes(seconds, nanoseconds),
+  value: encodeEpochTime(seconds, nanoseconds),
   isExclusive: false,
 });
 
@@ -54,7 +54,7 @@ async function shouldSearchMisplacedSpan(reader: TableReader, index: StoredIndex
   if (engine !== 'vinyl') return true;
 
   const hasRows = await hasMisplacedTime(reader, index);
-  if (hasRows && isAtLeast(reader.node, '3.7'))
+  if (hasRows && hasVersionAtLeast(reader.node, '3.7'))
     throw new CallRefusedError(
       `Tarantool 3.7 and later cannot search a vinyl index with a time in the last second of 1969: change it in ${name}`,
     );

@@ -1,16 +1,16 @@
 import { parseJson } from '../base/json.js';
 import type { Space, SpaceField } from '../records/model/space.js';
-import { keyOfValue } from '../records/model/values.js';
+import { toEqualityKey } from '../records/model/values.js';
 import { isFloat, fieldTypes, type TypeName } from '../records/values/field-types.js';
-import { encodeExtension, Extension } from '../tarantool/extensions.js';
+import { encodeExtension, MsgpackExtension } from '../tarantool/extensions.js';
 import {
   decodeValue,
   encodeDouble,
   encodeInteger,
   encodeValue,
   nil,
-  type Tuple,
-  type Value,
+  type EncodedTuple,
+  type MsgpackValue,
 } from '../tarantool/msgpack.js';
 
 /*
@@ -22,7 +22,7 @@ import {
 const invalidValue = {};
 
 /** Returns the wire values of the declared fields of a tuple. */
-export function toWireRow({ fields }: Space, tuple: Tuple): unknown[] {
+export function toWireRow({ fields }: Space, tuple: EncodedTuple): unknown[] {
   return fields.map(({ index, type }) => {
     try {
       return toWireValue(decodeValue(tuple[index]), type);
@@ -33,7 +33,7 @@ export function toWireRow({ fields }: Space, tuple: Tuple): unknown[] {
   });
 }
 
-function toWireValue(value: Value, type: TypeName): unknown {
+function toWireValue(value: MsgpackValue, type: TypeName): unknown {
   if (value === null) return null;
   if (fieldTypes[type].input === 'json') return toJson(value);
 
@@ -43,7 +43,7 @@ function toWireValue(value: Value, type: TypeName): unknown {
   }
 
   // A MessagePack extension is a decimal, a UUID or a time.
-  if (value instanceof Extension) {
+  if (value instanceof MsgpackExtension) {
     if (value.type === 'decimal' && type === 'number') return Number(value.text);
     return value.type === type ? value.text : invalidValue;
   }
@@ -52,20 +52,20 @@ function toWireValue(value: Value, type: TypeName): unknown {
 }
 
 /** @throws RangeError for NaN or an infinity, which JSON cannot express */
-function toJson(value: Value): string {
+function toJson(value: MsgpackValue): string {
   if (Array.isArray(value)) return `[${value.map(toJson).join()}]`;
   if (value instanceof Map) {
     const members = [...value].map(([key, item]) => `${toJsonKey(key)}:${toJson(item)}`);
     return `{${members.join()}}`;
   }
-  if (value instanceof Extension) return JSON.stringify(value.text);
+  if (value instanceof MsgpackExtension) return JSON.stringify(value.text);
   if (Buffer.isBuffer(value)) return JSON.stringify(value.toString('base64'));
   if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError(`${value} is not JSON`);
   return typeof value === 'bigint' ? String(value) : JSON.stringify(value);
 }
 
 /** Quotes a key that is no string: MessagePack allows any key in a map, but JSON does not. */
-function toJsonKey(key: Value): string {
+function toJsonKey(key: MsgpackValue): string {
   const json = toJson(key);
   return json.startsWith('"') ? json : JSON.stringify(json);
 }
@@ -106,7 +106,7 @@ const keyEncoders: Readonly<Record<TypeName, KeyEncoder>> = {
   map: encodeUnchanged,
   array: encodeUnchanged,
   any: encodeUnchanged,
-  decimal: (_, text, field) => encodeExtension('decimal', keyOfValue(text, field)),
+  decimal: (_, text, field) => encodeExtension('decimal', toEqualityKey(text, field)),
   uuid: (_, text) => encodeExtension('uuid', text),
   datetime: (_, text) => encodeExtension('datetime', text),
   varbinary: (_, text) => encodeValue(Buffer.from(text, 'base64')),

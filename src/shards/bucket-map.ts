@@ -16,7 +16,7 @@ interface BucketClaim {
  */
 export class BucketMap {
   /** All buckets of the cluster. */
-  readonly all: BucketSet;
+  readonly allBuckets: BucketSet;
   readonly #shards: Shards;
   /** The polled statuses that were applied. A status appears in several views, and must not undo what a reply has said since. */
   readonly #seenStatuses = new WeakSet<object>();
@@ -24,7 +24,7 @@ export class BucketMap {
   #claims: readonly BucketClaim[] = [];
 
   constructor(shards: Shards, bucketCount: number) {
-    this.all = BucketSet.range(1, bucketCount);
+    this.allBuckets = BucketSet.range(1, bucketCount);
     this.#shards = shards;
 
     attachToShards(shards, (shard) => {
@@ -40,7 +40,7 @@ export class BucketMap {
   }
 
   /** Returns the shard that has the bucket; null while the bucket is between two shards, or no node of its shard has replied yet. */
-  ownerOf(bucket: number): Shard | null {
+  findOwner(bucket: number): Shard | null {
     for (const { shard, buckets } of this.#claims) if (buckets.has(bucket)) return shard;
     return null;
   }
@@ -50,7 +50,7 @@ export class BucketMap {
     const hasSilentShard = this.#claims.length < this.#shards.all.length;
     if (hasSilentShard && this.#hasUnclaimedBuckets()) return null;
 
-    const bucketsByOwner = this.divide(this.all);
+    const bucketsByOwner = this.groupByOwner(this.allBuckets);
     return [...bucketsByOwner.keys()];
   }
 
@@ -61,7 +61,7 @@ export class BucketMap {
   }
 
   /** Divides buckets among their owners, and omits the buckets that have no known owner. */
-  divide(wanted: BucketSet): ReadonlyMap<Shard, BucketSet> {
+  groupByOwner(wanted: BucketSet): ReadonlyMap<Shard, BucketSet> {
     const parts = new Map<Shard, BucketSet>();
     let remaining = wanted;
     for (const { shard, buckets } of this.#claims) {
@@ -73,7 +73,7 @@ export class BucketMap {
   }
 
   /** Replaces the claim of a shard. `ranges` has all readable buckets of the shard, as a node has sent them. */
-  learn(shard: Shard, ranges: unknown): void {
+  recordClaim(shard: Shard, ranges: unknown): void {
     const oldClaim = this.#claims.find((claim) => claim.shard === shard);
     if (oldClaim?.ranges === ranges) return;
     // A late reply can come from a shard that has been removed.
@@ -85,7 +85,7 @@ export class BucketMap {
   }
 
   #hasUnclaimedBuckets(): boolean {
-    let unclaimed = this.all;
+    let unclaimed = this.allBuckets;
     for (const { buckets } of this.#claims) unclaimed = unclaimed.difference(buckets);
     return !unclaimed.isEmpty;
   }
@@ -96,7 +96,7 @@ export class BucketMap {
     if (bucketStatus === undefined || this.#seenStatuses.has(bucketStatus)) return;
 
     this.#seenStatuses.add(bucketStatus);
-    this.learn(shard, bucketStatus.readable);
+    this.recordClaim(shard, bucketStatus.readable);
   }
 
   /** Returns the leader. Followers can lag, so a follower is returned only while the shard has no leader and no claim yet. */

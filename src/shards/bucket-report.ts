@@ -1,4 +1,4 @@
-import { bucketStatusOf, type ReplicaSetView } from '../replicaset/view.js';
+import { findBucketStatus, type ReplicaSetView } from '../replicaset/view.js';
 import type { BucketStatus } from '../tarantool/node-status.js';
 import { homeBucket } from './bucket-router.js';
 import { BucketSet } from './bucket-set.js';
@@ -36,7 +36,7 @@ interface ShardView {
 }
 
 function reportShard({ name, view }: ShardView): ShardReport {
-  const buckets = bucketStatusOf(view);
+  const buckets = findBucketStatus(view);
   const unreachable = view.nodes.filter(({ reach }) => reach !== 'reachable').map((node) => node.name);
   const hasReachableNode = unreachable.length < view.nodes.length;
   const lacksSharding = buckets === null && hasReachableNode;

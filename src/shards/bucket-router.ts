@@ -6,10 +6,10 @@ import {
   OverloadedError,
   StoppingError,
 } from '../replicaset/errors.js';
-import type { ReplicaSet, ReplicaSetObserver, WriteOptions } from '../replicaset/replica-set.js';
+import type { ReplicaSet, ReplicaSetObserver, ReplicaSetRequestOptions } from '../replicaset/replica-set.js';
 import { isRejected, type Reply } from '../tarantool/reply.js';
 import { BucketMap } from './bucket-map.js';
-import { firstShard, type Shard, type Shards } from './shards.js';
+import { getFirstShard, type Shard, type Shards } from './shards.js';
 
 /** The bucket whose shard stores the spaces without a sharding key. */
 export const homeBucket = 1;
@@ -43,20 +43,24 @@ export class BucketRouter {
     this.map = map;
     this.home = {
       read: (fn, args, options) =>
-        this.withBucket(homeBucket, options, ({ replicaSet }) => replicaSet.read(fn, args, options)),
+        this.callBucketOwner(homeBucket, options, ({ replicaSet }) => replicaSet.read(fn, args, options)),
       write: (fn, args, options) =>
-        this.withBucket(homeBucket, options, ({ replicaSet }) => replicaSet.write(fn, args, options)),
+        this.callBucketOwner(homeBucket, options, ({ replicaSet }) => replicaSet.write(fn, args, options)),
       get view() {
-        const homeShard = map.ownerOf(homeBucket) ?? firstShard(shards);
+        const homeShard = map.findOwner(homeBucket) ?? getFirstShard(shards);
         return homeShard.replicaSet.view;
       },
     };
   }
 
   /** Calls the owner of the bucket until the reply is not WRONG_BUCKET. Rejects with the errors of `call` and of `retry`. */
-  withBucket(bucket: number, options: WriteOptions, call: (shard: Shard) => Promise<Reply>): Promise<Reply> {
+  callBucketOwner(
+    bucket: number,
+    options: ReplicaSetRequestOptions,
+    call: (shard: Shard) => Promise<Reply>,
+  ): Promise<Reply> {
     return this.retry(options, async () => {
-      const shard = this.map.ownerOf(bucket);
+      const shard = this.map.findOwner(bucket);
       if (shard === null) return undefined;
 
       const reply = await call(shard).catch(this.ignoreIfRemoved(shard));
@@ -64,7 +68,7 @@ export class BucketRouter {
       if (!isRejected(reply, 'WRONG_BUCKET')) return reply;
 
       // The rejection lists the buckets that the shard has now.
-      this.map.learn(shard, reply['buckets']);
+      this.map.recordClaim(shard, reply['buckets']);
       return undefined;
     });
   }
@@ -73,7 +77,10 @@ export class BucketRouter {
    * Repeats `attempt` for as long as it returns undefined, and refreshes the bucket map in between. Rejects with
    * ClusterUnavailableError at the deadline, with CancelledError if the client cancels, and with OverloadedError.
    */
-  async retry<T>(options: WriteOptions, attempt: (failures: number) => Promise<T | undefined>): Promise<T> {
+  async retry<T>(
+    options: ReplicaSetRequestOptions,
+    attempt: (failures: number) => Promise<T | undefined>,
+  ): Promise<T> {
     const startedAt = this.#clock.now();
     for (let failures = 0; ; failures++) {
       const result = await attempt(failures);
@@ -115,7 +122,7 @@ export class BucketRouter {
       const deadlineAt = this.#clock.now() + refreshTimeoutMs;
       const options = { target: { kind: 'leader' }, deadlineAt, isBackground: true } as const;
       const { buckets } = await shard.replicaSet.read('replicaset.status', [], options);
-      this.map.learn(shard, asObject(buckets)['readable']);
+      this.map.recordClaim(shard, asObject(buckets)['readable']);
     } catch {
       // The polls of the replica set report what is wrong with it.
     } finally {

@@ -7,7 +7,7 @@ import { attachToShards, type Shards } from './shards.js';
  * Adapts the shards to the interface from which metrics and traces read. `attach` calls back for each present or later replica set.
  * Without sharding (`bucketCount` is null), there is no `shard` label and no report of the buckets.
  */
-export function clusterSourceOf<R extends ReplicaSetObserver>(shards: Shards<R>): ClusterSource<R> {
+export function createClusterSource<R extends ReplicaSetObserver>(shards: Shards<R>): ClusterSource<R> {
   const { bucketCount } = shards;
 
   const attach: ClusterSource<R>['attach'] = (onReplicaSet) =>

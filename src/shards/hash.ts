@@ -18,7 +18,7 @@ function computeByteCrc(byte: number): number {
  * Hashes a sharding key to the number of its bucket, from 1 to `bucketCount`. The result must equal that of `bucket_id_strcrc32` in
  * vshard, Tarantool's sharding module: CRC-32C without the final inversion.
  */
-export function bucketOfText(text: string, bucketCount: number): number {
+export function hashToBucket(text: string, bucketCount: number): number {
   // The CRC starts with all 32 bits set.
   let crc = -1;
   for (const byte of Buffer.from(text)) {

@@ -7,14 +7,14 @@ import type { Shards } from './shards.js';
 /** Shards that can be observed, but not called. */
 export type ObservedShards = Shards<ReplicaSetObserver>;
 
-export const viewsOf = ({ all }: Pick<ObservedShards, 'all'>): readonly ReplicaSetView[] =>
+export const listReplicaSetViews = ({ all }: Pick<ObservedShards, 'all'>): readonly ReplicaSetView[] =>
   all.map(({ replicaSet }) => replicaSet.view);
 
-export const nodesOf = (shards: ObservedShards): readonly NodeView[] =>
-  viewsOf(shards).flatMap(({ nodes }) => nodes);
+export const listAllNodes = (shards: ObservedShards): readonly NodeView[] =>
+  listReplicaSetViews(shards).flatMap(({ nodes }) => nodes);
 
 /** Returns the last status of the leader; null without a writable leader. */
-export const statusOfLeader = ({ leader, nodes }: ReplicaSetView): NodeStatus | null =>
+export const findLeaderStatus = ({ leader, nodes }: ReplicaSetView): NodeStatus | null =>
   nodes.find(({ name }) => name === leader)?.status ?? null;
 
 /**
@@ -23,8 +23,8 @@ export const statusOfLeader = ({ leader, nodes }: ReplicaSetView): NodeStatus | 
  */
 export function countServedBuckets(shards: ObservedShards): number {
   let count = 0;
-  for (const view of viewsOf(shards)) {
-    const buckets = statusOfLeader(view)?.buckets;
+  for (const view of listReplicaSetViews(shards)) {
+    const buckets = findLeaderStatus(view)?.buckets;
     if (buckets) count += buckets.active + buckets.sending;
   }
   return count;

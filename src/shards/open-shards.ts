@@ -2,7 +2,7 @@ import type { Log } from '../observability/log.js';
 import type { NodeAddress } from '../replicaset/node-connections.js';
 import { type OpenReplicaSet, openReplicaSet } from '../replicaset/open-replica-set.js';
 import { sizeWavesFor } from '../base/waves.js';
-import { statusOfLeader } from './observed-shards.js';
+import { findLeaderStatus } from './observed-shards.js';
 import type { Shard, Shards } from './shards.js';
 
 type ReplicaSetOptions = Parameters<typeof openReplicaSet>[0];
@@ -18,7 +18,7 @@ interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
     /** The number of buckets, the groups in which rows move between shards; null without sharding. */
     readonly bucketCount: number | null;
     /** True in select-only mode: the nodes do not run our Lua role. */
-    readonly isPlain?: boolean;
+    readonly isSelectOnly?: boolean;
   };
   /** Returns a custom function that creates the connections to nodes. Called once for each shard. */
   readonly createNodeOpener?: () => NonNullable<ReplicaSetOptions['openNode']>;
@@ -30,7 +30,7 @@ interface ShardsOptions extends Omit<ReplicaSetOptions, 'nodes' | 'openNode'> {
  */
 export class OpenShards implements Shards<OpenReplicaSet> {
   readonly bucketCount: number | null;
-  readonly isPlain: boolean;
+  readonly isSelectOnly: boolean;
   readonly #options: ShardsOptions;
   readonly #listeners = new Set<() => void>();
   #all: readonly Shard<OpenReplicaSet>[];
@@ -38,7 +38,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
   constructor(options: ShardsOptions) {
     this.#options = options;
     this.bucketCount = options.cluster.bucketCount;
-    this.isPlain = options.cluster.isPlain ?? false;
+    this.isSelectOnly = options.cluster.isSelectOnly ?? false;
     this.#all = options.cluster.replicaSets.map((members) => this.#createShard(members));
   }
 
@@ -58,7 +58,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
   }
 
   /** Opens new shards, closes removed ones, and replaces the members of the others. Must not be called before `start()`. */
-  change(replicaSets: readonly ShardMembers[]): void {
+  changeShards(replicaSets: readonly ShardMembers[]): void {
     const oldShards = this.#all;
     const newShards = replicaSets.map((members) => this.#updateOrStartShard(members));
     const isSameList =
@@ -94,7 +94,7 @@ export class OpenShards implements Shards<OpenReplicaSet> {
 
   #closeRemovedShard({ name: shard, replicaSet }: Shard<OpenReplicaSet>): void {
     const { log } = this.#options;
-    const buckets = statusOfLeader(replicaSet.view)?.buckets?.active ?? 0;
+    const buckets = findLeaderStatus(replicaSet.view)?.buckets?.active ?? 0;
     if (buckets === 0) {
       log.info({ shard }, `Shard removed: ${shard}`);
     } else {

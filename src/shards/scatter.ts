@@ -2,13 +2,13 @@
  * Scatter-gather reads. A bucket is a group of rows that moves between shards as a whole. Each result names the buckets that it
  * covers, so the gateway can make sure that exactly one result covers each bucket, even while buckets move.
  */
-import type { WriteOptions } from '../replicaset/replica-set.js';
+import type { ReplicaSetRequestOptions } from '../replicaset/replica-set.js';
 import type { BucketRouter } from './bucket-router.js';
 import type { BucketSet } from './bucket-set.js';
 import type { Shard } from './shards.js';
 
 /** The part of a read that goes to one shard. */
-export interface Question {
+export interface ScatterRequest {
   readonly shard: Shard;
   /** The buckets to read, as ranges such as `1-1500,1502`; or true for all buckets that the shard has. */
   readonly buckets: string | true;
@@ -22,7 +22,7 @@ interface ShardResult {
 }
 
 /** The result of one shard. */
-export interface Answer<T> {
+export interface ScatterReply<T> {
   readonly shard: Shard;
   /** The buckets that the result covers. */
   readonly buckets: BucketSet;
@@ -34,23 +34,27 @@ export interface Answer<T> {
 /** One read of many buckets. The methods reject with the errors of `readShard` and of `BucketRouter.retry`. */
 export class Scatter<T extends ShardResult> {
   readonly #router: BucketRouter;
-  readonly #options: WriteOptions;
-  readonly #readShard: (request: Question) => Promise<T>;
+  readonly #options: ReplicaSetRequestOptions;
+  readonly #readShard: (request: ScatterRequest) => Promise<T>;
 
-  constructor(router: BucketRouter, options: WriteOptions, readShard: (request: Question) => Promise<T>) {
+  constructor(
+    router: BucketRouter,
+    options: ReplicaSetRequestOptions,
+    readShard: (request: ScatterRequest) => Promise<T>,
+  ) {
     this.#router = router;
     this.#options = options;
     this.#readShard = readShard;
   }
 
   /** Reads all buckets of the cluster. */
-  async all(): Promise<readonly Answer<T>[]> {
+  async readAllBuckets(): Promise<readonly ScatterReply<T>[]> {
     const replies = await this.#readWholeShards();
-    return this.#readMissingBuckets(this.#router.map.all, replies);
+    return this.#readMissingBuckets(this.#router.map.allBuckets, replies);
   }
 
   /** Reads the wanted buckets. Starts with `shard`, on which they were last seen, or which is null if that is unknown. */
-  async some(wanted: BucketSet, shard: Shard | null): Promise<readonly Answer<T>[]> {
+  async readBuckets(wanted: BucketSet, shard: Shard | null): Promise<readonly ScatterReply<T>[]> {
     const requests = shard === null ? [] : [{ shard, buckets: String(wanted), needsLeader: false }];
     const replies = await this.#sendAll(requests);
     return this.#readMissingBuckets(wanted, replies);
@@ -62,13 +66,17 @@ export class Scatter<T extends ShardResult> {
    * A bucket in two replies could have been read on its old shard, and then changed on its new shard before that shard replied. A
    * subscriber that follows the change logs from the positions in the replies would miss this change.
    */
-  #readWholeShards(): Promise<readonly Answer<T>[]> {
+  #readWholeShards(): Promise<readonly ScatterReply<T>[]> {
     // The router repeats the callback for as long as it returns undefined.
     return this.#router.retry(this.#options, async (failures) => {
       const { owners } = this.#router.map;
       if (owners === null) return undefined;
 
-      const requests = owners.map((shard): Question => ({ shard, buckets: true, needsLeader: failures > 0 }));
+      const requests = owners.map((shard): ScatterRequest => ({
+        shard,
+        buckets: true,
+        needsLeader: failures > 0,
+      }));
       const replies = await this.#sendAll(requests);
       if (replies.length === 0 || hasOverlap(replies)) return undefined;
       return replies;
@@ -78,15 +86,15 @@ export class Scatter<T extends ShardResult> {
   /** Asks the current owners for the wanted buckets that no reply covers yet, until all are covered. Resolves to all replies. */
   #readMissingBuckets(
     wanted: BucketSet,
-    earlierReplies: readonly Answer<T>[],
-  ): Promise<readonly Answer<T>[]> {
+    earlierReplies: readonly ScatterReply<T>[],
+  ): Promise<readonly ScatterReply<T>[]> {
     const replies = [...earlierReplies];
     let missing = findUncovered(wanted, earlierReplies);
 
     return this.#router.retry(this.#options, async () => {
       if (missing.isEmpty) return replies;
 
-      const missingByOwner = [...this.#router.map.divide(missing)];
+      const missingByOwner = [...this.#router.map.groupByOwner(missing)];
       const requests = missingByOwner.map(([shard, buckets]) => ({
         shard,
         buckets: String(buckets),
@@ -100,13 +108,13 @@ export class Scatter<T extends ShardResult> {
     });
   }
 
-  async #sendAll(requests: readonly Question[]): Promise<readonly Answer<T>[]> {
+  async #sendAll(requests: readonly ScatterRequest[]): Promise<readonly ScatterReply<T>[]> {
     const replies = await Promise.all(requests.map((request) => this.#send(request)));
     return replies.filter((reply) => reply !== null);
   }
 
   /** Reads from one shard. Resolves to null if the shard was removed, or has none of the requested buckets. */
-  async #send(request: Question): Promise<Answer<T> | null> {
+  async #send(request: ScatterRequest): Promise<ScatterReply<T> | null> {
     const { shard } = request;
     const result = await this.#readShard(request).catch(this.#router.ignoreIfRemoved(shard));
     if (result === undefined || result.buckets === '') return null;
@@ -117,7 +125,7 @@ export class Scatter<T extends ShardResult> {
 }
 
 /** True if two replies cover the same bucket. */
-function hasOverlap(replies: readonly Answer<unknown>[]): boolean {
+function hasOverlap(replies: readonly ScatterReply<unknown>[]): boolean {
   return replies.some(({ buckets }, index) => {
     const earlierReplies = replies.slice(0, index);
     return earlierReplies.some((earlier) => !buckets.intersection(earlier.buckets).isEmpty);
@@ -125,5 +133,5 @@ function hasOverlap(replies: readonly Answer<unknown>[]): boolean {
 }
 
 /** Returns the wanted buckets that no reply covers. */
-const findUncovered = (wanted: BucketSet, replies: readonly Answer<unknown>[]): BucketSet =>
+const findUncovered = (wanted: BucketSet, replies: readonly ScatterReply<unknown>[]): BucketSet =>
   replies.reduce((remaining, { buckets }) => remaining.difference(buckets), wanted);

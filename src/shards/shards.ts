@@ -13,7 +13,7 @@ export interface Shards<R = WholeReplicaSet> {
   /** The number of buckets, the groups in which rows move between shards. Null without `sharding`: there is then always one shard. */
   readonly bucketCount: number | null;
   /** True in select-only mode: the nodes do not run our Lua role, so the gateway emulates its read functions with SELECT. */
-  readonly isPlain?: boolean;
+  readonly isSelectOnly?: boolean;
   /** The shards in the order of config.yaml; never empty. A change replaces the array. */
   readonly all: readonly Shard<R>[];
   /** Notifies when `all` has changed, before removed shards are closed. Returns a function that removes the listener. */
@@ -21,7 +21,7 @@ export interface Shards<R = WholeReplicaSet> {
 }
 
 /** Returns the first shard of config.yaml, which is the only shard of a cluster without `sharding`. */
-export function firstShard<R>(shards: Pick<Shards<R>, 'all'>): Shard<R> {
+export function getFirstShard<R>(shards: Pick<Shards<R>, 'all'>): Shard<R> {
   const first = shards.all[0];
   if (first === undefined) throw new Error('There is no shard');
   return first;

@@ -1,14 +1,14 @@
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../base/clock.js';
-import { messageOf } from '../base/errors.js';
-import { DeadlineSet, timeoutAfterIo } from './deadline-set.js';
+import { getErrorMessage } from '../base/errors.js';
+import { DeadlineSet, setTimeoutAfterIo } from './deadline-set.js';
 import { type Driver, openDriver } from './driver.js';
-import { classifyTarantoolError, NodeError, type NodeErrorCode, type Outcome } from './errors.js';
+import { classifyTarantoolError, NodeError, type NodeErrorCode, type FailureOutcome } from './errors.js';
 import { type DisconnectReason, FramedSocket } from './framed-socket.js';
 import { maxFrameLength } from './frames.js';
 import type { CallReply, PlainReply, PlainRequest } from './iproto.js';
 import { parseReply, type Reply } from './reply.js';
-import type { Indexed } from './swap-remove-set.js';
+import type { SwapRemoveMember } from './swap-remove-set.js';
 
 export interface ConnectionOptions {
   /** The name of the node, for errors. */
@@ -35,10 +35,10 @@ interface ConnectionEvents {
  * The rejection code for an oversized reply. Either the node reports it, or the connection does after skipping such a reply.
  * The reply to a write is never skipped: the node must be able to store it, which limits its size.
  */
-export const replyTooLarge = 'REPLY_TOO_LARGE';
+export const replyTooLargeCode = 'REPLY_TOO_LARGE';
 
 /** A call or a plain request that waits for its reply. */
-interface PendingCall extends Indexed {
+interface PendingCall extends SwapRemoveMember {
   /** The name of the stored function or of the request, for error messages. */
   readonly name: string;
   readonly sentAt: number;
@@ -90,7 +90,7 @@ export class Connection {
         this.destroy({ ...classifyFailure(errorNumber, error.message), cause: error }),
     });
 
-    this.#cancelConnectTimeout = timeoutAfterIo(connectTimeoutMs, () => {
+    this.#cancelConnectTimeout = setTimeoutAfterIo(connectTimeoutMs, () => {
       this.destroy({ code: 'TIMEOUT', message: `No login within ${connectTimeoutMs} ms` });
     });
   }
@@ -102,7 +102,7 @@ export class Connection {
       try {
         this.#socket.call(fn, args, (reply) => this.#settleCall(call, reply, resolve));
       } catch (cause) {
-        const message = `Not sent: ${messageOf(cause)}`;
+        const message = `Not sent: ${getErrorMessage(cause)}`;
         throw this.#createError({ code: 'NODE_FAILURE', outcome: 'not-applied', message, cause });
       }
       this.#pendingCalls.add(call);
@@ -151,7 +151,7 @@ export class Connection {
       return;
     }
     if (reply.kind === 'too-large') {
-      resolve({ status: 'rejected', code: replyTooLarge, max: maxFrameLength });
+      resolve({ status: 'rejected', code: replyTooLargeCode, max: maxFrameLength });
       return;
     }
     try {
@@ -178,7 +178,7 @@ export class Connection {
     const { connectTimeoutMs } = this.#options;
     const receivedBefore = this.#socket.receivedBytes;
     this.#driver.ping();
-    this.#cancelPingTimeout = timeoutAfterIo(connectTimeoutMs, () => {
+    this.#cancelPingTimeout = setTimeoutAfterIo(connectTimeoutMs, () => {
       this.#cancelPingTimeout = null;
       if (this.#socket.receivedBytes !== receivedBefore) return;
       this.destroy({ code: 'CONNECTION_LOST', message: `No reply to a ping within ${connectTimeoutMs} ms` });
@@ -202,7 +202,7 @@ export class Connection {
 interface ErrorDetails {
   readonly code: NodeErrorCode;
   /** Whether the failed request may have taken effect. */
-  readonly outcome: Outcome;
+  readonly outcome: FailureOutcome;
   readonly message: string;
 }
 

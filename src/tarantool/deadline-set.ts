@@ -1,5 +1,5 @@
 import type { Clock } from '../base/clock.js';
-import { SwapRemoveSet, type Indexed } from './swap-remove-set.js';
+import { SwapRemoveSet, type SwapRemoveMember } from './swap-remove-set.js';
 
 /** The longest delay of a Node timer; a longer one would fire immediately. */
 const maxDelayMs = 2 ** 31 - 1;
@@ -10,7 +10,7 @@ const maxDelayMs = 2 ** 31 - 1;
  *
  * When the timer fires, all members are checked. Timers are at least a millisecond apart, which limits this work.
  */
-export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
+export class DeadlineSet<T extends SwapRemoveMember & { readonly deadlineAt: number }> {
   readonly #members = new SwapRemoveSet<T>();
   readonly #clock: Clock;
   readonly #onExpired: (expired: readonly T[]) => void;
@@ -36,7 +36,7 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
 
   /** Removes and returns all members, and clears the timer. */
   drain(): readonly T[] {
-    const members = this.#members.all();
+    const members = this.#members.toArray();
     for (const member of members) this.#members.delete(member);
     this.#clearTimer();
     return members;
@@ -47,7 +47,7 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
     this.#timerDueAt = dueAt;
     const remainingMs = Math.ceil(dueAt - this.#clock.now());
     const delayMs = Math.min(Math.max(remainingMs, 1), maxDelayMs);
-    this.#cancelTimer = timeoutAfterIo(delayMs, () => this.#removeExpired());
+    this.#cancelTimer = setTimeoutAfterIo(delayMs, () => this.#removeExpired());
   }
 
   #clearTimer(): void {
@@ -60,7 +60,7 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
     const now = this.#clock.now();
     const expired: T[] = [];
     let nextDeadlineAt = Infinity;
-    for (const member of this.#members.all()) {
+    for (const member of this.#members.toArray()) {
       if (member.deadlineAt <= now) expired.push(member);
       else nextDeadlineAt = Math.min(nextDeadlineAt, member.deadlineAt);
     }
@@ -76,7 +76,7 @@ export class DeadlineSet<T extends Indexed & { readonly deadlineAt: number }> {
  * Calls back after `delayMs` and one more read of the sockets: if this process was busy for a while, its timers fire before it
  * reads data that has arrived in time. Returns a function that cancels the callback.
  */
-export function timeoutAfterIo(delayMs: number, callback: () => void): () => void {
+export function setTimeoutAfterIo(delayMs: number, callback: () => void): () => void {
   let afterIo: NodeJS.Immediate | undefined;
   const timer = setTimeout(() => {
     afterIo = setImmediate(callback);

@@ -5,7 +5,7 @@
  * - `unknown`: the request may have taken effect, or may do so later. Only a retry with the same idempotency key can tell:
  *   40 % of the writes without a reply at a SIGKILL had been applied (measured on Tarantool 3.3).
  */
-export type Outcome = 'not-applied' | 'unknown';
+export type FailureOutcome = 'not-applied' | 'unknown';
 
 const nodeErrorCodes = [
   /** There is no connection, so the request was not sent. */
@@ -51,12 +51,12 @@ export function isNodeErrorCode(code: unknown): code is NodeErrorCode {
 /** A failed call to one node. Retries depend on its code and outcome, never on its message. */
 export class NodeError extends Error {
   readonly code: NodeErrorCode;
-  readonly outcome: Outcome;
+  readonly outcome: FailureOutcome;
   readonly node: string;
 
   constructor(
     code: NodeErrorCode,
-    options: { outcome: Outcome; node: string; message: string; cause?: unknown },
+    options: { outcome: FailureOutcome; node: string; message: string; cause?: unknown },
   ) {
     super(options.message, options.cause === undefined ? {} : { cause: options.cause });
     this.name = 'NodeError';
@@ -67,11 +67,11 @@ export class NodeError extends Error {
 }
 
 /** Tarantool's error number ER_ACCESS_DENIED: the user lacks a privilege. */
-export const privilegeMissing = 42;
+export const accessDeniedErrorNumber = 42;
 
 interface ErrorClass {
   readonly code: NodeErrorCode;
-  readonly outcome: Outcome;
+  readonly outcome: FailureOutcome;
 }
 
 /** Classes by error number. Numbers and names are from src/box/errcode.h of Tarantool. Numbers above 218 are newer than 2.6.0. */

@@ -9,7 +9,7 @@ import { isFixext, markers } from './msgpack-markers.js';
 type ExtensionType = 'decimal' | 'uuid' | 'datetime';
 
 /** A decoded extension. `text` has the format in which the stored functions (values/types.lua) send such a value. */
-export class Extension {
+export class MsgpackExtension {
   readonly type: ExtensionType;
   readonly text: string;
 
@@ -30,11 +30,11 @@ const codecs = {
  * Decodes a type code and the payload that follows it.
  * @throws RangeError for an unsupported type, such as `interval`
  */
-export function decodeExtension(bytes: Buffer): Extension {
+export function decodeExtension(bytes: Buffer): MsgpackExtension {
   const typeCode = bytes[0];
   const codec = Object.values(codecs).find((candidate) => candidate.typeCode === typeCode);
   if (codec === undefined) throw new RangeError(`A value of the extension ${typeCode}`);
-  return new Extension(codec.type, codec.decode(bytes.subarray(1)));
+  return new MsgpackExtension(codec.type, codec.decode(bytes.subarray(1)));
 }
 
 /** True if an encoded value is an extension of this type. */
@@ -154,12 +154,12 @@ function buildDatetimePayload(seconds: number, nanoseconds: number): Buffer {
 }
 
 /** Encodes a whole datetime value from the time since 1970. Also works for years beyond the range of a Date. */
-export function timeBytes(seconds: number, nanoseconds: number): Buffer {
+export function encodeEpochTime(seconds: number, nanoseconds: number): Buffer {
   return prependHeader(codecs.datetime.typeCode, buildDatetimePayload(seconds, nanoseconds));
 }
 
 /** Returns the nanoseconds since 1970 of an encoded datetime. Also works for years beyond the range of a Date. */
-export function instantOf(encoded: Buffer): bigint {
+export function decodeEpochNanoseconds(encoded: Buffer): bigint {
   const payload = encoded.subarray(findTypeCodeOffset(encoded) + 1);
   const seconds = payload.readBigInt64LE();
   return seconds * nanosecondsPerSecond + BigInt(readNanoseconds(payload));

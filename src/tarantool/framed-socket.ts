@@ -2,12 +2,12 @@ import { EventEmitter } from 'node:events';
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Address } from '../base/address.js';
-import { messageOf } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import { joinWave } from '../base/waves.js';
 import { checkDecodedSize } from './decoded-size.js';
 import type { NodeErrorCode } from './errors.js';
 import { readHeader, type FrameHeader } from './frame-header.js';
-import { FrameSplitter, checkGreeting, isWhole, readGreetingLine } from './frames.js';
+import { FrameSplitter, checkGreeting, isWholeFrame, readGreetingLine } from './frames.js';
 import {
   type CallReply,
   decodeReply,
@@ -15,7 +15,7 @@ import {
   encodePlainRequest,
   type PlainReply,
   type PlainRequest,
-  syncOf,
+  readRequestSync,
 } from './iproto.js';
 
 /** Why a connection was closed or could not be opened. */
@@ -136,7 +136,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
 
   /** Sends a request of the driver, which passes one whole request at a time. */
   write(request: Buffer): void {
-    this.#send(request, { sync: syncOf(request), receiver: driverReceiver });
+    this.#send(request, { sync: readRequestSync(request), receiver: driverReceiver });
   }
 
   #send(request: Buffer, { sync, receiver }: { sync: number; receiver: Receiver }): void {
@@ -175,7 +175,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     try {
       for (const piece of this.#splitter.push(chunk)) this.#deliver(piece);
     } catch (cause) {
-      const reason = messageOf(cause);
+      const reason = getErrorMessage(cause);
       this.destroy({ code: 'BAD_REPLY', message: `The node sent invalid data: ${reason}`, cause });
     }
   }
@@ -212,14 +212,14 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
 
   #parseCallReply(frame: Buffer, header: FrameHeader): CallReply {
     // The splitter truncates a frame that exceeds the size limit.
-    if (!isWhole(frame)) return { kind: 'too-large' };
+    if (!isWholeFrame(frame)) return { kind: 'too-large' };
     checkDecodedSize(frame);
     return decodeReply(frame, header);
   }
 
   /** Decodes only an error. A successful reply is passed on as its frame. */
   #parsePlainReply(frame: Buffer, header: FrameHeader): PlainReply {
-    if (!isWhole(frame)) return { kind: 'too-large' };
+    if (!isWholeFrame(frame)) return { kind: 'too-large' };
     try {
       checkDecodedSize(frame);
     } catch {

@@ -105,7 +105,7 @@ export class FrameSplitter {
 const readFrameLength = (frame: Buffer): number => prefixLength + frame.readUInt32BE(1);
 
 /** False for a frame that {@link FrameSplitter} has truncated. */
-export const isWhole = (frame: Buffer): boolean => frame.length === readFrameLength(frame);
+export const isWholeFrame = (frame: Buffer): boolean => frame.length === readFrameLength(frame);
 
 /** Returns the first line of a greeting without its line break: "Tarantool 3.3.1 (Binary) …". */
 export const readGreetingLine = (greeting: Buffer): string =>

@@ -87,7 +87,7 @@ function getCallTemplate(functionName: string): Buffer {
 /** Returns the frame that calls a stored function. `sync` has 32 bits. Throws if an argument cannot be encoded. */
 export function encodeCall(sync: number, functionName: string, args: readonly unknown[]): Buffer {
   const template = getCallTemplate(functionName);
-  const encodedArguments = packer.pack(packIntegers(args));
+  const encodedArguments = packer.pack(widenIntegers(args));
   return buildFrame(sync, template, encodedArguments);
 }
 
@@ -106,7 +106,7 @@ function buildFrame(sync: number, template: Buffer, rest: Buffer): Buffer {
 }
 
 /** Returns the sync of a request that this module or tarantool-driver has encoded. */
-export const syncOf = (request: Buffer): number => request.readUInt32BE(syncOffset);
+export const readRequestSync = (request: Buffer): number => request.readUInt32BE(syncOffset);
 
 /**
  * Decodes the first return value of a call, or its error. The frame must have passed `checkDecodedSize`, which limits the memory
@@ -145,7 +145,7 @@ const maxInt32 = 2 ** 31 - 1;
  * Replaces each integer beyond 32 bits by a bigint, at any depth, because msgpackr would encode it as a double. A value without
  * such integers, which is the usual case, is not copied.
  */
-export function packIntegers(value: unknown): unknown {
+export function widenIntegers(value: unknown): unknown {
   if (typeof value === 'number') return needsBigint(value) ? BigInt(value) : value;
   if (Array.isArray(value)) return widenIntegersInArray(value);
   if (isPlainObject(value)) return widenIntegersInObject(value);
@@ -161,7 +161,7 @@ function widenIntegersInArray(items: readonly unknown[]): readonly unknown[] {
   let copy: unknown[] | null = null;
   for (let index = 0; index < items.length; index += 1) {
     const item = items[index];
-    const widenedValue = packIntegers(item);
+    const widenedValue = widenIntegers(item);
     if (widenedValue === item) continue;
     copy ??= [...items];
     copy[index] = widenedValue;
@@ -172,7 +172,7 @@ function widenIntegersInArray(items: readonly unknown[]): readonly unknown[] {
 function widenIntegersInObject(fields: Readonly<Record<string, unknown>>): unknown {
   let copy: Record<string, unknown> | null = null;
   for (const key in fields) {
-    const widenedValue = packIntegers(fields[key]);
+    const widenedValue = widenIntegers(fields[key]);
     if (widenedValue === fields[key]) continue;
     copy ??= { ...fields };
     copy[key] = widenedValue;

@@ -4,17 +4,17 @@
  * The first byte of an encoded value, its marker, gives its format.
  */
 import { isUtf8 } from 'node:buffer';
-import { decodeExtension, type Extension } from './extensions.js';
+import { decodeExtension, type MsgpackExtension } from './extensions.js';
 import { packer, unpacker } from './iproto.js';
 import { readContainerHeader, readScalarLength } from './msgpack-lengths.js';
 import { isFixext, isFixmap, isFixstr, isPositiveFixint, markers } from './msgpack-markers.js';
 
 /** The encoded fields of a tuple, by position. Undefined stands for nil. */
-export type Tuple = readonly (Buffer | undefined)[];
+export type EncodedTuple = readonly (Buffer | undefined)[];
 
 /** A decoded value that is neither an array nor a map. A Buffer is `varbinary`, or a string that is not UTF-8. */
-export type Scalar = null | boolean | number | bigint | string | Buffer | Extension;
-export type Value = Scalar | Value[] | Map<Value, Value>;
+export type MsgpackScalar = null | boolean | number | bigint | string | Buffer | MsgpackExtension;
+export type MsgpackValue = MsgpackScalar | MsgpackValue[] | Map<MsgpackValue, MsgpackValue>;
 
 /** The deepest nesting of arrays and maps that Tarantool's own encoder allows. */
 const maxDepth = 128;
@@ -50,7 +50,7 @@ function allocate64BitValue(marker: number): Buffer {
 }
 
 /** Joins encoded fields into an encoded array. */
-export function encodeTuple(tuple: Tuple): Buffer {
+export function encodeTuple(tuple: EncodedTuple): Buffer {
   const lengthHighByte = tuple.length >> 8;
   const lengthLowByte = tuple.length & 0xff;
   const header = Buffer.of(markers.array16, lengthHighByte, lengthLowByte);
@@ -111,7 +111,7 @@ export function findMapValue(map: Buffer, key: number): Buffer {
  * Decodes any value. `depth` is the number of arrays and maps around it.
  * @throws RangeError for an unsupported extension type, or if the nesting is too deep
  */
-export function decodeValue(bytes: Buffer = nil, depth = 0): Value {
+export function decodeValue(bytes: Buffer = nil, depth = 0): MsgpackValue {
   if (depth > maxDepth) throw new RangeError(`A value of more than ${maxDepth} levels`);
   const encodedItems = splitContainer(bytes);
   if (encodedItems === null) return decodeScalar(bytes);
@@ -122,8 +122,8 @@ export function decodeValue(bytes: Buffer = nil, depth = 0): Value {
   return isMap ? buildMap(items) : items;
 }
 
-function buildMap(keysAndValues: readonly Value[]): Map<Value, Value> {
-  const map = new Map<Value, Value>();
+function buildMap(keysAndValues: readonly MsgpackValue[]): Map<MsgpackValue, MsgpackValue> {
+  const map = new Map<MsgpackValue, MsgpackValue>();
   for (let index = 0; index < keysAndValues.length; index += 2) {
     const key = keysAndValues[index] ?? null;
     const value = keysAndValues[index + 1] ?? null;
@@ -136,7 +136,7 @@ function buildMap(keysAndValues: readonly Value[]): Map<Value, Value> {
  * Decodes a value that is neither an array nor a map.
  * @throws RangeError for an unsupported extension type
  */
-export function decodeScalar(bytes: Buffer = nil): Scalar {
+export function decodeScalar(bytes: Buffer = nil): MsgpackScalar {
   const marker = bytes.readUInt8(0);
   if (isPositiveFixint(marker)) return marker;
   if (isFixstr(marker)) return decodeString(bytes.subarray(1));

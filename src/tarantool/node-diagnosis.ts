@@ -8,9 +8,9 @@ export interface NodeDiagnosis {
   /** The Tarantool user of this connection. */
   readonly user: string;
   /** The privileges of this user, including those of its roles. */
-  readonly rights: readonly Right[];
+  readonly rights: readonly PrivilegeGrant[];
   /** Privileges of the role `public` that are too wide. Nodes do not revoke them, because other applications can need them. */
-  readonly publicRights: readonly Right[];
+  readonly publicRights: readonly PrivilegeGrant[];
   /** The existing spaces (tables) of the application. */
   readonly spaces: readonly { readonly name: string; readonly isSynchronous: boolean }[];
   readonly schema: {
@@ -36,7 +36,7 @@ export interface NodeDiagnosis {
 }
 
 /** Privileges on one object of Tarantool. */
-export interface Right {
+export interface PrivilegeGrant {
   /** A list with commas, such as `read,execute`. */
   readonly privileges: string;
   /** The type of the object, such as `function` or `space`. */

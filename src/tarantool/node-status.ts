@@ -52,7 +52,7 @@ export interface NodeStatus {
   /** True if the node can forward a connection of the gateway to another node; absent from older nodes. */
   readonly canRelay?: boolean | undefined;
   /** Sorted by path; absent if there are no problems, and from older nodes. The list of the leader is the most complete. */
-  readonly declarationProblems?: readonly DeclarationProblem[] | undefined;
+  readonly declarationProblems?: readonly ReportedDeclarationProblem[] | undefined;
   /** Absent unless the cluster is sharded. */
   readonly buckets?: BucketStatus | undefined;
   /** Uncaught errors since the start of the node; absent from older nodes. */
@@ -61,7 +61,7 @@ export interface NodeStatus {
   readonly health?: NodeHealth | undefined;
   /** The nodes whose attempts to join through this node have failed; absent if there are no such nodes. */
   readonly disturbedJoins?: readonly DisturbedJoin[] | undefined;
-  readonly replication: readonly ReplicationLink[];
+  readonly replication: readonly ReplicationLinkStatus[];
 }
 
 /** The use of the node's memory for rows (`memtx.memory`), in bytes. Older nodes report only `used` and `limit`. */
@@ -132,7 +132,7 @@ export interface BucketStatus {
 }
 
 /** What keeps a space from being as config.yaml declares it. Everything else is served. */
-export interface DeclarationProblem {
+export interface ReportedDeclarationProblem {
   /** The space whose requests are affected. */
   readonly space: string;
   /** The path of the entry in config.yaml, such as `spaces.employees.fields[4]`. */
@@ -141,16 +141,16 @@ export interface DeclarationProblem {
   readonly message: string;
 }
 
-export const describeDeclarationProblem = ({ path, message }: DeclarationProblem): string =>
+export const describeDeclarationProblem = ({ path, message }: ReportedDeclarationProblem): string =>
   `${path}: ${message}`;
 
 /** Nodes apply the same limit to the problems that they send. */
 const maxDeclarationProblems = 20;
 
 /** Sorts and truncates the problems, so that two lists can be compared. Returns undefined if there are no problems. */
-export function listDeclarationProblems(
-  problems: readonly DeclarationProblem[],
-): readonly DeclarationProblem[] | undefined {
+export function normalizeDeclarationProblems(
+  problems: readonly ReportedDeclarationProblem[],
+): readonly ReportedDeclarationProblem[] | undefined {
   const sorted = problems.toSorted((a, b) =>
     describeDeclarationProblem(a) < describeDeclarationProblem(b) ? -1 : 1,
   );
@@ -165,15 +165,15 @@ export interface NodeClocks {
 }
 
 /** Replication between this node and one peer, as this node sees it. */
-export interface ReplicationLink {
+export interface ReplicationLinkStatus {
   readonly peer: string;
   /** Replication from the peer to this node; null if the node reports none. */
-  readonly upstream: ReplicationStream | null;
+  readonly upstream: ReplicationStreamStatus | null;
   /** Replication from this node to the peer; null if the node reports none. */
-  readonly downstream: ReplicationStream | null;
+  readonly downstream: ReplicationStreamStatus | null;
 }
 
-export interface ReplicationStream {
+export interface ReplicationStreamStatus {
   /** As in `box.info.replication`: `follow`, `sync`, `connecting`, `disconnected`, `stopped`, ... */
   readonly status: string;
   readonly lagSeconds: number | null;
@@ -200,7 +200,7 @@ const streamSchema = z
 
 const problemsSchema = z
   .array(z.object({ space: text, path: text, message: text }))
-  .transform(listDeclarationProblems);
+  .transform(normalizeDeclarationProblems);
 
 const fiberFailureSchema = z
   .object({ fiber: text, count, message: text, age: z.number() })

@@ -182,7 +182,11 @@ export class TarantoolNode {
 
     // The count of attempts starts again after a connection that has worked.
     const attempt = state.phase === 'connecting' ? state.attempt + 1 : 1;
-    const delayMs = backoffMs(attempt, this.#options.backoff ?? defaultBackoff, this.#options.random);
+    const delayMs = computeReconnectDelayMs(
+      attempt,
+      this.#options.backoff ?? defaultBackoff,
+      this.#options.random,
+    );
     this.#setState({
       phase: 'waiting',
       attempt,
@@ -221,7 +225,11 @@ interface BackoffLimits {
  * Returns the delay before the `attempt`-th attempt in a row (from 1): random between `minMs` and a maximum that doubles each time up to
  * `maxMs`, so that many gateways do not reconnect at the same time.
  */
-export function backoffMs(attempt: number, limits: BackoffLimits, random: () => number): number {
+export function computeReconnectDelayMs(
+  attempt: number,
+  limits: BackoffLimits,
+  random: () => number,
+): number {
   const ceiling = Math.min(limits.maxMs, limits.minMs * 2 ** attempt);
   return limits.minMs + random() * (ceiling - limits.minMs);
 }

@@ -14,7 +14,7 @@ import {
   nil,
   splitContainer,
   splitValues,
-  type Tuple,
+  type EncodedTuple,
 } from './msgpack.js';
 
 // The numbers of the protocol: see "Binary protocol" in Tarantool's manual.
@@ -33,21 +33,21 @@ const replyKeys = { schemaVersion: 0x05, ballot: 0x29, data: 0x30 } as const;
 const ballotKeys = { isConfiguredReadOnly: 0x01, isReadOnly: 0x04, canLead: 0x07, name: 0x0a } as const;
 
 /** The parameters of a SELECT request. */
-export interface Select {
+export interface SelectParameters {
   /** The id of the space (table). */
   readonly space: number;
   /** The id of the index within the space. */
   readonly index: number;
   /** How tuples are compared with `key`, and in which direction the index is read. */
   readonly iterator: keyof typeof iterators;
-  readonly key: Tuple;
+  readonly key: EncodedTuple;
   readonly limit: number;
   readonly offset?: number;
   /** Continues after this tuple, which needs only the fields of the index and of the primary key. Since Tarantool 2.11. */
-  readonly after?: Tuple;
+  readonly after?: EncodedTuple;
 }
 
-export function selectRequest(select: Select): PlainRequest {
+export function buildSelectRequest(select: SelectParameters): PlainRequest {
   const entries = [
     encodeIntegerEntry(selectKeys.spaceId, select.space),
     encodeIntegerEntry(selectKeys.indexId, select.index),
@@ -70,7 +70,7 @@ function encodeIntegerEntry(key: number, value: number): EncodedEntry {
   return [Buffer.of(key), encodeInteger(BigInt(value))];
 }
 
-function encodeTupleEntry(key: number, tuple: Tuple): EncodedEntry {
+function encodeTupleEntry(key: number, tuple: EncodedTuple): EncodedEntry {
   return [Buffer.of(key), encodeTuple(tuple)];
 }
 
@@ -84,7 +84,7 @@ export function splitFrame(frame: Buffer): { readonly schemaVersion: number; rea
 }
 
 /** Returns the tuples in the body of a reply to SELECT. Their fields stay encoded. */
-export function parseTuples(body: Buffer): Tuple[] {
+export function parseTuples(body: Buffer): EncodedTuple[] {
   const data = findMapValue(body, replyKeys.data);
   const encodedTuples = splitContainer(data) ?? [];
   return encodedTuples.map((tuple) => splitContainer(tuple) ?? []);

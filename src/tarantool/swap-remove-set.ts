@@ -1,5 +1,5 @@
 /** A member of a {@link SwapRemoveSet}. */
-export interface Indexed {
+export interface SwapRemoveMember {
   /** The member's position in the set, or -1 while it is not in the set. Only the set changes this field. */
   index: number;
 }
@@ -11,7 +11,7 @@ export interface Indexed {
  * and they keep removed members alive until the next full garbage collection. With pending calls as members, the garbage collector
  * would copy half of all replies twice. An array does not retain removed members.
  */
-export class SwapRemoveSet<T extends Indexed> {
+export class SwapRemoveSet<T extends SwapRemoveMember> {
   readonly #members: T[] = [];
 
   get size(): number {
@@ -37,7 +37,7 @@ export class SwapRemoveSet<T extends Indexed> {
   }
 
   /** Returns a copy of the members, so the set can change during iteration. */
-  all(): readonly T[] {
+  toArray(): readonly T[] {
     return [...this.#members];
   }
 }

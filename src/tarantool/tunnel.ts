@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
 import { z } from 'zod';
 import type { Clock } from '../base/clock.js';
-import { messageOf } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import { parseAs } from './node-status.js';
 import type { NodePhase, TarantoolNode } from './node.js';
 
@@ -106,6 +106,6 @@ export class Tunnel extends Duplex {
   }
 
   #fail(cause: unknown): void {
-    this.destroy(new Error(`Through ${this.#relay.name}: ${messageOf(cause)}`, { cause }));
+    this.destroy(new Error(`Through ${this.#relay.name}: ${getErrorMessage(cause)}`, { cause }));
   }
 }

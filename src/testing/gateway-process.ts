@@ -2,15 +2,15 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import type { Viewer } from '../auth/viewer.js';
-import { within } from '../base/clock.js';
+import type { DevelopmentViewer } from '../auth/viewer.js';
+import { runWithTimeout } from '../base/clock.js';
 import { findParentDeathWrapper } from '../local/parent-death-signal.js';
 import { packageRoot } from '../base/package-root.js';
 
 /** A request from a test to the process of its gateway. Each result is a string. */
 export type TestProcessCall =
   /** Returns a token for a user, or an empty string if the user needs no token. */
-  | { readonly kind: 'sign'; readonly viewer: Viewer }
+  | { readonly kind: 'sign'; readonly viewer: DevelopmentViewer }
   /** Returns the unexpected errors that the gateway has logged for a request. */
   | { readonly kind: 'explain'; readonly requestId: string }
   /** Restores the rows that the database had at the start. */
@@ -110,7 +110,7 @@ export class GatewayProcess {
 
   #killAndWait(signal: NodeJS.Signals): Promise<unknown> {
     this.#child.kill(signal);
-    return within(
+    return runWithTimeout(
       () => this.#exitReason,
       blockedAfterMs,
       () => new Error('The test gateway does not stop'),
@@ -138,7 +138,7 @@ export class GatewayProcess {
 
   async #waitForReply(id: number): Promise<string> {
     const reply = new Promise<TestProcessMessage>((resolveReply) => this.#pendingCalls.set(id, resolveReply));
-    const outcome = await within(
+    const outcome = await runWithTimeout(
       () => Promise.race([reply, this.#exitReason]),
       callTimeoutMs,
       () =>

@@ -1,12 +1,12 @@
-import { timeoutSignal } from '../base/clock.js';
-import { messageOf, OperatorError } from '../base/errors.js';
+import { createTimeoutSignal } from '../base/clock.js';
+import { getErrorMessage, OperatorError } from '../base/errors.js';
 import type { LocalNodes } from '../local/local-nodes.js';
-import { consoleSocket, nodeDirectory } from '../node-setup/node-command.js';
-import { evaluate, evaluateIn } from '../local/node-console.js';
+import { getConsoleSocketPath, getNodeDirectory } from '../node-setup/node-command.js';
+import { evaluateInConsole, createConsoleEvaluator } from '../local/node-console.js';
 import { prepareStepCall, type StepCall } from '../admin/steps/step-protocol.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import { explainNotWritable, isSetUp, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
-import { type ObservedShards, statusOfLeader } from '../shards/observed-shards.js';
+import { type ObservedShards, findLeaderStatus } from '../shards/observed-shards.js';
 import { restoreRowsScript, saveRowsScript } from './reset-scripts.js';
 
 /** The time limit for each wait. An election takes a second, or several seconds on a busy machine. */
@@ -74,7 +74,7 @@ export class TestCluster {
   async #runOnLeaders(script: string): Promise<void> {
     for (const { replicaSet } of this.shards.all) {
       const leader = await this.#waitForStableLeader(replicaSet);
-      const signal = timeoutSignal(timeoutMs);
+      const signal = createTimeoutSignal(timeoutMs);
       await this.#waitForMigrations(leader, signal);
       await this.#runScript(leader, script, signal);
 
@@ -92,13 +92,13 @@ export class TestCluster {
     } catch (error) {
       // Only the log of the node says why a migration has failed.
       const logLines = await this.nodes.process(leader)?.lastLogLines();
-      throw new OperatorError(`${messageOf(error)}\n${logLines}`, []);
+      throw new OperatorError(`${getErrorMessage(error)}\n${logLines}`, []);
     }
   }
 
   /** Calls a step, one of the administrative Lua functions of a node, through the node's console. */
   async #runStep<Result>(node: string, call: StepCall<Result>, signal: AbortSignal): Promise<Result> {
-    const evaluateOnNode = evaluateIn(this.dataDir);
+    const evaluateOnNode = createConsoleEvaluator(this.dataDir);
     const output = await evaluateOnNode(node, call.expression, signal);
     return call.parseOutput(node, output);
   }
@@ -112,8 +112,8 @@ export class TestCluster {
       "return ok and 'finished' or tostring(err)",
     ].join(' ');
 
-    const path = consoleSocket(nodeDirectory(this.dataDir, node));
-    const output = await evaluate(line, { path, signal });
+    const path = getConsoleSocketPath(getNodeDirectory(this.dataDir, node));
+    const output = await evaluateInConsole(line, { path, signal });
     const hasFinished = /^- finished$/m.test(output);
     if (hasFinished) return;
 
@@ -143,7 +143,7 @@ export class TestCluster {
   }
 
   #waitFor(replicaSet: ReplicaSetObserver, condition: (view: ReplicaSetView) => boolean) {
-    return waitForView(replicaSet, condition, timeoutSignal(timeoutMs)).catch(() => {
+    return waitForView(replicaSet, condition, createTimeoutSignal(timeoutMs)).catch(() => {
       throw new OperatorError(`The nodes are not ready after ${timeoutMs / 1000} s`, [
         explainNotWritable(replicaSet.view) ?? 'a node does not follow the leader, or buckets still move',
       ]);
@@ -153,7 +153,7 @@ export class TestCluster {
 
 /** True if a shard has its target number of buckets, and no bucket is moving. Always true without sharding. */
 function hasFinishedRebalancing(view: ReplicaSetView): boolean {
-  const buckets = statusOfLeader(view)?.buckets;
+  const buckets = findLeaderStatus(view)?.buckets;
   if (buckets === undefined) return true;
   const { active, target, sending, receiving, garbage } = buckets;
   return active === target && sending + receiving + garbage === 0;

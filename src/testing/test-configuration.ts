@@ -11,7 +11,7 @@ import { OperatorError } from '../base/errors.js';
 import { tryLock } from '../local/locks.js';
 import { probePort } from '../local/ports.js';
 import { checkLogin } from '../local/preflight.js';
-import { defaultClusterConfigIn, packageRoot } from '../base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
 
 /*
  * Adapts the configuration of a project for its tests. The test gateway and its Tarantool nodes get their own ports and
@@ -62,14 +62,14 @@ export async function readTestConfiguration(dataDir: string, releases: DisposeSt
 }
 
 function checkProjectIsTestable({ cluster }: Configuration): void {
-  const isPackageDefault = cluster.path === defaultClusterConfigIn(packageRoot);
+  const isPackageDefault = cluster.path === getDefaultClusterConfigPath(packageRoot);
   if (isPackageDefault) {
     throw new OperatorError(`No config.yaml of a project is in ${process.cwd()} or above`, [
       'set the option `project` to its folder',
     ]);
   }
 
-  const needsExistingCluster = cluster.isPlain || cluster.spaces.some(({ isExisting }) => isExisting);
+  const needsExistingCluster = cluster.isSelectOnly || cluster.spaces.some(({ isExisting }) => isExisting);
   if (needsExistingCluster) {
     throw new OperatorError(`${cluster.path} describes a cluster that runs elsewhere`, [
       'new nodes would lack its existing spaces: set CLUSTER_CONFIG to a file with roles.records that declares them as its own',

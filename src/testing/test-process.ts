@@ -7,18 +7,18 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DevelopmentTokens } from '../auth/development-tokens.js';
-import { type Viewer, viewerSchema } from '../auth/viewer.js';
+import { type DevelopmentViewer, viewerSchema } from '../auth/viewer.js';
 import { waitForFirstResponse } from '../cli/first-response.js';
-import { systemClock, timeoutSignal } from '../base/clock.js';
-import { accessModeOf } from '../config/access-mode.js';
+import { systemClock, createTimeoutSignal } from '../base/clock.js';
+import { decideAccessMode } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import { DisposeStack } from '../base/dispose-stack.js';
-import { messageOf } from '../base/errors.js';
+import { getErrorMessage } from '../base/errors.js';
 import type { LocalNodes } from '../local/local-nodes.js';
-import { describeFailedNode, stackInProject } from '../local/messages.js';
+import { createNodeExitError, listProjectStackLines } from '../local/messages.js';
 import { NodeControl } from '../local/node-control.js';
 import { prepareNodes } from '../local/prepare-nodes.js';
-import { describeLateStart } from '../local/shard-reports.js';
+import { createStartTimeoutError } from '../local/shard-reports.js';
 import { findTarantool } from '../node-setup/tarantool-binary.js';
 import { openTerminal } from '../base/terminal.js';
 import type { TestProcessCall, TestProcessMessage } from './gateway-process.js';
@@ -39,7 +39,7 @@ function sendToParent(message: TestProcessMessage): void {
 }
 
 function exitWithError(error: unknown): void {
-  process.stderr.write(`${messageOf(error)}\n`, () => process.exit(1));
+  process.stderr.write(`${getErrorMessage(error)}\n`, () => process.exit(1));
 }
 
 /** Creates a directory that is removed when this process ends, even by SIGKILL. */
@@ -56,7 +56,7 @@ function createTemporaryDataDir(): string {
 /** Prints a JSON line of the gateway's error log, and keeps it in `loggedErrors`. */
 function recordLoggedError(line: string): void {
   const { msg, err, requestId } = JSON.parse(line);
-  const text = [msg, ...stackInProject(err?.stack)].join('\n  ');
+  const text = [msg, ...listProjectStackLines(err?.stack)].join('\n  ');
   loggedErrors.push({ requestId, text });
   if (loggedErrors.length > maxLoggedErrors) loggedErrors.shift();
   terminal.say(text);
@@ -79,7 +79,9 @@ async function startCluster(configuration: Configuration, releases: DisposeStack
   process.on('exit', () => nodes.kill());
 
   // The exit of a node is fatal only during the start. Later, tests kill nodes on purpose.
-  const stopWatchingExits = nodes.onLost((node) => void describeFailedNode(node).then(exitWithError));
+  const stopWatchingExits = nodes.onUnexpectedExit(
+    (node) => void createNodeExitError(node).then(exitWithError),
+  );
   await nodes.start();
   const { gateway, url } = await startGateway(configuration, nodes);
   const testCluster = new TestCluster(nodes, gateway.shards, settings.dataDir);
@@ -104,9 +106,9 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
   const { url } = await gateway.start();
 
   const { shards } = gateway;
-  const signal = timeoutSignal(startTimeoutMs);
+  const signal = createTimeoutSignal(startTimeoutMs);
   await waitForFirstResponse(url, { spaces: cluster.spaces, shards, signal }).catch((error: unknown) => {
-    throw signal.aborted ? describeLateStart(shards, startTimeoutMs, settings.dataDir) : error;
+    throw signal.aborted ? createStartTimeoutError(shards, startTimeoutMs, settings.dataDir) : error;
   });
   return { gateway, url };
 }
@@ -116,9 +118,9 @@ function createTokenSigner({ settings, cluster }: Configuration) {
   const tokens = new DevelopmentTokens({ settings, spaces: () => cluster.spaces, clock: systemClock });
   // A visitor is an anonymous client. If anonymous requests are unrestricted, only a token can restrict a visitor.
   const restrictsAnonymousRequests =
-    settings.anonymousPermissions !== null || accessModeOf(settings) === 'token-required';
+    settings.anonymousPermissions !== null || decideAccessMode(settings) === 'token-required';
 
-  return (viewer: Viewer) => {
+  return (viewer: DevelopmentViewer) => {
     if (viewer.kind === 'visitor' && restrictsAnonymousRequests) return '';
     return tokens.sign(viewerSchema.parse(viewer));
   };
@@ -154,7 +156,7 @@ async function serve(): Promise<void> {
   process.on('message', ({ id, call }: { id: number; call: TestProcessCall }) => {
     handleCall(call).then(
       (result) => sendToParent({ id, result }),
-      (error: unknown) => sendToParent({ id, refusal: messageOf(error) }),
+      (error: unknown) => sendToParent({ id, refusal: getErrorMessage(error) }),
     );
   });
   sendToParent({ url: `${url}/graphql`, requestTimeoutMs: configuration.settings.requestTimeoutMs });

@@ -2,7 +2,7 @@
  * The public module `employee-gateway/testing` (docs/testing.md), with which a project's tests start a real gateway and its
  * Tarantool nodes. The type declarations of this file are published alone, so its exports must not use imported types.
  */
-import { timeoutSignal } from '../base/clock.js';
+import { createTimeoutSignal } from '../base/clock.js';
 import { GatewayProcess } from './gateway-process.js';
 
 declare global {
@@ -130,7 +130,7 @@ function createClient(child: GatewayProcess, user: ClientIdentity): TestClient {
 }
 
 async function postToGateway(child: GatewayProcess, headers: Headers, body: string): Promise<Response> {
-  const signal = timeoutSignal(child.responseTimeoutMs);
+  const signal = createTimeoutSignal(child.responseTimeoutMs);
   try {
     return await fetch(child.url, { method: 'POST', headers, body, signal });
   } catch (cause) {

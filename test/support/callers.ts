@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { parse, stringify } from 'yaml';
-import { permissionsWith } from '../../src/auth/field-permissions.js';
+import { listAllPermissions } from '../../src/auth/field-permissions.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
 import type { TestCluster } from './cluster.js';
 import { audience, issuer, TokenIssuer } from './fakes/token-issuer.js';
@@ -51,7 +51,7 @@ export async function startWithTokens(
     JWT_KEY_FILE: keyFile,
     JWT_ISSUER: issuer,
     JWT_AUDIENCE: audience,
-    JWT_ROLE_PERMISSIONS: permissionsWith(spaces)
+    JWT_ROLE_PERMISSIONS: listAllPermissions(spaces)
       .map((each) => `${each}=${each}`)
       .join(';'),
     RATE_LIMIT: '0',

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { permissionsWith } from '../../src/auth/field-permissions.js';
+import { listAllPermissions } from '../../src/auth/field-permissions.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
 import { packageRoot } from '../../src/base/package-root.js';
 import { parseDeclaration } from '../../src/records/declaration/declaration.js';
@@ -11,7 +11,7 @@ export const { spaces } = await readClusterConfig(
 );
 
 /** Every permission that exists with these spaces. */
-export const permissions = permissionsWith(spaces);
+export const permissions = listAllPermissions(spaces);
 
 /** The spaces of another declaration. */
 export function declare(declaration: object): readonly Space[] {

@@ -54,5 +54,5 @@ export async function compare(
     }
     return measurements;
   };
-  return terminal.during(() => phase, measureAll());
+  return terminal.showProgress(() => phase, measureAll());
 }

@@ -46,19 +46,19 @@ export async function measureFanOut(
   { terminal, signal }: Output,
 ): Promise<FanOutResults> {
   const { pid, url } = await startGateway(options);
-  const idleWithout = await terminal.during('Measuring the idle gateway', measureIdleShare(pid));
+  const idleWithout = await terminal.showProgress('Measuring the idle gateway', measureIdleShare(pid));
   const before = await readUsage(pid);
   const requests = Array.from({ length: subscribers }, () => ({ query }));
   const starting = startSubscribers({ url, requests }, options.releases);
-  const all = await terminal.during(`Opening ${subscribers} subscriptions`, starting);
+  const all = await terminal.showProgress(`Opening ${subscribers} subscriptions`, starting);
   signal.throwIfAborted();
-  const idleWith = await terminal.during('Measuring the idle gateway', measureIdleShare(pid));
+  const idleWith = await terminal.showProgress('Measuring the idle gateway', measureIdleShare(pid));
   const { residentBytes } = await readUsage(pid);
   const transfers: Awaited<ReturnType<typeof transferLeadership>>[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     signal.throwIfAborted();
     const transfer = transferLeadership(pid, url, all);
-    transfers.push(await terminal.during(`Transfer ${round} of ${rounds}`, transfer));
+    transfers.push(await terminal.showProgress(`Transfer ${round} of ${rounds}`, transfer));
   }
   return {
     subscribers,

@@ -73,7 +73,7 @@ export async function measureFilters(
 ): Promise<readonly FilterResult[]> {
   for (const variant of variants) {
     await options.cluster.addRows(`${variant}_projects`, projectCount, `{id, 'Project ' .. id}`);
-    await terminal.during(
+    await terminal.showProgress(
       `Adding ${variant} tasks`,
       options.cluster.addRows(`${variant}_tasks`, taskCount, taskRow),
     );

@@ -65,16 +65,19 @@ await runCommand(async ({ signal }) => {
   try {
     const spaces = spacesByMode[wanted.kind] ?? {};
     const starting = BenchCluster.start(tarantool, directory, { spaces });
-    const cluster = await terminal.during(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
+    const cluster = await terminal.showProgress(
+      `Starting three nodes of Tarantool ${tarantool.version}`,
+      starting,
+    );
     releases.push(() => cluster.stop());
     signal.throwIfAborted();
     const report = await measure(wanted, { cluster, directory, releases }, { terminal, signal });
-    await terminal.during('Stopping', releases.releaseAll());
+    await terminal.showProgress('Stopping', releases.releaseAll());
     terminal.say(`${environment}, Tarantool ${tarantool.version}`);
     terminal.say(report);
     return 0;
   } catch (error) {
-    await terminal.during('Stopping', releases.releaseAll());
+    await terminal.showProgress('Stopping', releases.releaseAll());
     if (signal.aborted) {
       terminal.say('Interrupted: no results');
       return interrupted;
@@ -127,7 +130,7 @@ async function compareServers(plan: ComparePlan, options: TargetOptions, output:
   const { terminal } = output;
   const names = clients.map(({ name }) => name).join(', ');
   terminal.say(`Requests have the headers of ${names}, in turn`);
-  const targets = await terminal.during('Starting the servers', startTargets(options));
+  const targets = await terminal.showProgress('Starting the servers', startTargets(options));
   const results = summarize(await compare(targets, { ...plan, workloads }, output), baselineName);
   return `${renderResults(results, terminal.paint)}\n\n${renderSummary(results)}`;
 }

@@ -24,7 +24,7 @@ export async function measureShards(
     output.signal.throwIfAborted();
     const directory = join(options.directory, `shards-${shards.length}`);
     const starting = BenchCluster.startSharded(options.cluster.tarantool, directory, shards);
-    const cluster = await output.terminal.during(`Starting a cluster (${name})`, starting);
+    const cluster = await output.terminal.showProgress(`Starting a cluster (${name})`, starting);
     releases.push(() => cluster.stop());
     targets.push(await targetOf(name, { cluster, directory, releases }));
   }

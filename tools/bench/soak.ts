@@ -48,7 +48,7 @@ export async function soak(
     };
     const timer = setInterval(() => void sample(), samplingMs);
     const running = gateway.run(workload, { durationMs: durationMs / 10, maxResponses: Infinity });
-    const report = await terminal.during(
+    const report = await terminal.showProgress(
       `Running, ${tenth} of 10`,
       running.finally(() => clearInterval(timer)),
     );

@@ -1,7 +1,7 @@
 import { readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'vite';
-import { pageScriptHashOf, pageScriptOf } from '../../src/http/pages/page-script.js';
+import { hashPageScript, buildPageScript } from '../../src/http/pages/page-script.js';
 import { compressFolder, type Sizes } from './compress.js';
 import { billOfMaterials } from './libraries.js';
 import { addPlaygroundFiles, playground } from './playground-files.js';
@@ -72,7 +72,10 @@ async function bundle(
       renderBuiltUrl: (file, { hostType }) =>
         hostType === 'html' ? `./pages/${page}/${file}` : { relative: true },
     },
-    plugins: [inlineScript(pageScriptOf(page)), billOfMaterials(page === 'playground' ? [playground] : [])],
+    plugins: [
+      inlineScript(buildPageScript(page)),
+      billOfMaterials(page === 'playground' ? [playground] : []),
+    ],
     // Warnings concern libraries only; errors are thrown.
     logLevel: 'silent',
     build: {
@@ -108,7 +111,7 @@ async function currentHash(page: string, { packageRoot }: PageDirectories): Prom
   const shared = entries.filter((entry) => entry.isFile()).map(({ name }) => join(web, name));
   const numberReader = join(packageRoot, 'src/base/localized-numbers.ts');
   const sources = [join(web, page), ...shared, numberReader, join(packageRoot, 'package-lock.json')];
-  return `${await sourceHashOf(sources, packageRoot)} ${pageScriptHashOf(page)}`;
+  return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }
 
 /** Between the two steps the page is missing, but it is never incomplete. */

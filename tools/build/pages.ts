@@ -25,7 +25,7 @@ if (unknown.length > 0) {
   const results: PageResult[] = [];
   for (const page of named.length > 0 ? named : await findStalePages(directories)) {
     // One after another: each build uses all cores.
-    results.push(await terminal.during(`Building the page ${page}`, buildPage(page, directories)));
+    results.push(await terminal.showProgress(`Building the page ${page}`, buildPage(page, directories)));
   }
   for (const line of alignColumns(results.map(describeResult))) terminal.say(line);
   if (!isOptional && results.some(({ kind }) => kind === 'failed')) process.exitCode = 1;

@@ -6,10 +6,10 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
 import { readClusterConfig } from '../../src/config/cluster-config.js';
-import { defaultClusterConfigIn, packageRoot } from '../../src/base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../../src/base/package-root.js';
 
 const file = join(packageRoot, 'schema.graphql');
-const { spaces } = await readClusterConfig(defaultClusterConfigIn(packageRoot));
+const { spaces } = await readClusterConfig(getDefaultClusterConfigPath(packageRoot));
 const text = printGatewaySchema(buildGatewaySchema(spaces));
 
 if (!process.argv.includes('--check')) {

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { timeoutSignal } from '../../src/base/clock.js';
+import { createTimeoutSignal } from '../../src/base/clock.js';
 import { OperatorError } from '../../src/base/errors.js';
 import { type ReplicaSetObserver, waitForView } from '../../src/replicaset/replica-set.js';
 import type { ReplicaSetView } from '../../src/replicaset/view.js';
@@ -59,7 +59,7 @@ export async function runDrill({ kills, kind, writingMs }: DrillPlan, run: RunCo
   const startedAt = performance.now();
   /** Resolves to false if the condition is not met in time. */
   const reach = async (condition: (view: ReplicaSetView) => boolean, timeoutMs: number): Promise<boolean> =>
-    waitForView(observer, condition, timeoutSignal(timeoutMs, signal)).then(
+    waitForView(observer, condition, createTimeoutSignal(timeoutMs, signal)).then(
       () => true,
       () => {
         signal.throwIfAborted();

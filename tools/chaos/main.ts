@@ -36,7 +36,7 @@ await runCommand(async (shutdown) => {
     const target = await openTarget(plan, { terminal, shutdown, directory });
     const progress = { describe: () => 'starting the clients' };
     const running = runFaults({ plan, target, directory, signal, progress });
-    const run = await terminal.during(() => progress.describe(), running);
+    const run = await terminal.showProgress(() => progress.describe(), running);
     const checks = evaluate(run);
     const results = summarize(run, checks);
     terminal.say(renderReport(run, results, checks, terminal.paint));
@@ -94,7 +94,7 @@ async function openTarget(
     directory,
     links: mode === 'drill' ? 'direct' : 'proxied',
   });
-  return terminal.during(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
+  return terminal.showProgress(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
 }
 
 /** Rejects with OperatorError if a given directory is not empty: nodes would use the data in it. */

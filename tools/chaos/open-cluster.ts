@@ -66,7 +66,7 @@ export async function findRunningCluster(
     terminal.say(`Start ${name} again with the command that had started it`),
   );
   const { nodes } = configuration.cluster;
-  const areOpen = await terminal.during(
+  const areOpen = await terminal.showProgress(
     `Connecting to the nodes of ${path}`,
     Promise.all(nodes.map(accepts)),
   );
@@ -76,7 +76,7 @@ export async function findRunningCluster(
     return null;
   }
   const electing = waitFor('there is a leader', async () => signal.aborted || (await cluster.leader()));
-  await terminal.during('Waiting for a leader', electing).catch(async (cause: unknown) => {
+  await terminal.showProgress('Waiting for a leader', electing).catch(async (cause: unknown) => {
     await cluster.stop();
     throw new OperatorError('Nothing was killed', ['there is no leader: see npm run topology'], { cause });
   });

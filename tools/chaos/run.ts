@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createGateway } from '../../src/gateway.js';
 import { isElection } from '../../src/leadership/elections.js';
-import { firstShard } from '../../src/shards/shards.js';
+import { getFirstShard } from '../../src/shards/shards.js';
 import { openLogFile } from '../../src/observability/log.js';
 import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { EmployeesApi } from '../testkit/employees-api.js';
@@ -101,7 +101,7 @@ async function startGateway(
   const prefix = `Chaos ${randomBytes(3).toString('hex')} `;
   releases.push(() => client.stop());
   return {
-    shard: firstShard(gateway.shards),
+    shard: getFirstShard(gateway.shards),
     url,
     client,
     createApi: () => new EmployeesApi(client, requestTimeoutMs, prefix),

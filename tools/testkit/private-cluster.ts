@@ -8,7 +8,7 @@ import { type ClusterDefinition, readClusterConfig } from '../../src/config/clus
 import { createNodeDirectories } from '../../src/node-setup/data-directory.js';
 import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
 import { LocalNodes } from '../../src/local/local-nodes.js';
-import { nodeCommand, nodeDirectory } from '../../src/node-setup/node-command.js';
+import { buildNodeCommand, getNodeDirectory } from '../../src/node-setup/node-command.js';
 import type { NodeExit, NodeProcess } from '../../src/local/node-process.js';
 import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
 import type { TarantoolNode } from '../../src/tarantool/node.js';
@@ -106,7 +106,7 @@ export class PrivateCluster {
     };
     const configPath = await write('config.yaml', null);
     const command = async (name: string) =>
-      nodeCommand(
+      buildNodeCommand(
         tarantool,
         { name, dataDir, configPath: isProxied ? await write(`${name}.yaml`, name) : configPath },
         process.env,
@@ -209,14 +209,14 @@ export class PrivateCluster {
   }
 
   dataDirectory(name: string): string {
-    return nodeDirectory(join(this.directory, 'data'), name);
+    return getNodeDirectory(join(this.directory, 'data'), name);
   }
 
   /** Sets TT_ variables of a node, in addition to its configuration, from its next start. Only without proxies. */
   setEnvironment(name: string, variables: Readonly<Record<string, string>>): void {
     const { directory, definition, tarantool, nodes } = this.#deps;
     const place = { name, dataDir: join(directory, 'data'), configPath: definition.path };
-    const command = nodeCommand(tarantool, place, process.env);
+    const command = buildNodeCommand(tarantool, place, process.env);
     nodes.add({ ...command, environment: { ...command.environment, ...variables } });
   }
 
@@ -224,7 +224,7 @@ export class PrivateCluster {
   setApplication(application: string): void {
     const { directory, definition, tarantool, nodes } = this.#deps;
     const place = { dataDir: join(directory, 'data'), configPath: definition.path, application };
-    for (const name of this.names) nodes.add(nodeCommand(tarantool, { ...place, name }, process.env));
+    for (const name of this.names) nodes.add(buildNodeCommand(tarantool, { ...place, name }, process.env));
   }
 
   /**
@@ -242,7 +242,7 @@ export class PrivateCluster {
     const dataDir = join(directory, 'data');
     await createNodeDirectories(dataDir, names);
     for (const name of names)
-      nodes.add(nodeCommand(tarantool, { name, dataDir, configPath: definition.path }, process.env));
+      nodes.add(buildNodeCommand(tarantool, { name, dataDir, configPath: definition.path }, process.env));
   }
 
   /** Adjusts the configuration of all nodes, each from its next start, and of the gateway. Only without proxies. */

@@ -14,13 +14,13 @@ import { h, render } from 'preact';
 import { createElement, useEffect, useState } from 'react';
 import { createRoot } from 'react-dom/client';
 import { chooseEditorStorage } from '../editor-storage.js';
-import { examplesFor, parseLinkedExamples } from '../examples.js';
-import { projectName, servedPages, watchSchema } from '../page-headers.js';
-import { buildAuthorizationHeader, backoff, createSocketClient } from '../socket-client.js';
+import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
+import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
+import { buildAuthorizationHeader, waitBeforeReconnect, createReconnectingClient } from '../socket-client.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { toGatewayUrl } from '../gateway-url.js';
 import { writeStorage } from '../tab-storage.js';
-import { rejectToken, tokenState } from '../token-store.js';
+import { rejectToken, getTokenState } from '../token-store.js';
 import { ViewAs } from '../view-as.js';
 
 const url = toGatewayUrl('graphql').href;
@@ -31,12 +31,12 @@ function showStatus(text: string): void {
 }
 
 /** The token that was entered on the console page, or chosen with "View as", which impersonates users in development. */
-const { token } = tokenState();
+const { token } = getTokenState();
 
 /** Whether WebSockets work. They are `usable` for good after one connection, and `blocked` while all attempts so far have failed. */
 let socketSupport: 'unknown' | 'blocked' | 'usable' = 'unknown';
 
-const wsClient = createSocketClient({
+const wsClient = createReconnectingClient({
   url,
   token,
   onTokenRejected(reason) {
@@ -59,7 +59,7 @@ const wsClient = createSocketClient({
 const streamClient = createClient({
   url: `${url}/stream`,
   headers: buildAuthorizationHeader(token),
-  retry: backoff,
+  retry: waitBeforeReconnect,
 });
 
 const sendOverHttpOrSocket = createGraphiQLFetcher({
@@ -128,7 +128,7 @@ function renderViewAs(element: HTMLElement | null): void {
 
 /** Resolves to the other pages that the gateway serves, or to all other pages if that is unknown. */
 async function loadPageLinks(): Promise<typeof otherPages> {
-  const servedPaths = await servedPages();
+  const servedPaths = await loadServedPages();
   if (servedPaths === null) return otherPages;
   return otherPages.filter(({ href }) => servedPaths.has(href.replace('./', '/')));
 }
@@ -148,13 +148,13 @@ function PageLinks() {
 
 const root = document.querySelector('#root');
 if (root !== null) {
-  document.title = `GraphiQL · ${await projectName()}`;
+  document.title = `GraphiQL · ${await loadProjectName()}`;
   const spaces = await fetchSpaces();
   await chooseEditorStorage(spaces);
 
   const storage = new StorageAPI();
   const examplesFromLink = parseLinkedExamples(location.search);
-  const examples = [...examplesFromLink, ...examplesFor(spaces ?? [])];
+  const examples = [...examplesFromLink, ...buildEditorExamples(spaces ?? [])];
   // The query of a link is passed through the storage. GraphiQL would store an `initialQuery` only later, so an early reload would lose it.
   for (const { query, variables } of examplesFromLink) {
     storage.set('query', query);

@@ -1,10 +1,10 @@
 /* The entry point of the GraphQL Playground page. It loads the prebuilt script of that editor, and configures it for the gateway. */
 
 import { chooseEditorStorage } from '../editor-storage.js';
-import { examplesFor, parseLinkedExamples } from '../examples.js';
+import { buildEditorExamples, parseLinkedExamples } from '../examples.js';
 import { fetchSpaces } from '../fetch-spaces.js';
 import { toGatewayUrl } from '../gateway-url.js';
-import { projectName, servedPages, watchSchema } from '../page-headers.js';
+import { loadProjectName, loadServedPages, watchSchema } from '../page-headers.js';
 import { connectTimeoutMs } from '../socket-client.js';
 
 /** The globals that Playground's script, middleware.js, defines. */
@@ -20,7 +20,7 @@ declare global {
 
 const endpoint = toGatewayUrl('graphql').href;
 const subscriptionEndpoint = endpoint.replace(/^http/, 'ws');
-document.title = `GraphQL Playground · ${await projectName()}`;
+document.title = `GraphQL Playground · ${await loadProjectName()}`;
 const spaces = await fetchSpaces();
 await chooseEditorStorage(spaces);
 
@@ -49,7 +49,9 @@ function openEditor(): void {
     // Polling would load the schema every 2 s.
     settings: { 'schema.polling.enable': false, 'request.credentials': 'same-origin' },
     // This option replaces the stored tabs and history.
-    tabs: hasStoredTabs ? undefined : examplesFor(spaces ?? []).map((example) => ({ ...example, endpoint })),
+    tabs: hasStoredTabs
+      ? undefined
+      : buildEditorExamples(spaces ?? []).map((example) => ({ ...example, endpoint })),
   });
 
   for (const { name, query, variables } of examplesFromLink) {
@@ -77,7 +79,7 @@ async function reportBlockedSockets(): Promise<void> {
   const status = document.querySelector('#link');
   status?.append('WebSockets do not connect, and Playground needs them for subscriptions.');
 
-  const servedPaths = await servedPages();
+  const servedPaths = await loadServedPages();
   if (servedPaths !== null && !servedPaths.has('/graphiql')) return;
 
   const link = document.createElement('a');

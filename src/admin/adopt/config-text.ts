@@ -1,11 +1,11 @@
 import { formatAddress } from '../../base/address.js';
 import type { FieldEntry, Proposal, SpaceEntry } from './proposal.js';
 import { proposeRelation } from './relations.js';
-import type { Layout } from './shards.js';
+import type { ClusterLayout } from './shards.js';
 import type { SurveyedNode } from './survey.js';
 
 /** What the command `adopt` has found in a running cluster, and the spaces that it proposes to serve. */
-export interface AdoptionFindings extends Layout, Proposal {
+export interface AdoptionFindings extends ClusterLayout, Proposal {
   /** The Tarantool user as which the cluster was read. */
   readonly user: string;
   /** The nodes of all replica sets. */
@@ -34,7 +34,7 @@ export function renderConfig(findings: AdoptionFindings): string {
 }
 
 /** Renders the sections `sharding` and `groups`. */
-function renderTopology({ replicaSets, bucketCount }: Layout): readonly string[] {
+function renderTopology({ replicaSets, bucketCount }: ClusterLayout): readonly string[] {
   const isSharded = bucketCount !== null;
   const lines: string[] = [];
   if (isSharded) lines.push(`sharding: ${toInlineYaml({ bucket_count: bucketCount })}`, '');

@@ -1,13 +1,13 @@
 /*
  * Proposes a declaration (the section `spaces` of config.yaml) for the spaces that the command `adopt` has found in
  * a running cluster. Names are chosen by trial: each candidate is given to the real parser of declarations.
- * A `Placement` has the positions of the sharding key and of the bucket number in a row; null means not sharded.
+ * A `BucketPlacement` has the positions of the sharding key and of the bucket number in a row; null means not sharded.
  */
-import { bucketSpace, type Placement } from '../../select-only/buckets.js';
+import { bucketSpaceName, type BucketPlacement } from '../../select-only/buckets.js';
 import type { StoredIndex } from '../../select-only/catalog.js';
 import { isUnicodeCi } from '../../select-only/order.js';
-import { bucketFieldOf } from '../../select-only/sharded-table.js';
-import { grantRead, hashProblem, unhashableIn } from '../../select-only/table.js';
+import { findBucketFieldPosition } from '../../select-only/sharded-table.js';
+import { formatGrantRead, describeHashProblem, findUnhashableField } from '../../select-only/table.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { bucketFieldName } from '../../records/declaration/declared-sharding.js';
 import { snakeCase } from '../../records/model/names.js';
@@ -60,7 +60,7 @@ export const findFirstEntryProblem = (
 ): string | undefined => parseDeclaration(Object.fromEntries(entries)).problems[0];
 
 /** Gives each space an entry or an obstacle. `bucketCount` is null in a cluster without sharding. */
-export function propose(
+export function proposeDeclaration(
   spaces: readonly SurveyedSpace[],
   { user, bucketCount }: { user: string; bucketCount: number | null },
 ): Proposal {
@@ -85,14 +85,14 @@ export function propose(
 function findObstacle(space: SurveyedSpace, user: string): string | null {
   const { name, format, isReadable } = space;
   if (belongsToRecordsRole(space)) return 'it belongs to roles.records';
-  if (name === bucketSpace || name.startsWith('_ddl_')) return 'it describes the sharding';
+  if (name === bucketSpaceName || name.startsWith('_ddl_')) return 'it describes the sharding';
 
   const [primaryIndex] = space.indexes;
   if (primaryIndex === undefined) return 'it has no index';
-  if (!isReadable) return `${user} cannot read it: ${grantRead(user, name)}`;
+  if (!isReadable) return `${user} cannot read it: ${formatGrantRead(user, name)}`;
 
-  const unhashable = unhashableIn(primaryIndex, format);
-  if (unhashable !== undefined) return hashProblem(name, unhashable);
+  const unhashable = findUnhashableField(primaryIndex, format);
+  if (unhashable !== undefined) return describeHashProblem(name, unhashable);
   if (primaryIndex.kind === 'other')
     return 'its primary index has a path, a descending part or a local collation';
   return null;
@@ -131,7 +131,7 @@ function resolveNameConflicts(
   return problem.replace(`spaces.${space.name}:`, 'its name');
 }
 
-function buildSpaceEntry(space: SurveyedSpace, placement: Placement | null): SpaceEntry {
+function buildSpaceEntry(space: SurveyedSpace, placement: BucketPlacement | null): SpaceEntry {
   const fieldNames = chooseFieldNames(space).map((name, position) =>
     position === placement?.bucketField ? bucketFieldName : name,
   );
@@ -145,7 +145,7 @@ function buildSpaceEntry(space: SurveyedSpace, placement: Placement | null): Spa
   const indexes = compositeIndexes.filter(({ isUnique }) => !isUnique).map(listPartNames);
   const unique = compositeIndexes.filter(({ isUnique }) => isUnique).map(listPartNames);
   // If the rows have bucket numbers, but no buckets were found, a write could reach the wrong replica set.
-  const isReadOnly = placement === null && bucketFieldOf(space) !== null;
+  const isReadOnly = placement === null && findBucketFieldPosition(space) !== null;
 
   // The keys are printed in this order, and keys with their default value are left out.
   return {
@@ -208,7 +208,7 @@ function areValidFieldNames(names: readonly string[]): boolean {
 function inferFieldOptions(
   space: SurveyedSpace,
   position: number,
-  placement: Placement | null,
+  placement: BucketPlacement | null,
 ): Omit<FieldEntry, 'name'> {
   // Both the format and the indexes constrain the type of a field, and whether it can be null.
   const formatField = space.format[position];

@@ -4,8 +4,8 @@
  */
 import type { ForeignKey, StoredSpace } from '../../select-only/catalog.js';
 import { snakeCase } from '../../records/model/names.js';
-import { singularOf } from '../../records/model/plurals.js';
-import type { Value } from '../../tarantool/msgpack.js';
+import { singularize } from '../../records/model/plurals.js';
+import type { MsgpackValue } from '../../tarantool/msgpack.js';
 import { type FieldEntry, findFirstEntryProblem, type Proposal } from './proposal.js';
 
 /** All spaces that were found, and the config.yaml entries of the spaces that the gateway can serve. */
@@ -19,7 +19,7 @@ interface ProposedRelation {
 }
 
 /** Returns the position of a field, which a foreign key gives either by name or by position. */
-const resolveFieldPosition = ({ format }: StoredSpace, field: Value): number =>
+const resolveFieldPosition = ({ format }: StoredSpace, field: MsgpackValue): number =>
   typeof field === 'string' ? format.findIndex(({ name }) => name === field) : Number(field);
 
 /**
@@ -83,7 +83,7 @@ export function proposeRelation(
 
 /** True for the field `user_id` or `userId` and the space `users`. */
 function isNamedAfterSpace(field: FieldEntry, spaceName: string): boolean {
-  const singular = singularOf(snakeCase(spaceName));
+  const singular = singularize(snakeCase(spaceName));
   return snakeCase(field.name) === `${singular}_id`;
 }
 

@@ -4,7 +4,7 @@
  */
 import { formatAddress } from '../../base/address.js';
 import { alignColumns } from '../../base/terminal.js';
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import type { AdoptionFindings } from './config-text.js';
 import { type Proposal, type SpaceEntry, listUsableIndexes } from './proposal.js';
 import { listForeignKeyPositions, findForeignKeyTarget } from './relations.js';
@@ -15,7 +15,7 @@ import { sampleSize, type SurveyedNode, type SurveyedSpace } from './survey.js';
 const unprintableCharacters = /\p{C}/gu;
 
 /** Renders the nodes, and a table that says how well the gateway can serve each space. */
-export function renderReport(findings: AdoptionFindings, spaces: readonly SurveyedSpace[]): string {
+export function renderAdoptionReport(findings: AdoptionFindings, spaces: readonly SurveyedSpace[]): string {
   const spaceRows = spaces.flatMap((space) => buildSpaceRows(space, findings));
   const lines = [
     ...renderReplicaSets(findings),
@@ -108,7 +108,7 @@ function listFieldAndIndexNotes(space: SurveyedSpace, { fields }: SpaceEntry): r
   ];
   return groups
     .filter(({ items }) => items.length > 0)
-    .map(({ items, note }) => `${namesOf(items)}: ${note}`);
+    .map(({ items, note }) => `${joinItemNames(items)}: ${note}`);
 }
 
 function listSpaceNotes(space: SurveyedSpace, { plural }: SpaceEntry): readonly string[] {

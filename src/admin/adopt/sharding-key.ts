@@ -3,12 +3,12 @@
  * hashes some fields of a row (the sharding key) to a bucket number, and stores that number in the row. vshard does
  * not record which fields these are, so candidates are tried until one reproduces the stored numbers.
  */
-import { bucketIn, isPlacedBy, type Placement } from '../../select-only/buckets.js';
-import { bucketFieldOf } from '../../select-only/sharded-table.js';
+import { readBucketId, isPlacedBy, type BucketPlacement } from '../../select-only/buckets.js';
+import { findBucketFieldPosition } from '../../select-only/sharded-table.js';
 import type { SurveyedSpace } from './survey.js';
 
 /** The positions of the fields of a sharding key. */
-type KeyPositions = Placement['key'];
+type KeyPositions = BucketPlacement['key'];
 
 /** The least odds against a wrong key fitting the sample by chance. There can be thousands of candidates. */
 const minOdds = 1e6;
@@ -20,9 +20,12 @@ const declareKeyAdvice = 'if it is sharded by strcrc32, declare it with its shar
  * Returns how the rows are assigned to buckets, or a message that says why that is unknown. Returns null if the
  * space is not sharded. `bucketCount` is null in a cluster without vshard.
  */
-export function inferPlacement(space: SurveyedSpace, bucketCount: number | null): Placement | string | null {
+export function inferPlacement(
+  space: SurveyedSpace,
+  bucketCount: number | null,
+): BucketPlacement | string | null {
   const { tuples, format, ddl } = space;
-  const bucketField = bucketFieldOf(space);
+  const bucketField = findBucketFieldPosition(space);
   if (bucketField === null || bucketCount === null) return null;
   if (ddl.hasOtherFunction) return '_ddl_sharding_func names another function than strcrc32';
 
@@ -47,7 +50,7 @@ export function inferPlacement(space: SurveyedSpace, bucketCount: number | null)
 }
 
 const countSampledBuckets = ({ tuples }: SurveyedSpace, bucketField: number): number =>
-  new Set(tuples.map((tuple) => bucketIn(tuple, bucketField))).size;
+  new Set(tuples.map((tuple) => readBucketId(tuple, bucketField))).size;
 
 /** Returns each field, each ordered pair of fields, and each prefix of an index; the shortest keys first. */
 function listCandidateKeys(

@@ -5,16 +5,16 @@
 import { formatAddress } from '../../base/address.js';
 import { OperatorError } from '../../base/errors.js';
 import { compareVersions } from '../../config/options/versions.js';
-import { BucketReader, bucketSpace } from '../../select-only/buckets.js';
+import { BucketReader, bucketSpaceName } from '../../select-only/buckets.js';
 import { readStoredSpace } from '../../select-only/catalog.js';
-import type { Session } from '../../select-only/session.js';
-import { bucketFieldOf } from '../../select-only/sharded-table.js';
-import { grantRead } from '../../select-only/table.js';
+import type { SelectSession } from '../../select-only/session.js';
+import { findBucketFieldPosition } from '../../select-only/sharded-table.js';
+import { formatGrantRead } from '../../select-only/table.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 import { hasMoreBuckets } from './sharding-key.js';
 import { readKeyValueSpace, type VshardStorage, type SurveyedNode, type SurveyedSpace } from './survey.js';
 
-export interface Layout {
+export interface ClusterLayout {
   /** Without vshard, one replica set with all nodes. With vshard, the replica sets of the storages. */
   readonly replicaSets: readonly { readonly name: string; readonly nodes: readonly SurveyedNode[] }[];
   /** Null without vshard. */
@@ -23,7 +23,7 @@ export interface Layout {
 
 /** Returns the instruction that lets a user see the buckets and the replica set of a node. */
 export const describeVshardGrants = (user: string): string =>
-  `on the master of each replica set, run ${grantRead(user, bucketSpace)} ${grantRead(user, '_schema')}`;
+  `on the master of each replica set, run ${formatGrantRead(user, bucketSpaceName)} ${formatGrantRead(user, '_schema')}`;
 
 const createMissingShardError = (reason: string, user: string): OperatorError =>
   new OperatorError('A replica set is missing', [
@@ -38,8 +38,8 @@ const minVshardVersion = '0.1.41';
  * Reads the replica set and the buckets of a node. Resolves to null if the node is not a storage, or if the user
  * cannot read its buckets. Rejects if a request fails.
  */
-export async function surveyStorage(session: Session): Promise<VshardStorage | null> {
-  const storedSpace = await readStoredSpace(bucketSpace, session);
+export async function surveyStorage(session: SelectSession): Promise<VshardStorage | null> {
+  const storedSpace = await readStoredSpace(bucketSpaceName, session);
   if (storedSpace?.isReadable !== true) return null;
 
   const schema = await readKeyValueSpace('_schema', session);
@@ -59,7 +59,7 @@ export async function surveyStorage(session: Session): Promise<VshardStorage | n
  * Returns the replica sets of the nodes. The highest bucket number on any node is taken for the bucket count.
  * @throws OperatorError if the nodes are only a part of a sharded cluster
  */
-export function layoutOf(nodes: readonly SurveyedNode[], user: string): Layout {
+export function inferClusterLayout(nodes: readonly SurveyedNode[], user: string): ClusterLayout {
   const storages = nodes.flatMap(({ storage }) => storage ?? []);
   const isSharded = storages.some(({ buckets }) => !buckets.isEmpty);
   if (!isSharded) return { replicaSets: [{ name: 'adopted', nodes }], bucketCount: null };
@@ -87,15 +87,15 @@ export function layoutOf(nodes: readonly SurveyedNode[], user: string): Layout {
 }
 
 /** @throws OperatorError if the spaces show that there are more replica sets than were found */
-export function assertComplete(
-  { replicaSets, bucketCount }: Layout,
+export function assertNoShardMissing(
+  { replicaSets, bucketCount }: ClusterLayout,
   { spaces, user }: { spaces: readonly SurveyedSpace[]; user: string },
 ): void {
   if (bucketCount !== null && hasMoreBuckets(spaces, bucketCount))
     throw createMissingShardError(`the rows were sharded for more than these ${bucketCount} buckets`, user);
 
   const masters = replicaSets.flatMap(({ nodes }) => nodes).filter(({ isWritable }) => isWritable);
-  const looksSharded = masters.length > 1 && spaces.some((space) => bucketFieldOf(space) !== null);
+  const looksSharded = masters.length > 1 && spaces.some((space) => findBucketFieldPosition(space) !== null);
   if (bucketCount === null && looksSharded)
     throw new OperatorError(`The nodes look like shards, but ${user} sees no buckets`, [
       describeVshardGrants(user),

@@ -4,11 +4,11 @@
  */
 import type { Address } from '../../base/address.js';
 import { readStoredSpace, readStoredSpaces, type StoredSpace } from '../../select-only/catalog.js';
-import { type NodeInfo, type Session, TooLarge } from '../../select-only/session.js';
-import { bucketFieldOf } from '../../select-only/sharded-table.js';
+import { type NodeInfo, type SelectSession, SelectTooLargeError } from '../../select-only/session.js';
+import { findBucketFieldPosition } from '../../select-only/sharded-table.js';
 import type { BucketSet } from '../../shards/bucket-set.js';
-import { Extension } from '../../tarantool/extensions.js';
-import { decodeValue, type Tuple, type Value } from '../../tarantool/msgpack.js';
+import { MsgpackExtension } from '../../tarantool/extensions.js';
+import { decodeValue, type EncodedTuple, type MsgpackValue } from '../../tarantool/msgpack.js';
 
 export interface SurveyedNode extends NodeInfo, Address {
   readonly name: string;
@@ -31,12 +31,12 @@ export interface SurveyedSpace extends StoredSpace {
   /** What the optional module tarantool/ddl has recorded about the sharding of the space. */
   readonly ddl: {
     /** The field names of the sharding key; null if no key is recorded. */
-    readonly key: readonly Value[] | null;
+    readonly key: readonly MsgpackValue[] | null;
     /** True if a hash function other than vshard's strcrc32 is recorded. */
     readonly hasOtherFunction: boolean;
   };
   /** The sample: the first rows of the space, with each field still encoded as MessagePack. */
-  readonly tuples: readonly Tuple[];
+  readonly tuples: readonly EncodedTuple[];
   /** For each row of the sample, the type name of each field; null for a null value. */
   readonly sampleTypes: readonly (readonly (string | null)[])[];
 }
@@ -47,7 +47,7 @@ const maxMetadataRows = 5_000;
 const strcrc32 = 'vshard.router.bucket_id_strcrc32';
 
 /** Reads the spaces that the user can see. */
-export async function surveySpaces(session: Session): Promise<readonly SurveyedSpace[]> {
+export async function surveySpaces(session: SelectSession): Promise<readonly SurveyedSpace[]> {
   const shardingKeys = await readKeyValueSpace('_ddl_sharding_key', session);
   const shardingFunctions = await readKeyValueSpace('_ddl_sharding_func', session);
 
@@ -75,7 +75,7 @@ export async function surveySpaces(session: Session): Promise<readonly SurveyedS
 export function mergeSurveys(surveys: readonly (readonly SurveyedSpace[])[]): readonly SurveyedSpace[] {
   const firstSurvey = surveys[0] ?? [];
   return firstSurvey.map((space) => {
-    const isSharded = bucketFieldOf(space) !== null;
+    const isSharded = findBucketFieldPosition(space) !== null;
     if (!isSharded) return space;
 
     const parts = surveys.flat().filter(({ name }) => name === space.name);
@@ -96,9 +96,9 @@ export function mergeSurveys(surveys: readonly (readonly SurveyedSpace[])[]): re
  */
 export async function readKeyValueSpace(
   name: string,
-  session: Session,
-): Promise<ReadonlyMap<Value, Value[]>> {
-  const rows = new Map<Value, Value[]>();
+  session: SelectSession,
+): Promise<ReadonlyMap<MsgpackValue, MsgpackValue[]>> {
+  const rows = new Map<MsgpackValue, MsgpackValue[]>();
   const space = await readStoredSpace(name, session);
   if (space?.isReadable !== true) return rows;
 
@@ -117,15 +117,15 @@ export async function readKeyValueSpace(
 }
 
 /** Reads the first rows of a space with growing limits, and keeps the last reply that was not too large. */
-async function readSample({ id }: StoredSpace, session: Session): Promise<readonly Tuple[]> {
-  let sample: readonly Tuple[] = [];
+async function readSample({ id }: StoredSpace, session: SelectSession): Promise<readonly EncodedTuple[]> {
+  let sample: readonly EncodedTuple[] = [];
   try {
     for (const limit of [1, 10, sampleSize]) {
       const reply = await session.select({ space: id, index: 0, iterator: 'ALL', key: [], limit });
       sample = reply.tuples;
     }
   } catch (error) {
-    if (!(error instanceof TooLarge)) throw error;
+    if (!(error instanceof SelectTooLargeError)) throw error;
   }
   return sample;
 }
@@ -139,9 +139,9 @@ function detectFieldType(field: Buffer | undefined): string | null {
   }
 }
 
-function detectValueType(value: Value): string | null {
+function detectValueType(value: MsgpackValue): string | null {
   if (value === null) return null;
-  if (value instanceof Extension) return value.type;
+  if (value instanceof MsgpackExtension) return value.type;
   if (value instanceof Map) return 'map';
   if (Array.isArray(value)) return 'array';
   if (Buffer.isBuffer(value)) return 'varbinary';

@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path';
 import { Document, isSeq, visit } from 'yaml';
 import { asMap, valueAt } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
-import { defaultClusterConfigIn, packageRoot } from '../../base/package-root.js';
-import { isAtLeast } from '../../select-only/session.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../../base/package-root.js';
+import { hasVersionAtLeast } from '../../select-only/session.js';
 import type { AdoptionFindings } from './config-text.js';
 import type { SurveyedSpace } from './survey.js';
 
-const shippedConfigPath = defaultClusterConfigIn(packageRoot);
+const shippedConfigPath = getDefaultClusterConfigPath(packageRoot);
 const electionScriptPath = join(packageRoot, 'cluster/switch_to_election.lua');
 /** The Lua expression that loads the script which moves a replica set from a fixed master to elections. */
 const loadElectionScript = `dofile(${JSON.stringify(electionScriptPath)})`;
@@ -46,7 +46,7 @@ function listPreparationSteps(
 ): readonly StepLines[] {
   const steps: StepLines[] = [];
   // 3.3 is the oldest series that works. A cluster that must be upgraded anyway should get the recommended one.
-  if (nodes.some((node) => !isAtLeast(node, '3.3'))) {
+  if (nodes.some((node) => !hasVersionAtLeast(node, '3.3'))) {
     steps.push([
       'Upgrade to Tarantool 3.7 or later (docs/operations.md has older versions that work), configured by a config.yaml.',
     ]);

@@ -34,7 +34,7 @@ export class BackupLease {
 
   /** Takes a lease for the backup with this id, and starts renewing it. */
   static async acquire(nodes: NodeSteps, shard: Shard, id: string): Promise<BackupLease> {
-    const { node } = await nodes.onLeader(shard, 'backup.begin', { id });
+    const { node } = await nodes.runOnLeader(shard, 'backup.begin', { id });
     const lease = new BackupLease(nodes, { id, node, shardName: shard.name });
     lease.#renewals = lease.#renewUntilEnded();
     return lease;

@@ -1,11 +1,11 @@
 import { alignColumns } from '../../base/terminal.js';
 import { BucketSet } from '../../shards/bucket-set.js';
-import { findBucketProblems, type Manifest, type ShardBackup } from './manifest.js';
+import { findBucketProblems, type BackupManifest, type ShardBackup } from './manifest.js';
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, value) => total + value, 0);
 
 /** Summarizes a backup for the terminal: the snapshot of each shard, the number of rows in each space, and any problems. */
-export function describeBackup(manifest: Manifest): string {
+export function describeBackup(manifest: BackupManifest): string {
   const { tarantool, bucketCount, shards } = manifest;
   const snapshotTable = shards.map((shard) => describeSnapshot(shard, bucketCount));
 

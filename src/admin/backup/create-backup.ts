@@ -4,19 +4,25 @@ import { dirname, join } from 'node:path';
 import { OperatorError } from '../../base/errors.js';
 import type { Terminal } from '../../base/terminal.js';
 import { BucketSet } from '../../shards/bucket-set.js';
-import { nodesOf } from '../../shards/observed-shards.js';
+import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
 import type { NodeSteps } from '../node-steps.js';
 import { type CopiedShard, copySnapshots } from './copy-snapshots.js';
-import { type Manifest, measureFile, readManifest, type ShardBackup, writeManifest } from './manifest.js';
-import { checkEngine, type Opening, openShard } from './scratch-copy.js';
+import {
+  type BackupManifest,
+  measureFile,
+  readManifest,
+  type ShardBackup,
+  writeManifest,
+} from './manifest.js';
+import { assertSameMajorVersion, type OpenBackupOptions, openShard } from './scratch-copy.js';
 
 /*
  * A backup is a folder with a snapshot of each shard (replica set), and a manifest that describes them. A snapshot is verified by
  * opening a copy of it with the Tarantool of this machine. Its declaration is the spaces of config.yaml at that time.
  */
 
-export interface BackupWorkspace extends Opening {
+export interface BackupWorkspace extends OpenBackupOptions {
   /** The temporary folder in which snapshots are opened. */
   readonly scratch: string;
   /** Shows the progress. */
@@ -33,30 +39,30 @@ interface BackupSource {
 export async function createBackup(
   { nodes, bucketCount }: BackupSource,
   workspace: BackupWorkspace,
-): Promise<Manifest> {
+): Promise<BackupManifest> {
   const { folder, terminal } = workspace;
-  const statuses = nodesOf(nodes.shards).flatMap(({ status }) => status ?? []);
+  const statuses = listAllNodes(nodes.shards).flatMap(({ status }) => status ?? []);
   assertLeadersSupportBackups(statuses);
 
   // A node reports its version with a build suffix, such as 2.6.0-0-g47aa4e01e.
   const versionOfNodes = statuses[0]?.version.split('-')[0];
   const tarantoolVersion = versionOfNodes ?? workspace.tarantool.version;
-  checkEngine(workspace.tarantool, tarantoolVersion);
+  assertSameMajorVersion(workspace.tarantool, tarantoolVersion);
 
   await createPrivateFolder(folder);
   try {
     // Keeps the data out of Git, even if the project's .gitignore does not list this folder.
     await writeFile(join(folder, '.gitignore'), '*\n');
-    const copies = await terminal.during('Copying snapshots', copySnapshots(nodes, folder));
+    const copies = await terminal.showProgress('Copying snapshots', copySnapshots(nodes, folder));
 
     const shards = [];
     for (const copy of copies) {
       const sourceNode = statuses.find(({ name }) => name === copy.node);
-      const shard = await terminal.during(`Verifying ${copy.name}`, inspectCopy(copy, workspace));
+      const shard = await terminal.showProgress(`Verifying ${copy.name}`, inspectCopy(copy, workspace));
       shards.push({ ...shard, declaration: sourceNode?.declaration?.hash });
     }
 
-    const manifest: Manifest = {
+    const manifest: BackupManifest = {
       format: 1,
       id: randomUUID(),
       tarantool: tarantoolVersion,
@@ -105,11 +111,11 @@ async function inspectCopy(
 }
 
 /** Opens each snapshot of an existing backup. Rejects with OperatorError if a snapshot is damaged. */
-export async function verifyBackup(workspace: BackupWorkspace): Promise<Manifest> {
+export async function verifyBackup(workspace: BackupWorkspace): Promise<BackupManifest> {
   const manifest = await readManifest(workspace.folder);
-  checkEngine(workspace.tarantool, manifest.tarantool);
+  assertSameMajorVersion(workspace.tarantool, manifest.tarantool);
 
   for (const shard of manifest.shards)
-    await workspace.terminal.during(`Verifying ${shard.name}`, openShard(shard, workspace));
+    await workspace.terminal.showProgress(`Verifying ${shard.name}`, openShard(shard, workspace));
   return manifest;
 }

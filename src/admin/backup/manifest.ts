@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { messageOf, OperatorError } from '../../base/errors.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import { BucketSet } from '../../shards/bucket-set.js';
 
@@ -48,11 +48,11 @@ const manifestSchema = z.object({
 });
 
 /** The content of backup.json. That file is written last, so a folder that has it is a complete backup. */
-export type Manifest = z.infer<typeof manifestSchema>;
+export type BackupManifest = z.infer<typeof manifestSchema>;
 export type ShardBackup = z.infer<typeof shardSchema>;
 
 /** Writes backup.json, and flushes both the file and its directory entry to the disk. */
-export async function writeManifest(folder: string, content: Manifest): Promise<void> {
+export async function writeManifest(folder: string, content: BackupManifest): Promise<void> {
   await writeFile(join(folder, 'backup.json'), `${JSON.stringify(content, null, 2)}\n`, { flush: true });
   const directory = await open(folder);
   try {
@@ -63,10 +63,10 @@ export async function writeManifest(folder: string, content: Manifest): Promise<
 }
 
 /** Reads backup.json. Rejects with OperatorError if the file is missing or invalid. */
-export async function readManifest(folder: string): Promise<Manifest> {
+export async function readManifest(folder: string): Promise<BackupManifest> {
   const path = join(folder, 'backup.json');
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
-    throw new OperatorError(`${folder} is not the folder of a complete backup`, [messageOf(error)]);
+    throw new OperatorError(`${folder} is not the folder of a complete backup`, [getErrorMessage(error)]);
   });
 
   const { data } = manifestSchema.safeParse(parseJson(text));
@@ -84,7 +84,7 @@ export async function measureFile(path: string): Promise<{ bytes: number; sha256
 }
 
 /** Reports the buckets that are in several snapshots, or in no snapshot. */
-export function findBucketProblems({ bucketCount, shards }: Manifest): readonly string[] {
+export function findBucketProblems({ bucketCount, shards }: BackupManifest): readonly string[] {
   if (bucketCount === null) return [];
 
   // The buckets that no shard has had so far.

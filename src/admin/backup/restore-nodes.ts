@@ -9,21 +9,21 @@ import {
   findRefusedLosses,
   mergeComparisons,
 } from './comparison.js';
-import { type Manifest, measureFile, readManifest } from './manifest.js';
+import { type BackupManifest, measureFile, readManifest } from './manifest.js';
 import { describeComparison, describeNextIds, explainLoss } from './restore-text.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
 import { matchSpaces } from '../release/access/matches.js';
 import { findWidenings } from '../release/access/widenings.js';
 import type { Terminal } from '../../base/terminal.js';
-import { readWriter } from '../../node-setup/data-directory.js';
-import { nodeDirectory } from '../../node-setup/node-command.js';
+import { readSnapshotVersion } from '../../node-setup/data-directory.js';
+import { getNodeDirectory } from '../../node-setup/node-command.js';
 import {
-  checkEngine,
+  assertSameMajorVersion,
   copyDataFile,
   explainFileError,
   isBareSnapshot,
   type OpenedShard,
-  type Opening,
+  type OpenBackupOptions,
   openShard,
   withScratch,
 } from './scratch-copy.js';
@@ -41,14 +41,14 @@ export interface RestoreChoices {
   readonly idGap: number;
 }
 
-interface RestoreOptions extends Opening, RestoreChoices {
+interface RestoreOptions extends OpenBackupOptions, RestoreChoices {
   readonly cluster: ClusterDefinition;
   readonly dataDir: string;
   readonly terminal: Terminal;
 }
 
 interface RestoreJob extends RestoreOptions {
-  readonly manifest: Manifest;
+  readonly manifest: BackupManifest;
   readonly targets: readonly ShardWithTarget[];
   /** The requested nodes that get data. */
   readonly restoredNodes: readonly string[];
@@ -69,7 +69,7 @@ interface PreparedShard extends OpenedShard {
 }
 
 /** Reads the manifest of a backup, or builds one if the path is a single snapshot file. Rejects with OperatorError. */
-export function readBackup(path: string): Promise<Manifest> {
+export function readBackup(path: string): Promise<BackupManifest> {
   if (isBareSnapshot(path)) return buildSnapshotManifest(path).catch(explainFileError);
   return readManifest(path);
 }
@@ -83,7 +83,7 @@ export async function planRestoration(
   options: RestoreOptions,
 ): Promise<() => Promise<readonly string[]>> {
   const manifest = await readBackup(options.folder);
-  checkEngine(options.tarantool, manifest.tarantool);
+  assertSameMajorVersion(options.tarantool, manifest.tarantool);
 
   const targets = await findRestoreTargets(manifest, options);
   const members = new Set(targets.flatMap(({ target }) => target.members.map(({ name }) => name)));
@@ -91,7 +91,7 @@ export async function planRestoration(
   const skippedNodes = nodeNames.filter((name) => !members.has(name));
 
   // Skipped nodes must be empty, too: with the data of the former cluster, they could not follow the restored cluster.
-  for (const name of nodeNames) await assertNoData(nodeDirectory(options.dataDir, name));
+  for (const name of nodeNames) await assertNoData(getNodeDirectory(options.dataDir, name));
 
   const job = { ...options, manifest, targets, restoredNodes, skippedNodes };
   return () => withScratch((scratch) => restoreNodes(job, scratch));
@@ -108,7 +108,7 @@ async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly 
   if (restoredNodes.length === 0) return restoredNodes;
 
   if (!isBareSnapshot(job.folder)) terminal.say(describeBackup(job.manifest));
-  const shards = await terminal.during('Loading the backup', prepareShards(job, scratch));
+  const shards = await terminal.showProgress('Loading the backup', prepareShards(job, scratch));
 
   const comparison = mergeComparisons(shards.flatMap((shard) => shard.comparison ?? []));
   const widenings = listWidenings(shards, cluster);
@@ -116,7 +116,7 @@ async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly 
   checkConsent(comparison, job);
 
   const copies = shards.flatMap((shard) => shard.copies);
-  await terminal.during('Restoring', writeNodeFiles(job, copies));
+  await terminal.showProgress('Restoring', writeNodeFiles(job, copies));
 
   const nextIds = shards.flatMap((shard) => shard.nextIds);
   terminal.say(describeNextIds(nextIds, job.idGap));
@@ -139,7 +139,7 @@ async function prepareShards(job: RestoreJob, scratch: string): Promise<readonly
     const copies = members.flatMap(({ name, uuid }) =>
       opened.files.map((file) => ({
         from: join(scratch, shard.name, file),
-        to: join(nodeDirectory(job.dataDir, name), file),
+        to: join(getNodeDirectory(job.dataDir, name), file),
         uuid,
       })),
     );
@@ -153,7 +153,7 @@ async function writeNodeFiles(
   copies: readonly FileCopy[],
 ): Promise<void> {
   // A node can have been started while the backup was loading.
-  for (const name of restoredNodes) await assertNoData(nodeDirectory(dataDir, name));
+  for (const name of restoredNodes) await assertNoData(getNodeDirectory(dataDir, name));
 
   // A node must not start with only some of its files. Its snapshot is first in the list, so it gets its final name last.
   for (const { from, to, uuid } of copies) await copyDataFile(from, { to: `${to}.inprogress`, uuid });
@@ -188,8 +188,8 @@ function checkConsent({ losses, obstacles }: BackupComparison, { consent, folder
 }
 
 /** Describes a single snapshot file as a backup with one shard. What the header of the file does not tell stays empty. */
-async function buildSnapshotManifest(snapshot: string): Promise<Manifest> {
-  const tarantool = await readWriter(snapshot);
+async function buildSnapshotManifest(snapshot: string): Promise<BackupManifest> {
+  const tarantool = await readSnapshotVersion(snapshot);
   if (tarantool === null) throw new OperatorError(`${snapshot} is not a snapshot`, ['use another copy']);
 
   const { bytes, sha256 } = await measureFile(snapshot);

@@ -5,12 +5,12 @@ import { tmpdir, totalmem } from 'node:os';
 import { dirname, join, normalize, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { messageOf, OperatorError } from '../../base/errors.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { backupComparisonSchema } from './comparison.js';
 import { measureFile, selectSnapshotFiles, type ShardBackup } from './manifest.js';
 import { spaceLayoutSchema } from '../steps/step-results.js';
-import { forNodes, ownApplication } from '../../node-setup/node-command.js';
+import { toNodeEnvironment, bundledApplicationDir } from '../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
 import type { RestoreTarget } from './targets.js';
 
@@ -19,14 +19,14 @@ import type { RestoreTarget } from './targets.js';
  * backup, or prepares its restore, without changing the original files.
  */
 
-export interface Opening {
+export interface OpenBackupOptions {
   /** The folder of the backup, or the path of a single snapshot file. */
   readonly folder: string;
   readonly tarantool: TarantoolBinary;
   readonly signal: AbortSignal;
 }
 
-interface OpenShardOptions extends Opening {
+interface OpenShardOptions extends OpenBackupOptions {
   readonly scratch: string;
   /** The replica set to rewrite the data for. Absent if the backup is only read. */
   readonly target?: RestoreTarget;
@@ -62,7 +62,7 @@ export type OpenedShard = z.infer<typeof openedShardSchema>;
 export const isBareSnapshot = (path: string): boolean => /(^|\/)\d{20}\.snap$/.test(path);
 
 /** @throws OperatorError unless the binary has the same major version as the Tarantool that has written the files */
-export function checkEngine({ path, version }: TarantoolBinary, writerVersion: string): void {
+export function assertSameMajorVersion({ path, version }: TarantoolBinary, writerVersion: string): void {
   if (parseInt(version) === parseInt(writerVersion)) return;
   throw new OperatorError(`The data is of Tarantool ${writerVersion}, but ${path} is ${version}`, [
     'install that version on this machine, and set TARANTOOL to its path',
@@ -82,7 +82,7 @@ export async function withScratch<T>(use: (scratch: string) => Promise<T>): Prom
 /** Throws an error of the file system as an OperatorError, and any other error unchanged. */
 export function explainFileError(cause: unknown): never {
   if (asObject(cause)['syscall'] === undefined) throw cause;
-  throw new OperatorError('Cannot read or write a file', [messageOf(cause)], { cause });
+  throw new OperatorError('Cannot read or write a file', [getErrorMessage(cause)], { cause });
 }
 
 /**
@@ -136,10 +136,10 @@ async function runOpenScript(
   request: object,
   { tarantool, scratch, signal }: OpenShardOptions,
 ): Promise<string> {
-  const script = join(ownApplication, 'backup/open.lua');
+  const script = join(bundledApplicationDir, 'backup/open.lua');
   const running = promisify(execFile)(resolve(tarantool.path), [script], {
     cwd: join(scratch, shardName),
-    env: forNodes(process.env),
+    env: toNodeEnvironment(process.env),
     signal,
     timeout: loadTimeoutMs,
     killSignal: 'SIGKILL',

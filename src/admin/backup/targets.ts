@@ -3,11 +3,11 @@ import { resolve } from 'node:path';
 import { parseAddress } from '../../base/address.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
 import { type ClusterDefinition, readConfigText } from '../../config/cluster-config.js';
-import { findReplicaSets, type Instance, namesOf } from '../../config/instances.js';
+import { findReplicaSets, type Instance, joinItemNames } from '../../config/instances.js';
 import { asMap, asText, type ConfigMap, valueAt } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
 import { OperatorError } from '../../base/errors.js';
-import type { Manifest, ShardBackup } from './manifest.js';
+import type { BackupManifest, ShardBackup } from './manifest.js';
 
 /** The replica set of config.yaml that one shard of a backup is restored into. backup/open.lua receives it as JSON. */
 export interface RestoreTarget {
@@ -43,7 +43,7 @@ interface ShardPair {
 }
 
 interface TargetContext {
-  readonly manifest: Manifest;
+  readonly manifest: BackupManifest;
   readonly cluster: ClusterDefinition;
   readonly idGap: number;
   readonly newShardNames: RestoreTarget['shards'];
@@ -51,14 +51,14 @@ interface TargetContext {
 
 /** Finds the target for each shard of a backup. Rejects with OperatorError if config.yaml has another sharding than the backup. */
 export async function findRestoreTargets(
-  manifest: Manifest,
+  manifest: BackupManifest,
   { cluster, idGap }: { cluster: ClusterDefinition; idGap: number },
 ): Promise<readonly ShardWithTarget[]> {
   const backupSharding = describeSharding(manifest.shards.length, manifest.bucketCount);
   const clusterSharding = describeSharding(cluster.replicaSets.length, cluster.bucketCount);
   if (backupSharding !== clusterSharding)
     throw new OperatorError(`The backup has ${backupSharding}, but ${cluster.path} has ${clusterSharding}`, [
-      `give it a replica set for each of ${namesOf(manifest.shards)}, and the same sharding. One node each is enough`,
+      `give it a replica set for each of ${joinItemNames(manifest.shards)}, and the same sharding. One node each is enough`,
     ]);
 
   const pairs = pairShards(manifest.shards, await readReplicaSets(cluster));
@@ -99,7 +99,7 @@ function buildTarget(
     shard.name,
     declaration.hash,
     String(idGap),
-    namesOf(instances),
+    joinItemNames(instances),
     ...Object.keys(logins.users),
   ];
   function chooseUuid(configuredUuid: unknown, names: readonly string[]): string {

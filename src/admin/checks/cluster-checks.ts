@@ -1,9 +1,9 @@
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import { findRequiredUpgrade } from '../../config/options/versions.js';
-import { quorumOf } from '../../replicaset/leadership.js';
-import { explainUnlistedMembers, membershipOf } from '../../replicaset/members.js';
-import type { Right } from '../../tarantool/node-diagnosis.js';
-import type { FiberFailure, ReplicationStream } from '../../tarantool/node-status.js';
+import { computeQuorum } from '../../replicaset/leadership.js';
+import { explainUnlistedMembers, getMembership } from '../../replicaset/members.js';
+import type { PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
+import type { FiberFailure, ReplicationStreamStatus } from '../../tarantool/node-status.js';
 import { explainNotWritable } from '../../replicaset/view.js';
 import {
   type ClusterFacts,
@@ -11,9 +11,9 @@ import {
   listDiagnosedNodes,
   groupNodesBy,
   deriveLeadership,
-  reachableNodes,
+  listReachableNodes,
 } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 import { findUnreachableLeader } from './health-checks.js';
 import { nodesCheck } from './nodes-check.js';
 
@@ -63,7 +63,7 @@ export const clusterChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   },
 };
 
-function checkLeader(facts: ClusterFacts): Finding {
+function checkLeader(facts: ClusterFacts): CheckVerdict {
   const unreachableLeader = findUnreachableLeader(facts);
   if (unreachableLeader !== null) {
     const { name, followers } = unreachableLeader;
@@ -74,24 +74,25 @@ function checkLeader(facts: ClusterFacts): Finding {
   }
 
   const { state, term, leader, views } = deriveLeadership(facts);
-  const reason = explainNotWritable({ state, nodes: views, quorum: quorumOf(views) });
+  const reason = explainNotWritable({ state, nodes: views, quorum: computeQuorum(views) });
   if (reason !== null) return error(reason, 'see NoLeader in docs/runbook.md');
   return ok(`${leader} is the leader of term ${term}`);
 }
 
 /** Reports how many more nodes can fail before the quorum is lost. */
-function checkMajority(facts: ClusterFacts): Finding {
+function checkMajority(facts: ClusterFacts): CheckVerdict {
   const nodeCount = facts.nodes.length;
-  const reachable = reachableNodes(facts);
+  const reachable = listReachableNodes(facts);
   const { leader, views } = deriveLeadership(facts);
   // A node that does not replicate from the leader confirms no write and cannot be elected, so it does not count.
   const cutOffNodes = reachable.filter((node) => isCutOffFromLeader(node, leader));
-  const configuredQuorum = quorumOf(facts.nodes);
-  const quorum = membershipOf({ leader, nodes: views }).quorum ?? configuredQuorum;
+  const configuredQuorum = computeQuorum(facts.nodes);
+  const quorum = getMembership({ leader, nodes: views }).quorum ?? configuredQuorum;
   const spareCount = reachable.length - cutOffNodes.length - quorum;
 
   let text = `${reachable.length} of ${nodeCount} nodes are reachable, ${quorum} are needed`;
-  if (cutOffNodes.length > 0) text += `; ${namesOf(cutOffNodes)} cannot help: no replication from the leader`;
+  if (cutOffNodes.length > 0)
+    text += `; ${joinItemNames(cutOffNodes)} cannot help: no replication from the leader`;
   const fix = cutOffNodes.length > 0 ? seeReplicationStopped : adviseOnMissingNodes(facts);
 
   if (spareCount < 0) return error(text, fix);
@@ -116,18 +117,18 @@ function isCutOffFromLeader({ name, status }: ReachableNode, leader: string | nu
   return !isFollowing(link?.upstream);
 }
 
-const isFollowing = (upstream: ReplicationStream | null | undefined): boolean =>
+const isFollowing = (upstream: ReplicationStreamStatus | null | undefined): boolean =>
   upstream?.status === 'follow' || upstream?.status === 'sync';
 
 /** Warns of registered members of the replica set that config.yaml does not list. */
-function findUnlistedMembers(facts: ClusterFacts): readonly Finding[] {
+function findUnlistedMembers(facts: ClusterFacts): readonly CheckVerdict[] {
   const { leader, views } = deriveLeadership(facts);
   return explainUnlistedMembers({ leader, nodes: views }).map(({ text, fix }) => warning(text, fix));
 }
 
 /** A node has another quorum than the gateway if it knows other members, or has a number in place of `N / 2 + 1`. */
-function findDifferentQuorums(facts: ClusterFacts): readonly Finding[] {
-  const majority = quorumOf(facts.nodes);
+function findDifferentQuorums(facts: ClusterFacts): readonly CheckVerdict[] {
+  const majority = computeQuorum(facts.nodes);
   return listDiagnosedNodes(facts)
     .filter(({ diagnosis }) => diagnosis.quorum !== null && diagnosis.quorum !== majority)
     .map(({ name, diagnosis }) =>
@@ -139,8 +140,8 @@ function findDifferentQuorums(facts: ClusterFacts): readonly Finding[] {
 }
 
 /** Checks the links between the reachable nodes. An unreachable node is reported by the check `nodes`. */
-function checkReplication(facts: ClusterFacts): Finding | readonly Finding[] {
-  const nodes = reachableNodes(facts);
+function checkReplication(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
+  const nodes = listReachableNodes(facts);
   if (nodes.length === 0) return [];
 
   const { leader } = deriveLeadership(facts);
@@ -157,7 +158,11 @@ function checkReplication(facts: ClusterFacts): Finding | readonly Finding[] {
 }
 
 /** Checks that `node` replicates from `peer` without a long lag. Returns null if there is nothing to report. */
-function findLinkProblem(node: ReachableNode, peer: ReachableNode, leader: string | null): Finding | null {
+function findLinkProblem(
+  node: ReachableNode,
+  peer: ReachableNode,
+  leader: string | null,
+): CheckVerdict | null {
   const link = node.status.replication.find((candidate) => candidate.peer === peer.name);
   if (link === undefined)
     return error(`${node.name} does not know ${peer.name}`, 'use the same config.yaml for all nodes');
@@ -195,14 +200,14 @@ function computeClockLeadSeconds(node: ReachableNode, peer: ReachableNode): numb
   return Math.max(0, node.skew.aheadMs - peer.skew.aheadMs) / 1000;
 }
 
-function checkNodeVersions(facts: ClusterFacts): readonly Finding[] {
-  const nodesByVersion = groupNodesBy(reachableNodes(facts), ({ status }) =>
+function checkNodeVersions(facts: ClusterFacts): readonly CheckVerdict[] {
+  const nodesByVersion = groupNodesBy(listReachableNodes(facts), ({ status }) =>
     removeBuildSuffix(status.version),
   );
   const findings = [...nodesByVersion.keys()].map(checkVersion);
   if (nodesByVersion.size <= 1) return findings;
 
-  const versions = [...nodesByVersion].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`);
+  const versions = [...nodesByVersion].map(([version, nodes]) => `${version} on ${joinItemNames(nodes)}`);
   const mixedVersions = warning(`Tarantool ${versions.join(', ')}`, 'finish the upgrade, one node at a time');
   return [mixedVersions, ...findings.filter(({ level }) => level !== 'ok')];
 }
@@ -211,7 +216,7 @@ function checkNodeVersions(facts: ClusterFacts): readonly Finding[] {
 const removeBuildSuffix = (version: string): string => version.replace(/-.*$/, '');
 
 /** Warns about a version of Tarantool that is not fit for production. */
-export function checkVersion(version: string): Finding {
+export function checkVersion(version: string): CheckVerdict {
   if (version.startsWith('2.'))
     return warning(`Tarantool ${version} is for development only`, 'use Tarantool 3 in production');
 
@@ -223,8 +228,8 @@ export function checkVersion(version: string): Finding {
   );
 }
 
-function checkFibers(facts: ClusterFacts): Finding | readonly Finding[] {
-  const reportingNodes = reachableNodes(facts).filter(({ status }) => status.fiberFailures !== undefined);
+function checkFibers(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
+  const reportingNodes = listReachableNodes(facts).filter(({ status }) => status.fiberFailures !== undefined);
   if (reportingNodes.length === 0) return [];
 
   const problems = reportingNodes.flatMap(({ name, status }) => {
@@ -234,14 +239,17 @@ function checkFibers(facts: ClusterFacts): Finding | readonly Finding[] {
   return problems.length > 0 ? problems : ok('none has failed');
 }
 
-function explainFiberFailure(node: string, { fiber, count, message, ageSeconds }: FiberFailure): Finding {
+function explainFiberFailure(
+  node: string,
+  { fiber, count, message, ageSeconds }: FiberFailure,
+): CheckVerdict {
   const times = count === 1 ? 'once,' : `${count} times, last`;
   const text = `${node}: the fiber ${fiber} has failed ${times} ${Math.round(ageSeconds)} s ago: ${message}`;
   const fix = 'see NodeFiberFailed in docs/runbook.md';
   return ageSeconds < recentFailureSeconds ? error(text, fix) : warning(text, fix);
 }
 
-function checkPublicRights(facts: ClusterFacts): Finding | readonly Finding[] {
+function checkPublicRights(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
   const nodes = listDiagnosedNodes(facts);
   if (nodes.length === 0) return [];
 
@@ -267,11 +275,11 @@ function checkPublicRights(facts: ClusterFacts): Finding | readonly Finding[] {
 }
 
 /** False for `read` on a function, which allows nothing, and which Tarantool 3 refuses to revoke. */
-const grantsAnything = ({ privileges, object }: Right): boolean =>
+const grantsAnything = ({ privileges, object }: PrivilegeGrant): boolean =>
   object !== 'function' || privileges !== 'read';
 
 /** Returns, for example, `{"execute", "function", "f"}`. The object `universe` has an empty name, which is omitted. */
-function formatAsLuaTable({ privileges, object, name }: Right): string {
+function formatAsLuaTable({ privileges, object, name }: PrivilegeGrant): string {
   const parts = [privileges, object, name].filter((part) => part !== '');
   const luaStrings = parts.map((part) => JSON.stringify(part));
   return `{${luaStrings.join(', ')}}`;

@@ -6,8 +6,8 @@ import { type Address, formatAddress } from '../../base/address.js';
 import type { Clock } from '../../base/clock.js';
 import type { Login } from '../../config/cluster-config.js';
 import type { Configuration } from '../../config/configuration.js';
-import { messageOf } from '../../base/errors.js';
-import { nodeOpenerOf } from '../../select-only/plain-node.js';
+import { getErrorMessage } from '../../base/errors.js';
+import { createNodeOpener } from '../../select-only/plain-node.js';
 import { type Leadership, decideLeadership } from '../../replicaset/leadership.js';
 import type { NodeView } from '../../replicaset/view.js';
 import { NodeError } from '../../tarantool/errors.js';
@@ -56,7 +56,7 @@ export interface DiagnosedNode extends ReachableNode {
 export async function gatherClusterFacts(configuration: Configuration, clock: Clock): Promise<ClusterFacts> {
   const { settings, cluster, login } = configuration;
   const queries = cluster.replicaSets.flatMap(({ nodes }) => {
-    const connectOptions = { login, clock, openNode: nodeOpenerOf(cluster) };
+    const connectOptions = { login, clock, openNode: createNodeOpener(cluster) };
     return nodes.map(async (node) => {
       const nodeFacts = await queryNode(node, connectOptions);
       return { ...nodeFacts, isAnonymous: node.isAnonymous };
@@ -66,7 +66,7 @@ export async function gatherClusterFacts(configuration: Configuration, clock: Cl
 }
 
 /** Returns, for the name of each replica set, a copy of the facts that has only the nodes of that replica set. */
-export function factsByShard(facts: ClusterFacts): ReadonlyMap<string, ClusterFacts> {
+export function splitFactsByShard(facts: ClusterFacts): ReadonlyMap<string, ClusterFacts> {
   const shards = new Map<string, ClusterFacts>();
   for (const replicaSet of facts.cluster.replicaSets) {
     const memberNames = replicaSet.nodes.map(({ name }) => name);
@@ -77,12 +77,12 @@ export function factsByShard(facts: ClusterFacts): ReadonlyMap<string, ClusterFa
 }
 
 /** Returns the nodes that have returned their status. */
-export const reachableNodes = ({ nodes }: ClusterFacts): readonly ReachableNode[] =>
+export const listReachableNodes = ({ nodes }: ClusterFacts): readonly ReachableNode[] =>
   nodes.flatMap(({ name, result }) => (result.kind === 'reply' ? [{ name, ...result }] : []));
 
 /** Returns the nodes that have returned both their status and their configuration. */
 export const listDiagnosedNodes = (facts: ClusterFacts): readonly DiagnosedNode[] =>
-  reachableNodes(facts).flatMap(({ diagnosis, ...node }) =>
+  listReachableNodes(facts).flatMap(({ diagnosis, ...node }) =>
     diagnosis instanceof NodeError ? [] : [{ ...node, diagnosis }],
   );
 
@@ -137,7 +137,7 @@ interface ConnectOptions {
   readonly login: Login;
   readonly clock: Clock;
   /** Creates the connection; by default a `TarantoolNode`. */
-  readonly openNode?: ReturnType<typeof nodeOpenerOf>;
+  readonly openNode?: ReturnType<typeof createNodeOpener>;
 }
 
 /** Connects to a node, asks it, and disconnects. A failure is returned as the result. */
@@ -148,7 +148,7 @@ async function queryNode(
   const { clock } = connectOptions;
   const { name, host, port } = node;
   const startedAt = clock.now();
-  const connection = await connect({ name, host, port }, connectOptions);
+  const connection = await connectToNodeOnce({ name, host, port }, connectOptions);
   const uri = formatAddress(node);
   try {
     if (connection.failure !== null) throw connection.failure;
@@ -169,7 +169,7 @@ async function queryNode(
  * Opens a connection, and resolves after the first attempt. `failure` is null on success. The caller must
  * stop `node`.
  */
-export function connect(
+export function connectToNodeOnce(
   node: Address & { name: string },
   { login, clock, openNode = (options) => new TarantoolNode(options) }: ConnectOptions,
 ): Promise<{ readonly node: TarantoolNode; readonly failure: NodeError | null }> {
@@ -224,5 +224,5 @@ async function fetchStatusAndDiagnosis(node: TarantoolNode, clock: Clock): Promi
 /** Wraps any other error as BAD_REPLY: it comes from a reply that cannot be parsed. */
 function asNodeError(cause: unknown, node: string): NodeError {
   if (cause instanceof NodeError) return cause;
-  return new NodeError('BAD_REPLY', { outcome: 'unknown', node, message: messageOf(cause), cause });
+  return new NodeError('BAD_REPLY', { outcome: 'unknown', node, message: getErrorMessage(cause), cause });
 }

@@ -2,12 +2,12 @@
  * Compares the delays that the nodes have measured in the last hour (pauses of the process, and waits for the disk)
  * with `replication.timeout`, the interval between the heartbeats of Tarantool.
  */
-import { namesOf } from '../../config/instances.js';
-import { quorumOf } from '../../replicaset/leadership.js';
+import { joinItemNames } from '../../config/instances.js';
+import { computeQuorum } from '../../replicaset/leadership.js';
 import type { NodeHealth } from '../../tarantool/node-health.js';
 import { formatDuration } from '../../base/format-duration.js';
 import { type ClusterFacts, listDiagnosedNodes } from './cluster-facts.js';
-import { type Finding, ok, warning } from './findings.js';
+import { type CheckVerdict, ok, warning } from './findings.js';
 
 export const delaysRule =
   'No node pauses repeatedly for more than twice `replication.timeout`, and most disks respond within that time.';
@@ -43,14 +43,14 @@ interface ReportingNode extends NodeHealth {
 }
 
 /** Advises a longer `replication.timeout` if a majority of the nodes is slow, and names the slow nodes otherwise. */
-export function checkDelays(facts: ClusterFacts): readonly Finding[] {
+export function checkDelays(facts: ClusterFacts): readonly CheckVerdict[] {
   const nodes = listDiagnosedNodes(facts).flatMap(({ name, status, diagnosis }): ReportingNode[] => {
     if (status.health === undefined) return [];
     return [{ name, timeoutSeconds: diagnosis.replicationTimeoutSeconds, ...status.health }];
   });
   if (nodes.length === 0) return [];
 
-  const quorum = quorumOf(facts.nodes);
+  const quorum = computeQuorum(facts.nodes);
   const problems = [...checkPauses(nodes, quorum), ...checkDisks(nodes, quorum)];
   if (problems.length > 0) return problems;
 
@@ -68,7 +68,7 @@ function pausesRepeatedly({ delays, timeoutSeconds }: ReportingNode): boolean {
   return delays.longPauses >= minLongPauses && delays.pauseSeconds > toleratedHeartbeats * timeoutSeconds;
 }
 
-function checkPauses(nodes: readonly ReportingNode[], quorum: number): readonly Finding[] {
+function checkPauses(nodes: readonly ReportingNode[], quorum: number): readonly CheckVerdict[] {
   const slowNodes = nodes.filter(pausesRepeatedly);
   const repair = 'look for expensive requests, and for CPU limits, swapping and other load';
   if (slowNodes.length < quorum) {
@@ -81,7 +81,7 @@ function checkPauses(nodes: readonly ReportingNode[], quorum: number): readonly 
   }
 
   const pauses = slowNodes.map(({ delays }) => delays.pauseSeconds);
-  const text = `${namesOf(slowNodes)} have paused repeatedly in the last hour, for up to ${formatLongest(pauses)}: that causes elections`;
+  const text = `${joinItemNames(slowNodes)} have paused repeatedly in the last hour, for up to ${formatLongest(pauses)}: that causes elections`;
   return [warning(text, `${repair} on the hosts${adviseTimeout(slowNodes, pauses)}`)];
 }
 
@@ -91,12 +91,12 @@ function hasSlowDisk({ delays, timeoutSeconds, sickness }: ReportingNode): boole
 }
 
 /** Warns if a majority has slow disks. Single slow disks are reported by the check `health`. */
-function checkDisks(nodes: readonly ReportingNode[], quorum: number): readonly Finding[] {
+function checkDisks(nodes: readonly ReportingNode[], quorum: number): readonly CheckVerdict[] {
   const slowNodes = nodes.filter(hasSlowDisk);
   if (slowNodes.length < quorum) return [];
 
   const waits = slowNodes.map(({ delays }) => delays.diskSeconds);
-  const text = `${namesOf(slowNodes)} have waited for their disks in the last hour, for up to ${formatLongest(waits)}`;
+  const text = `${joinItemNames(slowNodes)} have waited for their disks in the last hour, for up to ${formatLongest(waits)}`;
   const haveAllHung = waits.every((wait) => computeNeededTimeout(wait) > maxTimeoutSeconds);
   if (haveAllHung) return [warning(text, 'repair these disks')];
   return [warning(text, `give the nodes faster disks${adviseTimeout(slowNodes, waits)}`)];

@@ -2,19 +2,19 @@
 import { type Paint, alignColumns } from '../../base/terminal.js';
 
 /** The result of a check. */
-export interface Finding {
+export interface CheckVerdict {
   readonly level: 'ok' | 'warning' | 'error';
   readonly text: string;
   /** What the operator should do; null if there is no advice. */
   readonly fix: string | null;
 }
 
-export const ok = (text: string): Finding => ({ level: 'ok', text, fix: null });
-export const warning = (text: string, fix: string): Finding => ({ level: 'warning', text, fix });
-export const error = (text: string, fix: string): Finding => ({ level: 'error', text, fix });
+export const ok = (text: string): CheckVerdict => ({ level: 'ok', text, fix: null });
+export const warning = (text: string, fix: string): CheckVerdict => ({ level: 'warning', text, fix });
+export const error = (text: string, fix: string): CheckVerdict => ({ level: 'error', text, fix });
 
 /** A finding with the id of its check. */
-export interface CheckFinding extends Finding {
+export interface CheckFinding extends CheckVerdict {
   /** The id of the check, such as `quorum`. */
   readonly item: string;
   /** The shard that the finding concerns; absent without sharding, and if it concerns the whole cluster. */
@@ -25,7 +25,7 @@ export interface CheckFinding extends Finding {
 export interface DeploymentCheck<Facts> {
   /** What must be true; the documentation has the same sentence. */
   readonly rule: string;
-  readonly run: (facts: Facts) => Finding | readonly Finding[];
+  readonly run: (facts: Facts) => CheckVerdict | readonly CheckVerdict[];
 }
 
 /** Runs the checks in their order. The keys of `checks` are their ids. */
@@ -40,7 +40,7 @@ export function runChecks<Facts>(
   });
 }
 
-export const colors = { ok: 'green', warning: 'yellow', error: 'red' } as const;
+export const findingColors = { ok: 'green', warning: 'yellow', error: 'red' } as const;
 
 /** Renders a line for each finding, followed by its fix, and a summary at the end. */
 export function renderFindings(findings: readonly CheckFinding[], paint: Paint): string {
@@ -59,13 +59,13 @@ function toTableRows({ level, item, shard, text, fix }: CheckFinding): string[][
 
 /** Colors the first word of the line if that word is a level. */
 function paintLevel(line: string, paint: Paint): string {
-  return line.replace(/^\w+/, (word) => (isLevel(word) ? paint(colors[word], word) : word));
+  return line.replace(/^\w+/, (word) => (isLevel(word) ? paint(findingColors[word], word) : word));
 }
 
-const isLevel = (text: string): text is Finding['level'] => Object.hasOwn(colors, text);
+const isLevel = (text: string): text is CheckVerdict['level'] => Object.hasOwn(findingColors, text);
 
 function renderSummary(findings: readonly CheckFinding[], paint: Paint): string {
-  const { errors, warnings } = summarize(findings);
+  const { errors, warnings } = summarizeFindings(findings);
   const counts = `${formatCount(errors, 'error')}, ${formatCount(warnings, 'warning')}`;
   if (errors > 0) return paint('red', `Failed: ${counts}`);
   return paint(warnings > 0 ? 'yellow' : 'green', `Passed: ${counts}`);
@@ -74,15 +74,15 @@ function renderSummary(findings: readonly CheckFinding[], paint: Paint): string 
 const formatCount = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 /** Counts the errors and the warnings. `ok` is true if there is no error. */
-export function summarize(findings: readonly CheckFinding[]) {
+export function summarizeFindings(findings: readonly CheckFinding[]) {
   const errors = findings.filter(({ level }) => level === 'error').length;
   const warnings = findings.filter(({ level }) => level === 'warning').length;
   return { ok: errors === 0, errors, warnings };
 }
 
 /** Renders the output of `check --json`. `mend`, `well` and `problems` are deprecated aliases from version 0.1.0. */
-export function toJson(findings: readonly CheckFinding[]): string {
-  const summary = summarize(findings);
+export function renderFindingsAsJson(findings: readonly CheckFinding[]): string {
+  const summary = summarizeFindings(findings);
   const output = {
     ...summary,
     findings: findings.map((finding) => ({ ...finding, mend: finding.fix })),

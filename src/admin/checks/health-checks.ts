@@ -1,6 +1,6 @@
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import { findLastResignation, findSickNodes, type SickNode } from '../../leadership/health.js';
-import { quorumOf } from '../../replicaset/leadership.js';
+import { computeQuorum } from '../../replicaset/leadership.js';
 import { NodeError, type NodeErrorCode } from '../../tarantool/errors.js';
 import {
   describeObstacle,
@@ -9,9 +9,14 @@ import {
 } from '../../tarantool/health-text.js';
 import type { ResignationObstacle, SicknessReason } from '../../tarantool/node-health.js';
 import { formatDuration } from '../../base/format-duration.js';
-import { type ClusterFacts, deriveLeadership, type ReachableNode, reachableNodes } from './cluster-facts.js';
+import {
+  type ClusterFacts,
+  deriveLeadership,
+  type ReachableNode,
+  listReachableNodes,
+} from './cluster-facts.js';
 import { checkDelays, delaysRule } from './delay-advice.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /**
  * The time after which a sickness can be an error: requests then fail with the default REQUEST_TIMEOUT_MS. A shorter
@@ -31,10 +36,10 @@ export const healthChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>
   health: {
     rule: 'No node has a slow disk or too little CPU time, and no leader has resigned in the last hour.',
     run: (facts) => {
-      const reportingNodes = reachableNodes(facts).filter(({ status }) => status.health !== undefined);
+      const reportingNodes = listReachableNodes(facts).filter(({ status }) => status.health !== undefined);
       if (reportingNodes.length === 0) return [];
       const problems = [...checkSickNodes(facts), ...checkResignation(facts)];
-      return problems.length > 0 ? problems : ok(`no sickness on ${namesOf(reportingNodes)}`);
+      return problems.length > 0 ? problems : ok(`no sickness on ${joinItemNames(reportingNodes)}`);
     },
   },
   delays: { rule: delaysRule, run: checkDelays },
@@ -66,11 +71,11 @@ const obstacleFixes: Readonly<Record<ResignationObstacle, string>> = {
 };
 
 /** A sickness is an error if it lasts and holds up writes, which need the leader and a majority of the nodes. */
-function checkSickNodes(facts: ClusterFacts): readonly Finding[] {
+function checkSickNodes(facts: ClusterFacts): readonly CheckVerdict[] {
   const { leader, views } = deriveLeadership(facts);
   const sickNodes = findSickNodes(views);
-  const healthyCount = reachableNodes(facts).length - sickNodes.filter(hasLastingSickness).length;
-  const hasHealthyMajority = healthyCount >= quorumOf(facts.nodes);
+  const healthyCount = listReachableNodes(facts).length - sickNodes.filter(hasLastingSickness).length;
+  const hasHealthyMajority = healthyCount >= computeQuorum(facts.nodes);
 
   return sickNodes.map((node) => {
     const holdsUpWrites = node.name === leader || !hasHealthyMajority;
@@ -91,7 +96,7 @@ function explainSickness({ name, sickness }: SickNode): { readonly text: string;
   };
 }
 
-function checkResignation(facts: ClusterFacts): readonly Finding[] {
+function checkResignation(facts: ClusterFacts): readonly CheckVerdict[] {
   const resignation = findLastResignation(deriveLeadership(facts).views);
   if (resignation === null || resignation.ageSeconds > recentSeconds) return [];
   const { reason, ageSeconds, term } = resignation;
@@ -107,8 +112,8 @@ function checkResignation(facts: ClusterFacts): readonly Finding[] {
  * Explains why a new node does not respond, if another node reports that writes have disturbed its join: the initial
  * copy of the data. Returns null without such a report.
  */
-export function explainDisturbedJoin(name: string, facts: ClusterFacts): Finding | null {
-  const joins = reachableNodes(facts).flatMap(({ status }) => status.disturbedJoins ?? []);
+export function explainDisturbedJoin(name: string, facts: ClusterFacts): CheckVerdict | null {
+  const joins = listReachableNodes(facts).flatMap(({ status }) => status.disturbedJoins ?? []);
   const join = joins.find(({ node }) => node === name);
   if (join === undefined) return null;
   const attempts = join.attempts === 1 ? 'once' : `${join.attempts} times`;
@@ -136,7 +141,7 @@ export function findUnreachableLeader(facts: ClusterFacts): UnreachableLeader | 
   const { leader, term } = deriveLeadership(facts);
   if (leader !== null) return null;
 
-  const nodesInTerm = reachableNodes(facts).filter(({ status }) => status.term >= term);
+  const nodesInTerm = listReachableNodes(facts).filter(({ status }) => status.term >= term);
   for (const { name, uri, result } of facts.nodes) {
     const hasResponded = result.kind === 'reply' || responseErrorCodes.has(result.reason.code);
     if (hasResponded) continue;

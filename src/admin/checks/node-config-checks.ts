@@ -1,14 +1,14 @@
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
-import type { NodeDiagnosis, Right } from '../../tarantool/node-diagnosis.js';
+import type { NodeDiagnosis, PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
 import {
   type ClusterFacts,
   type DiagnosedNode,
   listDiagnosedNodes,
   groupNodesBy,
-  reachableNodes,
+  listReachableNodes,
 } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 // A difference between clocks (skew) looks like replication lag, because the lag is measured with the clocks.
 
@@ -44,14 +44,14 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
   },
 };
 
-function checkClocks(facts: ClusterFacts): Finding | readonly Finding[] {
+function checkClocks(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
   // The clock of each node is ahead of this machine's by `aheadMs` ± `withinMs`.
   const skews = listDiagnosedNodes(facts).flatMap(({ name, skew }) =>
     skew === null ? [] : [{ name, ...skew }],
   );
   if (skews.length === 0) return [];
 
-  const problems = skews.flatMap(({ name, aheadMs, withinMs }): readonly Finding[] => {
+  const problems = skews.flatMap(({ name, aheadMs, withinMs }): readonly CheckVerdict[] => {
     const minSkewMs = Math.abs(aheadMs) - withinMs;
     if (minSkewMs <= skewWarningMs) return [];
     const direction = aheadMs > 0 ? 'ahead of' : 'behind';
@@ -65,7 +65,7 @@ function checkClocks(facts: ClusterFacts): Finding | readonly Finding[] {
   return ok(`at most ${Math.ceil(maxSkewMs)} ms`);
 }
 
-function checkPrivileges(facts: ClusterFacts): Finding | readonly Finding[] {
+function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
   const { user } = facts.login;
   const nodes = listDiagnosedNodes(facts);
   const missingErrors = groupByDefects(nodes, findUncallableFunctions).map(({ defects, nodeNames }) =>
@@ -74,7 +74,7 @@ function checkPrivileges(facts: ClusterFacts): Finding | readonly Finding[] {
       `add them to the privileges of ${user} in config.yaml, and restart the nodes`,
     ),
   );
-  const excessErrors = groupByDefects(nodes, excessPrivileges).map(({ defects, nodeNames }) =>
+  const excessErrors = groupByDefects(nodes, findExcessPrivileges).map(({ defects, nodeNames }) =>
     error(
       `${user} has privileges that it does not need on ${nodeNames}: ${defects}`,
       'remove them from config.yaml, and revoke them (box.schema.user.revoke)',
@@ -86,13 +86,13 @@ function checkPrivileges(facts: ClusterFacts): Finding | readonly Finding[] {
   return ok(`${user} can call ${calledFunctions.length} functions and nothing else`);
 }
 
-function checkFencing(facts: ClusterFacts): readonly Finding[] {
+function checkFencing(facts: ClusterFacts): readonly CheckVerdict[] {
   const nodesByMode = groupNodesBy(
     listDiagnosedNodes(facts),
     ({ diagnosis }) => diagnosis.fencing ?? 'unknown',
   );
   return [...nodesByMode].map(([mode, nodes]) => {
-    const text = `${mode} on ${namesOf(nodes)}`;
+    const text = `${mode} on ${joinItemNames(nodes)}`;
     if (mode === 'strict') return ok(text);
     const risk = `${text}: two nodes can be writable at the same time`;
     const fix = 'set replication.election_fencing_mode to strict in config.yaml';
@@ -101,7 +101,7 @@ function checkFencing(facts: ClusterFacts): readonly Finding[] {
 }
 
 /** An asynchronous space on a node is an error. A space that config.yaml declares asynchronous gets a warning. */
-function checkSynchronousSpaces(facts: ClusterFacts): Finding | readonly Finding[] {
+function checkSynchronousSpaces(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
   const nodes = listDiagnosedNodes(facts);
   const errors = groupByDefects(nodes, listAsynchronousSpaces).map(({ defects, nodeNames }) =>
     error(
@@ -121,14 +121,14 @@ function checkSynchronousSpaces(facts: ClusterFacts): Finding | readonly Finding
 const listAsynchronousSpaces = ({ spaces }: NodeDiagnosis): readonly string[] =>
   spaces.filter(({ isSynchronous }) => !isSynchronous).map(({ name }) => name);
 
-const warnOfAsynchronousSpace = ({ name }: { readonly name: string }): Finding =>
+const warnOfAsynchronousSpace = ({ name }: { readonly name: string }): CheckVerdict =>
   warning(
     `${name} is declared asynchronous: a failover can lose its acknowledged writes`,
     `run box.space['${name}']:alter({is_sync = true}) on the console of the leader, and remove is_sync: false`,
   );
 
-function warnOfMissingDiagnoses(facts: ClusterFacts): readonly Finding[] {
-  return reachableNodes(facts).flatMap(({ name, status, diagnosis }) => {
+function warnOfMissingDiagnoses(facts: ClusterFacts): readonly CheckVerdict[] {
+  return listReachableNodes(facts).flatMap(({ name, status, diagnosis }) => {
     if (!(diagnosis instanceof NodeError)) return [];
     // A new shard grants privileges only after it has joined the other shards. The check `buckets` reports that wait.
     const isJoiningShard = status.awaitsGrants === true && status.buckets?.preparing != null;
@@ -152,11 +152,11 @@ function groupByDefects(
   const groups = groupNodesBy(nodes, ({ diagnosis }) => listDefects(diagnosis).join(', '));
   return [...groups]
     .filter(([defects]) => defects !== '')
-    .map(([defects, group]) => ({ defects, nodeNames: namesOf(group) }));
+    .map(([defects, group]) => ({ defects, nodeNames: joinItemNames(group) }));
 }
 
 /** Reports where the stored spaces differ from config.yaml; without differences, checks the schema version. */
-function checkSchema(facts: ClusterFacts): readonly Finding[] {
+function checkSchema(facts: ClusterFacts): readonly CheckVerdict[] {
   const nodes = listDiagnosedNodes(facts);
   if (nodes.length === 0) return [];
 
@@ -169,14 +169,16 @@ function checkSchema(facts: ClusterFacts): readonly Finding[] {
 }
 
 /** Compares the schema version of the stored data with the version that the code on the nodes expects. */
-function checkSchemaVersion(nodes: readonly DiagnosedNode[]): Finding {
+function checkSchemaVersion(nodes: readonly DiagnosedNode[]): CheckVerdict {
   // 0 before the first migration.
   const storedVersion = Math.max(...nodes.map(({ diagnosis }) => diagnosis.schema.stored ?? 0));
   const storedText = `schema version ${storedVersion || 'none'}`;
 
   const nodesByCodeVersion = groupNodesBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
   if (nodesByCodeVersion.size > 1) {
-    const versions = [...nodesByCodeVersion].map(([version, group]) => `${version} on ${namesOf(group)}`);
+    const versions = [...nodesByCodeVersion].map(
+      ([version, group]) => `${version} on ${joinItemNames(group)}`,
+    );
     return warning(
       `${storedText}, application ${versions.join(', ')}`,
       'finish the upgrade, one node at a time',
@@ -213,7 +215,7 @@ const formerFunctions: readonly string[] = [
 ];
 
 /** Returns the privileges that every Tarantool user has. */
-const listBuiltInPrivileges = (user: string): readonly Right[] => [
+const listBuiltInPrivileges = (user: string): readonly PrivilegeGrant[] => [
   { object: 'universe', name: '', privileges: 'session,usage' },
   { object: 'user', name: user, privileges: 'alter' },
 ];
@@ -224,7 +226,7 @@ function findUncallableFunctions({ rights, publicRights }: NodeDiagnosis): reado
   return calledFunctions.filter((name) => !allRights.some((right) => allowsCall(right, name)));
 }
 
-function allowsCall({ object, name, privileges }: Right, functionName: string): boolean {
+function allowsCall({ object, name, privileges }: PrivilegeGrant, functionName: string): boolean {
   if (!privileges.split(',').includes('execute')) return false;
   if (object === 'universe') return true;
   // An empty name stands for all functions.
@@ -232,7 +234,7 @@ function allowsCall({ object, name, privileges }: Right, functionName: string): 
 }
 
 /** Describes the privileges of the user that no gateway needs, such as "read and write on space orders". */
-export function excessPrivileges({
+export function findExcessPrivileges({
   user,
   rights,
 }: Pick<NodeDiagnosis, 'user' | 'rights'>): readonly string[] {

@@ -2,7 +2,7 @@
 import { explainOpenFileLimit } from '../../base/open-files.js';
 import type { NodeError, NodeErrorCode } from '../../tarantool/errors.js';
 import type { ClusterFacts, NodeFacts } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, error, ok } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok } from './findings.js';
 import { explainDisturbedJoin } from './health-checks.js';
 
 export const nodesCheck: DeploymentCheck<ClusterFacts> = {
@@ -10,7 +10,7 @@ export const nodesCheck: DeploymentCheck<ClusterFacts> = {
   run: (facts) => facts.nodes.map((node) => checkConnection(node, facts)),
 };
 
-function checkConnection({ name, uri, result }: NodeFacts, facts: ClusterFacts): Finding {
+function checkConnection({ name, uri, result }: NodeFacts, facts: ClusterFacts): CheckVerdict {
   if (result.kind === 'reply') return ok(`${name} at ${uri} responds in ${result.roundTripMs.toFixed(1)} ms`);
 
   // A new node does not respond until it has joined the replica set, and the other nodes may know what delays it.

@@ -11,9 +11,9 @@ import {
   getReleaseSeries,
   findRequiredUpgrade,
 } from '../../config/options/versions.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
-type Cluster = Pick<ClusterDefinition, 'doubtfulOptions' | 'isPlain'>;
+type Cluster = Pick<ClusterDefinition, 'doubtfulOptions' | 'isSelectOnly'>;
 
 interface OptionFacts {
   readonly cluster: Cluster;
@@ -34,9 +34,9 @@ export const optionChecks: Readonly<Record<string, DeploymentCheck<OptionFacts>>
  * Returns errors for the options that a node refuses, and warnings for the options that it may refuse.
  * `versions` are the Tarantool versions that the nodes report; empty if they are unknown.
  */
-export function checkOptions(cluster: Cluster, versions: readonly string[]): readonly Finding[] {
+export function checkOptions(cluster: Cluster, versions: readonly string[]): readonly CheckVerdict[] {
   // Nodes that do not run our Lua role can have another config.yaml, so their versions say nothing about this one.
-  const relevantVersions = cluster.isPlain ? [] : versions;
+  const relevantVersions = cluster.isSelectOnly ? [] : versions;
   const releases = new Set(relevantVersions.flatMap((version) => findKnownRelease(version) ?? []));
 
   return cluster.doubtfulOptions.flatMap((option) => {
@@ -66,7 +66,7 @@ function findKnownRelease(version: string): string | null {
 }
 
 /** `releases` are the known releases of the nodes that read the option. */
-function judgeOption(option: DoubtfulOption, releases: readonly string[]): readonly Finding[] {
+function judgeOption(option: DoubtfulOption, releases: readonly string[]): readonly CheckVerdict[] {
   const { path } = option;
   if (option.kind === 'enterprise')
     return [warning(`${path} needs Tarantool Enterprise`, 'remove it, unless the nodes run that edition')];
@@ -79,7 +79,11 @@ function judgeOption(option: DoubtfulOption, releases: readonly string[]): reado
   });
 }
 
-function judgeUnknownOption(path: string, similarName: string | null, releases: readonly string[]): Finding {
+function judgeUnknownOption(
+  path: string,
+  similarName: string | null,
+  releases: readonly string[],
+): CheckVerdict {
   if (similarName !== null)
     return error(`${path} is not an option of Tarantool: did you mean ${similarName}?`, 'correct the name');
   if (releases.length > 0)

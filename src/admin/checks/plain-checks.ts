@@ -1,6 +1,6 @@
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import { describeDeclarationProblem } from '../../tarantool/node-status.js';
-import { type ClusterFacts, reachableNodes } from './cluster-facts.js';
+import { type ClusterFacts, listReachableNodes } from './cluster-facts.js';
 import { type DeploymentCheck, error, ok, warning } from './findings.js';
 import { nodesCheck } from './nodes-check.js';
 
@@ -8,21 +8,21 @@ import { nodesCheck } from './nodes-check.js';
  * The checks of the command `check` in select-only mode, in which the nodes do not run our Lua role `roles.records`.
  * Such nodes tell only whether they are writable, and which spaces they have.
  */
-export const plainChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
+export const selectOnlyChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
   nodes: nodesCheck,
   leader: {
     rule: 'One node is writable.',
     run: (facts) => {
-      const writable = reachableNodes(facts).filter(({ status }) => status.writable);
+      const writable = listReachableNodes(facts).filter(({ status }) => status.writable);
       if (writable.length === 0)
         return error(
           'no node is writable: only reads with consistency REPLICA work',
           'start the master, or add it to CLUSTER_CONFIG',
         );
       return writable.length === 1
-        ? ok(`${namesOf(writable)} is writable`)
+        ? ok(`${joinItemNames(writable)} is writable`)
         : warning(
-            `${namesOf(writable)} are writable, and reads go to one of them`,
+            `${joinItemNames(writable)} are writable, and reads go to one of them`,
             'list only nodes that have the same rows',
           );
     },
@@ -30,13 +30,14 @@ export const plainChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>
   schema: {
     rule: 'The user can read the declared spaces, and they have the declared keys and indexes.',
     run: (facts) => {
-      const nodes = reachableNodes(facts);
+      const nodes = listReachableNodes(facts);
       if (nodes.length === 0) return [];
 
       const problems = nodes
         .flatMap(({ status }) => status.declarationProblems ?? [])
         .map(describeDeclarationProblem);
-      if (problems.length === 0) return ok(`${facts.login.user} can read ${namesOf(facts.cluster.spaces)}`);
+      if (problems.length === 0)
+        return ok(`${facts.login.user} can read ${joinItemNames(facts.cluster.spaces)}`);
       return [...new Set(problems)].map((text) => ({ level: 'error', text, fix: null }));
     },
   },

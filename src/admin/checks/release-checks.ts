@@ -1,6 +1,6 @@
-import { namesOf } from '../../config/instances.js';
-import { type ClusterFacts, type ReachableNode, groupNodesBy, reachableNodes } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { joinItemNames } from '../../config/instances.js';
+import { type ClusterFacts, type ReachableNode, groupNodesBy, listReachableNodes } from './cluster-facts.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /** The time within which a release is expected to finish. The alert DeclarationsDiffer waits just as long. */
 const maxReleaseSeconds = 300;
@@ -15,7 +15,7 @@ export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   release: {
     rule: 'All nodes run one version of the package. Nodes, gateways and this `config.yaml` declare the same spaces.',
     run: (facts) => {
-      const nodes = reachableNodes(facts);
+      const nodes = listReachableNodes(facts);
       const problems = [
         ...findDifferentPackages(nodes),
         ...findDifferentDeclarations(nodes),
@@ -32,9 +32,9 @@ export const releaseChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
 };
 
 const describeGroups = (groups: ReadonlyMap<string, readonly ReachableNode[]>): string =>
-  [...groups].map(([value, nodes]) => `${value} on ${namesOf(nodes)}`).join('; ');
+  [...groups].map(([value, nodes]) => `${value} on ${joinItemNames(nodes)}`).join('; ');
 
-function findDifferentPackages(nodes: readonly ReachableNode[]): readonly Finding[] {
+function findDifferentPackages(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
   const nodesByVersion = groupNodesBy(nodes, ({ status }) => status.packageVersion ?? 'an older one');
   if (nodesByVersion.size <= 1) return [];
   return [
@@ -45,12 +45,12 @@ function findDifferentPackages(nodes: readonly ReachableNode[]): readonly Findin
   ];
 }
 
-function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Finding[] {
+function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
   const declarations = nodes.flatMap(({ status }) => status.declaration ?? []);
   const mayBeReleasing = declarations.some(({ ageSeconds }) => ageSeconds < maxReleaseSeconds);
   const createFinding = (text: string, fix: string) =>
     mayBeReleasing ? warning(`${text} (a release can be in progress)`, fix) : error(text, fix);
-  const findings: Finding[] = [];
+  const findings: CheckVerdict[] = [];
 
   const nodesByHash = groupNodesBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
   if (nodesByHash.size > 1) {
@@ -69,7 +69,7 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Fi
 }
 
 /** Warns if no node runs the declaration of the local config.yaml, which has the given hash. */
-function warnOfUnreleasedFile(nodes: readonly ReachableNode[], hash: string): readonly Finding[] {
+function warnOfUnreleasedFile(nodes: readonly ReachableNode[], hash: string): readonly CheckVerdict[] {
   const hashes = nodes.flatMap(({ status }) => status.declaration?.hash ?? []);
   if (hashes.length === 0 || hashes.includes(hash)) return [];
   return [

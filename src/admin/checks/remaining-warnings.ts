@@ -5,7 +5,7 @@ import { warnOfOption } from '../../config/options/doubtful-options.js';
  * Returns the startup warnings without those about mistakes in access rules and about unknown Tarantool options.
  * Commands that report these two kinds separately would otherwise print them twice.
  */
-export function withoutRulesAndOptions(
+export function omitRuleAndOptionWarnings(
   warnings: readonly string[],
   cluster: Configuration['cluster'],
 ): readonly string[] {

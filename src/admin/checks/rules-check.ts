@@ -1,16 +1,16 @@
-import { namesOf } from '../../config/instances.js';
-import { accessModeOf } from '../../config/access-mode.js';
+import { joinItemNames } from '../../config/instances.js';
+import { decideAccessMode } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
-import { partsOf, type Rule } from '../../records/model/rule.js';
+import { flattenRule, type Rule } from '../../records/model/rule.js';
 import {
-  declaredOf,
+  listDeclaredSpaces,
   findField,
   findSpace,
   ruleKinds,
-  rulePathOf,
+  findRulePath,
   type Space,
 } from '../../records/model/space.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /**
  * Checks the row-level access rules of the spaces. A rule can compare a field with a claim of the client's token.
@@ -23,9 +23,9 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
     if (mistakes.length > 0) return mistakes.map((text) => error(text, 'correct it: its space is closed'));
 
     const warnings = [...spaces.flatMap(warnOfUnguardedFields), ...warnOfCollatedClaims(spaces)];
-    const protectedSpaceNames = namesOf(spaces.filter(({ hasRules }) => hasRules));
+    const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
     const allowsUnrestrictedClients =
-      accessModeOf(settings) !== 'token-required' && settings.anonymousPermissions === null;
+      decideAccessMode(settings) !== 'token-required' && settings.anonymousPermissions === null;
     if (protectedSpaceNames !== '' && allowsUnrestrictedClients) {
       const text = `the rules of ${protectedSpaceNames} do not apply to clients without a token`;
       warnings.push(warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS'));
@@ -37,7 +37,7 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
 };
 
 /** Warns of fields that any writer can set, although their read rule or their preset suggests otherwise. */
-function warnOfUnguardedFields(space: Space): readonly Finding[] {
+function warnOfUnguardedFields(space: Space): readonly CheckVerdict[] {
   if (!space.hasMutations) return [];
 
   const fieldsGuardedByClaims = listFieldsComparedWithClaims(space);
@@ -54,9 +54,9 @@ function warnOfUnguardedFields(space: Space): readonly Finding[] {
 
 /** Returns the names of the fields that a row-level rule of the space compares with a claim. */
 function listFieldsComparedWithClaims(space: Space): readonly string[] {
-  const paths = ruleKinds.flatMap((kind) => rulePathOf(space, kind) ?? []);
+  const paths = ruleKinds.flatMap((kind) => findRulePath(space, kind) ?? []);
   const rules = paths.flatMap((path) => space.rules.get(path) ?? []);
-  const conditions = rules.flatMap((rule) => partsOf(rule));
+  const conditions = rules.flatMap((rule) => flattenRule(rule));
   return conditions.flatMap((condition) => (condition.kind === 'claim' ? [condition.field] : []));
 }
 
@@ -78,8 +78,8 @@ function findCollatedClaimFields(rule: Rule, space: Space, spaces: readonly Spac
 }
 
 /** Warns of each field with a collation that a rule compares with a claim: different users can then match one row. */
-function warnOfCollatedClaims(spaces: readonly Space[]): readonly Finding[] {
-  const fields = declaredOf(spaces).flatMap((space) =>
+function warnOfCollatedClaims(spaces: readonly Space[]): readonly CheckVerdict[] {
+  const fields = listDeclaredSpaces(spaces).flatMap((space) =>
     [...space.rules.values()].flatMap((rule) => findCollatedClaimFields(rule, space, spaces)),
   );
   return [...new Set(fields)].map((field) =>

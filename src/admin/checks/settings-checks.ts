@@ -1,22 +1,22 @@
 import { stat } from 'node:fs/promises';
 import { type Algorithm, isSymmetric } from '../../auth/algorithms.js';
 import { readKeyFile } from '../../auth/create-authenticator.js';
-import { permissionsWith } from '../../auth/field-permissions.js';
+import { listAllPermissions } from '../../auth/field-permissions.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
 import {
-  accessModeOf,
+  decideAccessMode,
   defaultCredentials,
-  maxConnectionsOf,
-  rateLimitOf,
+  decideMaxConnections,
+  decideRateLimit,
   findUsersWithDefaultPassword,
-  webFeaturesOf,
+  decideWebFeatures,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
-import { fieldPermissionsOf, readOf } from '../../records/model/permissions.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
-import { withoutRulesAndOptions } from './remaining-warnings.js';
+import { listDeclaredFieldPermissions, toReadPermission } from '../../records/model/permissions.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
 import { writeOnlyCheck } from './write-only-check.js';
 
@@ -83,7 +83,7 @@ async function inspectFiles(
   return files.filter((file) => file !== null);
 }
 
-const isLocalOnly = (settings: Settings): boolean => accessModeOf(settings) === 'loopback-only';
+const isLocalOnly = (settings: Settings): boolean => decideAccessMode(settings) === 'loopback-only';
 
 /**
  * The checks of the command `check` about settings that are risky, but not so bad that the gateway refuses to start
@@ -96,7 +96,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   authentication: {
     rule: 'Clients need a token or are visitors, or only this machine can connect.',
     run: ({ settings }) => {
-      const mode = accessModeOf(settings);
+      const mode = decideAccessMode(settings);
       if (settings.anonymousPermissions !== null)
         return ok(
           mode === 'token-required' ? 'clients without a token are visitors' : 'all clients are visitors',
@@ -116,7 +116,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
       const granted = settings.anonymousPermissions;
       if (granted === null) return ok('off');
 
-      const readPermissions: readonly string[] = spaces.map(({ name }) => readOf(name));
+      const readPermissions: readonly string[] = spaces.map(({ name }) => toReadPermission(name));
       const riskyPermissions = granted.filter((permission) => !readPermissions.includes(permission));
       if (riskyPermissions.length === 0 || isLocalOnly(settings))
         return ok(granted.join(', ') || 'no permissions');
@@ -180,15 +180,15 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     rule: 'The gateway starts without a warning, such as one about a misspelt setting.',
     run: ({ warnings, cluster }) => {
       // Access rules and Tarantool options have checks of their own.
-      const remainingWarnings = withoutRulesAndOptions(warnings, cluster);
+      const remainingWarnings = omitRuleAndOptionWarnings(warnings, cluster);
       if (remainingWarnings.length === 0) return ok('none');
-      return remainingWarnings.map((text): Finding => ({ level: 'warning', text, fix: null }));
+      return remainingWarnings.map((text): CheckVerdict => ({ level: 'warning', text, fix: null }));
     },
   },
   introspection: {
     rule: 'Introspection is off, or only this machine can connect.',
     run: ({ settings }) => {
-      if (!webFeaturesOf(settings).introspection) return ok('off');
+      if (!decideWebFeatures(settings).introspection) return ok('off');
       return isLocalOnly(settings)
         ? ok('on, for this machine only')
         : warning('introspection is on', 'unset INTROSPECTION, unless every client may read the schema');
@@ -197,7 +197,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   'web-uis': {
     rule: 'The web UIs are off, or only this machine can connect.',
     run: ({ settings }) => {
-      const pages = webFeaturesOf(settings).pages.join(', ');
+      const pages = decideWebFeatures(settings).pages.join(', ');
       if (pages === '') return ok('off');
       return isLocalOnly(settings)
         ? ok(`${pages}, for this machine only`)
@@ -253,7 +253,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     run: ({ settings }) =>
       checkSubjectLimit(settings, {
         setting: 'RATE_LIMIT',
-        value: rateLimitOf(settings),
+        value: decideRateLimit(settings),
         // A gateway serves some thousand operations per second.
         max: 1_000,
         risk: 'one subject can saturate the gateway',
@@ -264,7 +264,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
     run: ({ settings }) =>
       checkSubjectLimit(settings, {
         setting: 'MAX_CONNECTIONS_PER_SUBJECT',
-        value: maxConnectionsOf(settings),
+        value: decideMaxConnections(settings),
         // A gateway serves some tens of thousands of subscribers.
         max: 10_000,
         risk: 'one subject can fill the memory of the gateway',
@@ -285,7 +285,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
 const worldWritableBit = 0o002;
 const worldReadableBit = 0o004;
 
-function checkFileMode({ setting, path, isSecret, mode }: SettingFile): readonly Finding[] {
+function checkFileMode({ setting, path, isSecret, mode }: SettingFile): readonly CheckVerdict[] {
   if ((mode & worldWritableBit) !== 0)
     return [error(`every user can write ${setting} ${path}`, `chmod o-w ${path}`)];
   if (isSecret && (mode & worldReadableBit) !== 0)
@@ -294,18 +294,18 @@ function checkFileMode({ setting, path, isSecret, mode }: SettingFile): readonly
 }
 
 /** Warns of roles that can both manage the cluster and read a private field: a field with its own permission. */
-function checkRoleSeparation({ settings, cluster }: SettingsFacts): Finding {
+function checkRoleSeparation({ settings, cluster }: SettingsFacts): CheckVerdict {
   const roles = [...settings.jwtRolePermissions];
   if (roles.length === 0) return ok('no roles');
 
   const findRolesWith = (permission: string) =>
     roles.filter(([, granted]) => granted.includes(permission)).map(([role]) => role);
-  const overview = permissionsWith(cluster.spaces)
+  const overview = listAllPermissions(cluster.spaces)
     .map((permission) => `${permission}: ${findRolesWith(permission).join(', ') || 'no role'}`)
     .join('; ');
 
   const managers = findRolesWith('cluster:manage');
-  const fieldPermissions = cluster.spaces.flatMap(({ fields }) => fieldPermissionsOf(fields));
+  const fieldPermissions = cluster.spaces.flatMap(({ fields }) => listDeclaredFieldPermissions(fields));
   const privateReaders = new Set(fieldPermissions.flatMap(findRolesWith));
   const rolesWithBoth = [...privateReaders].filter((role) => managers.includes(role));
   if (rolesWithBoth.length === 0) return ok(overview);
@@ -324,7 +324,7 @@ interface SubjectLimit {
   readonly risk: string;
 }
 
-function checkSubjectLimit(settings: Settings, { setting, value, max, risk }: SubjectLimit): Finding {
+function checkSubjectLimit(settings: Settings, { setting, value, max, risk }: SubjectLimit): CheckVerdict {
   if (value > max) return warning(`${setting} is ${value}: ${risk}`, `lower it to ${max} or less`);
   if (value > 0) return ok(String(value));
   return isLocalOnly(settings)

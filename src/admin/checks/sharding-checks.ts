@@ -1,17 +1,17 @@
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import { findKeyConflict, sameConfigAdvice } from '../../records/store/sharded/sharding-conflict.js';
 import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
 import type { BucketSet } from '../../shards/bucket-set.js';
-import type { Right } from '../../tarantool/node-diagnosis.js';
+import type { PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
 import {
   type ClusterFacts,
   listDiagnosedNodes,
-  factsByShard,
+  splitFactsByShard,
   groupNodesBy,
   deriveLeadership,
-  reachableNodes,
+  listReachableNodes,
 } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /**
  * The checks of the command `check` that concern all shards together. Tarantool's module vshard keeps rows in a
@@ -22,20 +22,23 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
     rule: 'Nodes and gateway have the same `sharding.bucket_count`, or none.',
     run: (facts) => {
       const configuredCount = describeBucketCount(facts.cluster.bucketCount);
-      const nodesByCount = groupNodesBy(reachableNodes(facts), ({ status }) =>
+      const nodesByCount = groupNodesBy(listReachableNodes(facts), ({ status }) =>
         describeBucketCount(status.buckets?.count ?? null),
       );
       return [...nodesByCount]
         .filter(([count]) => count !== configuredCount)
         .map(([count, nodes]) =>
-          error(`${count} on ${namesOf(nodes)}, but ${configuredCount} in CLUSTER_CONFIG`, sameConfigAdvice),
+          error(
+            `${count} on ${joinItemNames(nodes)}, but ${configuredCount} in CLUSTER_CONFIG`,
+            sameConfigAdvice,
+          ),
         );
     },
   },
   'sharding-keys': {
     rule: 'Nodes and gateway have the same `sharding_key` for each space.',
     run: (facts) => {
-      const bucketStatuses = reachableNodes(facts).flatMap(({ status }) => status.buckets ?? []);
+      const bucketStatuses = listReachableNodes(facts).flatMap(({ status }) => status.buckets ?? []);
       const conflicts = bucketStatuses.flatMap((buckets) =>
         facts.cluster.spaces.flatMap((space) => findKeyConflict(space, buckets) ?? []),
       );
@@ -47,7 +50,7 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
     run: (facts) => {
       const { bucketCount } = facts.cluster;
       if (bucketCount === null) return [];
-      const shards = [...factsByShard(facts)].map(([name, shardFacts]) => {
+      const shards = [...splitFactsByShard(facts)].map(([name, shardFacts]) => {
         const { leader, views } = deriveLeadership(shardFacts);
         return { name, view: { leader, nodes: views } };
       });
@@ -66,7 +69,7 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
       if (nodes.length === 0) return [];
       const { user } = facts.login;
       return error(
-        `${user} can call vshard.storage on ${namesOf(nodes)}: its functions have the privileges of admin`,
+        `${user} can call vshard.storage on ${joinItemNames(nodes)}: its functions have the privileges of admin`,
         `revoke them and the role sharding from ${user} and public, also in config.yaml; give iproto.advertise.sharding its own user`,
       );
     },
@@ -76,7 +79,7 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
 const describeBucketCount = (count: number | null): string =>
   count === null ? 'no sharding' : `${count} buckets`;
 
-const allowsVshardCall = ({ name, privileges }: Right): boolean =>
+const allowsVshardCall = ({ name, privileges }: PrivilegeGrant): boolean =>
   name.startsWith('vshard.storage.') && privileges.split(',').includes('execute');
 
 const waitAdvice = 'wait; without progress, see BucketMoveStuck in docs/runbook.md';
@@ -87,10 +90,13 @@ const waitAdvice = 'wait; without progress, see BucketMoveStuck in docs/runbook.
  * A shard is "preparing" while it must finish something before buckets can move, and it reports the reason.
  * `conflicts` are the reasons that do not go away without an operator.
  */
-export function checkBuckets(report: BucketReport, conflicts: readonly string[] = []): readonly Finding[] {
+export function checkBuckets(
+  report: BucketReport,
+  conflicts: readonly string[] = [],
+): readonly CheckVerdict[] {
   const { count, shards, missing, duplicated, toMove, isMoving } = report;
   if (shards.every(({ lacksSharding }) => lacksSharding)) {
-    const text = `the nodes of ${namesOf(shards)} report no buckets, as before their restart with sharding`;
+    const text = `the nodes of ${joinItemNames(shards)} report no buckets, as before their restart with sharding`;
     return [warning(text, sameConfigAdvice)];
   }
 
@@ -121,7 +127,7 @@ export function checkBuckets(report: BucketReport, conflicts: readonly string[] 
 function describeMisplacedBuckets(
   report: BucketReport,
   { buckets, where, alert }: { buckets: BucketSet; where: string; alert: string },
-): readonly Finding[] {
+): readonly CheckVerdict[] {
   if (buckets.isEmpty) return [];
 
   const text = `${buckets.size} of ${report.count} buckets on ${where}: ${abbreviateRanges(buckets)}`;
@@ -131,7 +137,7 @@ function describeMisplacedBuckets(
   return [warning(`${text} (they can be moving)`, `check again; if they are the same, ${fix}`)];
 }
 
-function describePreparing(shard: string, reason: string, conflicts: readonly string[]): Finding {
+function describePreparing(shard: string, reason: string, conflicts: readonly string[]): CheckVerdict {
   if (conflicts.includes(reason)) {
     return error(
       `${shard} moves no buckets: ${reason}`,
@@ -142,7 +148,7 @@ function describePreparing(shard: string, reason: string, conflicts: readonly st
 }
 
 /** Tells how many buckets must still move, and what holds them up. */
-function describeRebalancing({ count, shards, toMove }: BucketReport): Finding {
+function describeRebalancing({ count, shards, toMove }: BucketReport): CheckVerdict {
   const progress = `${toMove} of ${count} buckets left to move`;
   const unreachableNames = shards.flatMap(({ unreachable }) => unreachable).join(', ');
   if (unreachableNames !== '')

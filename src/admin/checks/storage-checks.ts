@@ -1,7 +1,7 @@
-import { namesOf } from '../../config/instances.js';
+import { joinItemNames } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
-import { type ClusterFacts, listDiagnosedNodes, groupNodesBy, reachableNodes } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, error, ok, warning } from './findings.js';
+import { type ClusterFacts, listDiagnosedNodes, groupNodesBy, listReachableNodes } from './cluster-facts.js';
+import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /**
  * The shares of a memory limit above which a warning or an error is reported. The alert NodeMemoryLow lies
@@ -25,13 +25,13 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
         listDiagnosedNodes(facts),
         ({ diagnosis }) => diagnosis.walMode ?? 'unknown',
       );
-      return [...nodesByMode].map(([mode, nodes]) => checkWalMode(mode, namesOf(nodes)));
+      return [...nodesByMode].map(([mode, nodes]) => checkWalMode(mode, joinItemNames(nodes)));
     },
   },
   disk: {
     rule: 'Every node has disk space for its next snapshot, and for the logs until then.',
     run: (facts) => {
-      const disks = reachableNodes(facts).flatMap(({ name, status }) =>
+      const disks = listReachableNodes(facts).flatMap(({ name, status }) =>
         status.disk ? [{ name, ...status.disk }] : [],
       );
       if (disks.length === 0) return [];
@@ -52,7 +52,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   memory: {
     rule: `The nodes use at most ${formatPercent(warningShare)} of their memory, and have reserved at most ${formatPercent(errorShare)}.`,
     run: (facts) => {
-      const nodes = reachableNodes(facts).flatMap(({ name, status }) =>
+      const nodes = listReachableNodes(facts).flatMap(({ name, status }) =>
         status.memory ? [{ name, ...status.memory }] : [],
       );
       if (nodes.length === 0) return [];
@@ -67,7 +67,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
 };
 
 /** Judges the mode of the write-ahead log: `fsync`, `write`, `none`, or `unknown` for nodes too old to report it. */
-function checkWalMode(mode: string, nodeNames: string): Finding {
+function checkWalMode(mode: string, nodeNames: string): CheckVerdict {
   const text = `wal.mode is ${mode} on ${nodeNames}`;
   const fix = 'for production, set wal.mode to fsync in config.yaml, and restart the nodes one by one';
   if (mode === 'fsync') return ok(`${text}: their logs survive a power failure`);
@@ -82,7 +82,7 @@ type NamedMemory = NodeMemory & { readonly name: string };
 const raiseMemoryAdvice = 'raise memtx.memory in config.yaml, and restart the nodes one by one';
 
 /** Checks the used and the reserved bytes. Reserved memory includes freed parts, which can be too fragmented to use. */
-function checkMemory({ name, used, limit, reserved = 0 }: NamedMemory): readonly Finding[] {
+function checkMemory({ name, used, limit, reserved = 0 }: NamedMemory): readonly CheckVerdict[] {
   const usedShare = used / limit;
   const reservedShare = reserved / limit;
   const lacksRoomForSlab = limit - reserved < slabBytes;
@@ -101,7 +101,7 @@ function checkMemory({ name, used, limit, reserved = 0 }: NamedMemory): readonly
 }
 
 /** Nodes keep the results of recent writes, so that a retry is not applied twice. This memory has its own limit. */
-function checkWriteResultMemory({ name, outcomes }: NamedMemory): readonly Finding[] {
+function checkWriteResultMemory({ name, outcomes }: NamedMemory): readonly CheckVerdict[] {
   const usedShare = outcomes ?? 0;
   if (usedShare <= warningShare) return [];
 

@@ -1,6 +1,6 @@
 import { estimateFailoverMs } from '../../config/definition.js';
 import { type ClusterFacts, listDiagnosedNodes } from './cluster-facts.js';
-import { type DeploymentCheck, type Finding, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, ok, warning } from './findings.js';
 
 const minPollsPerFailover = 4;
 
@@ -46,7 +46,7 @@ export const timingChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>
   },
   shutdown: {
     rule: 'A shutdown waits for as long as a request can take.',
-    run: ({ settings: { stopTimeoutMs, requestTimeoutMs } }): Finding => {
+    run: ({ settings: { stopTimeoutMs, requestTimeoutMs } }): CheckVerdict => {
       const text = `STOP_TIMEOUT_MS is ${stopTimeoutMs}, REQUEST_TIMEOUT_MS ${requestTimeoutMs}`;
       return stopTimeoutMs >= requestTimeoutMs
         ? ok(text)

@@ -1,19 +1,19 @@
 import type { Configuration } from '../../config/configuration.js';
 import {
   createFormerPermissions,
-  readOf,
-  writeOf,
+  toReadPermission,
+  toWritePermission,
   type Permissions,
 } from '../../records/model/permissions.js';
 import { decideRule } from '../../records/model/rule.js';
 import {
-  changeableFieldsOf,
-  declaredOf,
-  rulePathOf,
+  listChangeableFields,
+  listDeclaredSpaces,
+  findRulePath,
   type RuleKind,
   type Space,
 } from '../../records/model/space.js';
-import { type DeploymentCheck, type Finding, ok, warning } from './findings.js';
+import { type DeploymentCheck, type CheckVerdict, ok, warning } from './findings.js';
 
 /**
  * Warns of roles, and of visitors (clients without a token), that may write a space but not read it. An update or a
@@ -29,7 +29,7 @@ export const writeOnlyCheck: DeploymentCheck<Configuration> = {
     if (settings.anonymousPermissions !== null)
       callers.push({ name: 'every visitor', granted: settings.anonymousPermissions });
 
-    const spaces = declaredOf(cluster.spaces);
+    const spaces = listDeclaredSpaces(cluster.spaces);
     // A permission for a renamed space counts under both its old and its new name.
     const addRenamedPermissions = createFormerPermissions(spaces);
     const warnings = callers.flatMap(({ name, granted }) => {
@@ -41,14 +41,14 @@ export const writeOnlyCheck: DeploymentCheck<Configuration> = {
   },
 };
 
-function warnOfRevealedRows(caller: string, space: Space, permissions: Permissions): readonly Finding[] {
-  const readPermission = readOf(space.name);
-  const isWriteOnly = permissions.has(writeOf(space.name)) && !permissions.has(readPermission);
+function warnOfRevealedRows(caller: string, space: Space, permissions: Permissions): readonly CheckVerdict[] {
+  const readPermission = toReadPermission(space.name);
+  const isWriteOnly = permissions.has(toWritePermission(space.name)) && !permissions.has(readPermission);
   if (!space.hasMutations || !isWriteOnly) return [];
   // To be updated or removed, a row must also pass the row-level rules `read` and `write`.
   if (!canRuleMatch(space, 'read', permissions) || !canRuleMatch(space, 'write', permissions)) return [];
 
-  const isUpdatable = changeableFieldsOf(space).length > 0;
+  const isUpdatable = listChangeableFields(space).length > 0;
   const mutations: readonly RuleKind[] = isUpdatable ? ['update', 'remove'] : ['remove'];
   const allowedMutations = mutations.filter((kind) => canRuleMatch(space, kind, permissions));
   if (allowedMutations.length === 0) return [];
@@ -64,7 +64,7 @@ function warnOfRevealedRows(caller: string, space: Space, permissions: Permissio
 
 /** False only if the space has a row-level rule of this kind that refuses every row to these permissions. */
 function canRuleMatch(space: Space, kind: RuleKind, permissions: Permissions): boolean {
-  const path = rulePathOf(space, kind);
+  const path = findRulePath(space, kind);
   const rule = path === null ? undefined : space.rules.get(path);
   if (rule === undefined) return true;
   // The decision is null if it depends on the row or on the claims of the token.

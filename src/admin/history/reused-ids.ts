@@ -1,7 +1,7 @@
 import { formatId } from '../../records/model/ids.js';
 import { Row } from '../../records/model/row.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
-import type { PastChange } from '../../records/store/changes/history.js';
+import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import { isSameRow, isUndo } from './selection.js';
 
 /*
@@ -14,13 +14,13 @@ export interface RowLog {
   readonly space: Space;
   readonly id: string;
   /** The changes, the newest first. */
-  readonly changes: readonly PastChange[];
+  readonly changes: readonly VisiblePastChange[];
   /** The oldest change that the undo takes back. Undefined if the row stays as it is. */
-  readonly undoneFrom: PastChange | undefined;
+  readonly undoneFrom: VisiblePastChange | undefined;
 }
 
 /** A reference that would lead to another row with the same id. */
-export interface Confusion {
+export interface ReusedIdConflict {
   readonly child: RowLog;
   readonly field: SpaceField;
   readonly parent: RowLog;
@@ -30,15 +30,15 @@ interface ConflictSearch {
   /** The logs of the ids that can have belonged to several rows, by `SPACE ID`. */
   readonly reusedIds: ReadonlyMap<string, RowLog>;
   /** The rows that are excluded from the undo so far. */
-  readonly excluded: ReadonlyMap<RowLog, Confusion>;
+  readonly excluded: ReadonlyMap<RowLog, ReusedIdConflict>;
 }
 
 /** Returns the rows that must be excluded from the undo, each with the reference that would otherwise lead to the wrong parent. */
-export function findReusedIdConflicts(logs: readonly RowLog[]): ReadonlyMap<RowLog, Confusion> {
+export function findReusedIdConflicts(logs: readonly RowLog[]): ReadonlyMap<RowLog, ReusedIdConflict> {
   const reusedIds = new Map<string, RowLog>();
   for (const log of logs.filter(wasAddedAndRemoved)) reusedIds.set(`${log.space.name} ${log.id}`, log);
 
-  const excluded = new Map<RowLog, Confusion>();
+  const excluded = new Map<RowLog, ReusedIdConflict>();
   if (reusedIds.size === 0) return excluded;
 
   // Excluding a row can cause further conflicts, so the search repeats until it excludes no more rows.
@@ -62,12 +62,12 @@ const wasAddedAndRemoved = ({ changes }: RowLog): boolean =>
   changes.some(({ kind }) => kind === 'ADDED') && changes.some(({ kind }) => kind === 'REMOVED');
 
 /** Returns undefined if the row stays as it is. */
-function findOldestUndoneChange(log: RowLog, { excluded }: ConflictSearch): PastChange | undefined {
+function findOldestUndoneChange(log: RowLog, { excluded }: ConflictSearch): VisiblePastChange | undefined {
   return excluded.has(log) ? undefined : log.undoneFrom;
 }
 
 /** Returns the first reference of a row that would lead to the wrong parent after the undo, if there is such a reference. */
-function findConflict(child: RowLog, search: ConflictSearch): Confusion | undefined {
+function findConflict(child: RowLog, search: ConflictSearch): ReusedIdConflict | undefined {
   const undoneChange = findOldestUndoneChange(child, search);
   const currentRow = child.changes[0]?.row;
   const rowAfterUndo = undoneChange === undefined ? currentRow : undoneChange.previous;
@@ -93,7 +93,7 @@ function findConflict(child: RowLog, search: ConflictSearch): Confusion | undefi
  * number that identifies the row, or null if no row had the id. The row from before the log has the number 0, each added row gets a
  * new number, and a row that an earlier undo has restored gets its former number again.
  */
-function findIdOwner({ space, changes }: RowLog, before: PastChange | undefined): number | null {
+function findIdOwner({ space, changes }: RowLog, before: VisiblePastChange | undefined): number | null {
   const oldestFirst = changes.toReversed();
   const removedRows: { readonly row: Row | null; readonly owner: number | null }[] = [];
   let owner = oldestFirst[0]?.kind === 'ADDED' ? null : 0;

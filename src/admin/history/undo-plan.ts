@@ -1,40 +1,40 @@
 import { OperatorError } from '../../base/errors.js';
-import type { Transfer } from '../../import-export/file-job.js';
-import { declaredOf, type Space } from '../../records/model/space.js';
-import type { PastChange } from '../../records/store/changes/history.js';
-import { findReusedIdConflicts, type Confusion, type RowLog } from './reused-ids.js';
-import { isSameRow, isUndo, readChanges, unlessUnrecorded, type Selection } from './selection.js';
+import type { FileJob } from '../../import-export/file-job.js';
+import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
+import type { VisiblePastChange } from '../../records/store/changes/history.js';
+import { findReusedIdConflicts, type ReusedIdConflict, type RowLog } from './reused-ids.js';
+import { isSameRow, isUndo, readChanges, ignoreMissingLog, type ChangeSelection } from './selection.js';
 
 /*
  * Plans `employee-gateway undo` from the change logs. The operator selects changes of one space, and the plan takes back their whole
  * transactions, in all spaces. A logged change has the row before it (`previous`) and after it (`row`). A log drops its oldest changes:
- * unless `reach.isWhole`, it is complete only after the time `reach.at`.
+ * unless `reach.hasAllEntries`, it is complete only after the time `reach.at`.
  */
 
 /** Takes one row from its current values, `last.row`, back to `first.previous`. */
 export interface Reversal {
   readonly space: Space;
   /** The oldest change that is undone. */
-  readonly first: PastChange;
+  readonly first: VisiblePastChange;
   /** The newest change of the row. */
-  readonly last: PastChange;
+  readonly last: VisiblePastChange;
 }
 
 /** A row whose selected change is not undone, because another transaction has made a `later` change. */
 export interface OvertakenRow {
   readonly space: Space;
-  readonly later: PastChange;
+  readonly later: VisiblePastChange;
 }
 
 export interface UndoPlan {
   /** The changes that the operator has selected, the newest first. */
-  readonly selected: readonly PastChange[];
+  readonly selected: readonly VisiblePastChange[];
   readonly reversals: readonly Reversal[];
   readonly overtaken: readonly OvertakenRow[];
   /** The rows that stay because an id was reused. */
-  readonly confusions: ReadonlyMap<RowLog, Confusion>;
+  readonly reusedIdConflicts: ReadonlyMap<RowLog, ReusedIdConflict>;
   /** The spaces whose logs begin after a selected transaction, so that the plan can miss some of their rows. */
-  readonly unknown: readonly Space[];
+  readonly spacesWithShortLogs: readonly Space[];
 }
 
 export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-from-a-backup';
@@ -42,29 +42,29 @@ export const backupAdvice = 'take the rows from a backup: docs/backup.md#rows-fr
 const maxChanges = 1_000_000;
 
 /** Plans an undo, and changes nothing. Rejects with OperatorError if a log has dropped needed changes, and like `readChanges`. */
-export async function planUndo(source: Transfer, selection: Selection): Promise<UndoPlan> {
+export async function planUndo(source: FileJob, selection: ChangeSelection): Promise<UndoPlan> {
   const selected = await readSelectedChanges(source, selection);
   const since = selected.at(-1)?.at;
   if (since === undefined)
-    return { selected, reversals: [], overtaken: [], confusions: new Map(), unknown: [] };
+    return { selected, reversals: [], overtaken: [], reusedIdConflicts: new Map(), spacesWithShortLogs: [] };
 
   const transactions = new Set(selected.map(({ transaction }) => transaction));
   const overtaken: OvertakenRow[] = [];
   const spacesWithShortLogs: Space[] = [];
   const reversalsByRow = new Map<RowLog, Reversal | undefined>();
 
-  for (const space of declaredOf(source.context.spaces)) {
-    const log = await readAllChanges(source, { space, filter: { since } }).catch(unlessUnrecorded);
+  for (const space of listDeclaredSpaces(source.context.spaces)) {
+    const log = await readAllChanges(source, { space, filter: { since } }).catch(ignoreMissingLog);
     if (log === null) continue;
 
-    if (!log.reach.isWhole && log.reach.at >= since) {
+    if (!log.reach.hasAllEntries && log.reach.at >= since) {
       const isCutAtSelectedTransaction = selected.some(({ at }) => at.getTime() === log.reach.at.getTime());
       if (isCutAtSelectedTransaction) throw createExpiredError(space, log.reach.at);
       spacesWithShortLogs.push(space);
     }
 
     for (const [id, changes] of groupByRowId(log.changes)) {
-      const { reversal, later } = decideRow(space, changes, transactions);
+      const { reversal, later } = decideRowUndo(space, changes, transactions);
       reversalsByRow.set({ space, id, changes, undoneFrom: reversal?.first }, reversal);
       if (later !== undefined) overtaken.push({ space, later });
     }
@@ -76,15 +76,18 @@ export async function planUndo(source: Transfer, selection: Selection): Promise<
   const reversals = [...reversalsByRow.values()]
     .filter((reversal) => reversal !== undefined)
     .toSorted(compareNewestFirst);
-  return { selected, reversals, overtaken, confusions: conflicts, unknown: spacesWithShortLogs };
+  return { selected, reversals, overtaken, reusedIdConflicts: conflicts, spacesWithShortLogs };
 }
 
 /** Resolves to the changes to undo, the newest first. Rejects if the selection reaches further back than the log. */
-async function readSelectedChanges(source: Transfer, selection: Selection): Promise<readonly PastChange[]> {
+async function readSelectedChanges(
+  source: FileJob,
+  selection: ChangeSelection,
+): Promise<readonly VisiblePastChange[]> {
   const { changes, reach } = await readAllChanges(source, selection);
   const { since, operation } = selection.filter;
   const startsBeforeLog = since == null || since <= reach.at;
-  if (!reach.isWhole && startsBeforeLog) throw createExpiredError(selection.space, reach.at);
+  if (!reach.hasAllEntries && startsBeforeLog) throw createExpiredError(selection.space, reach.at);
 
   // The changes of an earlier undo must be selected explicitly. Otherwise, repeating the command would undo its first run.
   const includesUndos = selection.transaction !== undefined || operation !== undefined;
@@ -95,19 +98,19 @@ interface RowDecision {
   /** Absent if the row stays as it is. */
   readonly reversal?: Reversal | undefined;
   /** The change of another transaction that keeps older selected changes from being undone. Absent if there is no such change. */
-  readonly later?: PastChange | undefined;
+  readonly later?: VisiblePastChange | undefined;
 }
 
 /**
  * Decides how far one row is taken back. Walks its `changes` from the newest to the oldest, undoes those of `transactions`, and stops
  * at a change of any other transaction. An earlier undo and the changes that it has taken back cancel out, and are skipped.
  */
-export function decideRow(
+export function decideRowUndo(
   space: Space,
-  changes: readonly PastChange[],
+  changes: readonly VisiblePastChange[],
   transactions: ReadonlySet<string>,
 ): RowDecision {
-  const isSelected = (change: PastChange) => transactions.has(change.transaction);
+  const isSelected = (change: VisiblePastChange) => transactions.has(change.transaction);
   const newest = changes[0];
   const oldestSelected = changes.findLast(isSelected);
   if (newest === undefined || oldestSelected === undefined) return {};
@@ -138,8 +141,10 @@ export function decideRow(
   return { reversal };
 }
 
-function groupByRowId(changes: readonly PastChange[]): ReadonlyMap<string, readonly PastChange[]> {
-  const groups = new Map<string, PastChange[]>();
+function groupByRowId(
+  changes: readonly VisiblePastChange[],
+): ReadonlyMap<string, readonly VisiblePastChange[]> {
+  const groups = new Map<string, VisiblePastChange[]>();
   for (const change of changes) {
     const group = groups.get(change.id) ?? [];
     group.push(change);
@@ -155,7 +160,7 @@ function compareNewestFirst(a: Reversal, b: Reversal): number {
 }
 
 /** Reads all changes of a selection. Rejects with OperatorError if there are more than `maxChanges`. */
-async function readAllChanges(source: Transfer, selection: Selection) {
+async function readAllChanges(source: FileJob, selection: ChangeSelection) {
   const log = await readChanges(source, selection, maxChanges + 1);
   if (log.changes.length <= maxChanges) return log;
   throw new OperatorError(`${selection.space.name} has more than ${maxChanges} changes since then`, [

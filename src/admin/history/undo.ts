@@ -1,8 +1,8 @@
-import type { Transfer } from '../../import-export/file-job.js';
-import { idOf, Row } from '../../records/model/row.js';
-import type { Step } from '../../records/query/write.js';
+import type { FileJob } from '../../import-export/file-job.js';
+import { readRowId, Row } from '../../records/model/row.js';
+import type { WriteStep } from '../../records/query/write.js';
 import { readFindings } from '../../records/store/sharded/findings.js';
-import { firstShard } from '../../shards/shards.js';
+import { getFirstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
 import { backupAdvice, type Reversal } from './undo-plan.js';
@@ -21,7 +21,7 @@ const maxBatchBytes = 2 * 2 ** 20;
 interface ClusterAccess {
   readonly nodes: NodeSteps;
   /** Provides the declared spaces, and a store for reading rows. */
-  readonly source: Transfer;
+  readonly source: FileJob;
 }
 
 /** Resolves to the reversals that the leaders have refused, with the reasons. Rejects if a call to a leader or a read fails. */
@@ -74,7 +74,7 @@ async function sendBatch(
 ): Promise<readonly (UndoRejection | null)[]> {
   const { all: shards, bucketCount } = nodes.shards;
   const { spaces } = source.context;
-  const store = await source.nextBatch();
+  const store = await source.beginBatch();
 
   // A leader cannot check keys and references on other shards. With sharding, they are read here and sent along as findings.
   const findings =
@@ -90,17 +90,20 @@ async function sendBatch(
   }));
 
   const shardName = batch[0]?.last.shard;
-  const shard = shards.find(({ name }) => name === shardName) ?? firstShard(nodes.shards);
-  const { result } = await nodes.onLeader(shard, 'undo.apply', { hash: source.space.declarationHash, rows });
+  const shard = shards.find(({ name }) => name === shardName) ?? getFirstShard(nodes.shards);
+  const { result } = await nodes.runOnLeader(shard, 'undo.apply', {
+    hash: source.space.declarationHash,
+    rows,
+  });
   return result;
 }
 
 /** Returns a write with the same keys and references as a reversal. The write is only passed to `readFindings`, and never applied. */
-function toEquivalentWrite({ space, first }: Reversal): Step {
+function toEquivalentWrite({ space, first }: Reversal): WriteStep {
   const { previous, row } = first;
   // The change has added the row, so its reversal removes the row.
   if (previous === null)
-    return { kind: 'remove', space, path: '', id: row && idOf(space, row), expected: {} };
+    return { kind: 'remove', space, path: '', id: row && readRowId(space, row), expected: {} };
 
   const values = space.fields.map((field) => {
     const isKeyOrReference = field.isKey || field.references !== null || space.shardingKey?.includes(field);

@@ -1,8 +1,8 @@
 import { OperatorError } from '../../base/errors.js';
 import type { NodeView } from '../../replicaset/view.js';
-import { nodesOf, type ObservedShards } from '../../shards/observed-shards.js';
+import { listAllNodes, type ObservedShards } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
-import type { RegisteredMember } from '../steps/step-results.js';
+import type { ListedMember } from '../steps/step-results.js';
 import { waitForReplication } from './wait.js';
 
 type Shard = ObservedShards['all'][number];
@@ -19,7 +19,7 @@ interface Expulsion {
  * Removes a stopped node that config.yaml no longer has: all nodes reload the file, and the leader deletes the node from the members
  * of the replica set. Resolves to false if the shard does not know the node. Rejects with OperatorError.
  */
-export async function expelFrom(steps: NodeSteps, shard: Shard, expulsion: Expulsion): Promise<boolean> {
+export async function expelFromShard(steps: NodeSteps, shard: Shard, expulsion: Expulsion): Promise<boolean> {
   const { node, hash, timeoutMs } = expulsion;
   const nodes = steps.withTimeout(timeoutMs);
 
@@ -35,10 +35,10 @@ export async function expelFrom(steps: NodeSteps, shard: Shard, expulsion: Expul
   if (obstacles.length > 0) throw new OperatorError(`Cannot expel ${node}`, obstacles);
 
   // This call only waits for a leader. Without one, the nodes must not load a file with a smaller quorum.
-  await nodes.onLeader(shard, 'members.list');
+  await nodes.runOnLeader(shard, 'members.list');
 
   // The nodes of other shards also connect to the expelled node, so all shards reload.
-  for (const { name } of nodesOf(nodes.shards)) await nodes.whileReachable(name, 'release.reload');
+  for (const { name } of listAllNodes(nodes.shards)) await nodes.runWhileReachable(name, 'release.reload');
   await waitForReplication({ all: [shard] }, { timeoutMs, signal: nodes.signal });
 
   await unregister(nodes, shard, { ...expulsion, uuid: registrations[0]?.uuid });
@@ -62,13 +62,13 @@ async function unregister(
     if (performance.now() > giveUpAt)
       throw new OperatorError(`Some nodes still count ${node}`, ['repeat the command']);
 
-    await nodes.onLeader(shard, 'members.expel', remaining.uuid);
+    await nodes.runOnLeader(shard, 'members.expel', remaining.uuid);
     await nodes.pause();
   }
 }
 
 /** Concatenates the lists of members that the reachable nodes have, so a member usually appears several times. */
-async function listMembers(nodes: NodeSteps, shard: Shard): Promise<readonly RegisteredMember[]> {
+async function listMembers(nodes: NodeSteps, shard: Shard): Promise<readonly ListedMember[]> {
   const lists = await Promise.all(
     shard.replicaSet.view.nodes.map(({ name }) => nodes.tryOnNode(name, 'members.list')),
   );
@@ -88,7 +88,7 @@ function isConfiguredPeer(shard: Shard, node: string): boolean {
 function findObstaclesInShard(
   shard: Shard,
   node: string,
-  registrations: readonly RegisteredMember[],
+  registrations: readonly ListedMember[],
 ): readonly string[] {
   const configuredNodes = shard.replicaSet.view.nodes;
   const isExpelledNode = ({ name, status }: NodeView) =>
@@ -106,7 +106,7 @@ function findObstaclesInShard(
 
 /** Reports the nodes whose spaces differ from config.yaml. A reload would change those spaces without the checks of a release. */
 function findObstaclesToReload(shards: ObservedShards, hash: string): readonly string[] {
-  return nodesOf(shards)
+  return listAllNodes(shards)
     .filter(({ status }) => status !== null && status.declaration?.hash !== hash)
     .map(({ name }) => `${name} has other spaces than config.yaml: first run employee-gateway release`);
 }

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { systemClock } from '../../base/clock.js';
-import { messageOf, OperatorError } from '../../base/errors.js';
-import { findStayingLeader } from '../../leadership/health.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
+import { findLeaderUnableToResign } from '../../leadership/health.js';
 import { NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import { explainNotWritable, type ReplicaSetView } from '../../replicaset/view.js';
 import type { Shard } from '../../shards/shards.js';
@@ -37,7 +37,7 @@ export async function transferToAny(
         return candidate;
       } catch (error) {
         refuseIfDiskHangs(replicaSet.view);
-        problems.add(explainNotWritable(replicaSet.view) ?? messageOf(error));
+        problems.add(explainNotWritable(replicaSet.view) ?? getErrorMessage(error));
         const isUnsupported = error instanceof NotAvailableError || error instanceof NodeOutdatedError;
         canRetry = !isUnsupported;
       }
@@ -54,7 +54,7 @@ export async function transferToAny(
  * would only suspend the reads.
  */
 function refuseIfDiskHangs(view: ReplicaSetView): void {
-  const leader = findStayingLeader(view.nodes);
+  const leader = findLeaderUnableToResign(view.nodes);
   if (leader?.sickness.reason !== 'slow-disk') return;
   throw new OperatorError('Cannot transfer leadership', [
     `the disk of ${leader.name} is too slow to confirm its last writes; see SickLeaderStays in docs/runbook.md`,

@@ -1,4 +1,4 @@
-import { timeoutSignal } from '../../base/clock.js';
+import { createTimeoutSignal } from '../../base/clock.js';
 import { OperatorError } from '../../base/errors.js';
 import {
   describeUnreachable,
@@ -6,7 +6,7 @@ import {
   type NodeView,
   type ReplicaSetView,
 } from '../../replicaset/view.js';
-import { viewsOf, waitForViews, type ObservedShards } from '../../shards/observed-shards.js';
+import { listReplicaSetViews, waitForViews, type ObservedShards } from '../../shards/observed-shards.js';
 
 export interface WaitLimits {
   readonly timeoutMs: number;
@@ -18,9 +18,9 @@ export async function waitForReplication(
   shards: Pick<ObservedShards, 'all'>,
   { timeoutMs, signal }: WaitLimits,
 ): Promise<void> {
-  const expiry = timeoutSignal(timeoutMs, signal);
+  const expiry = createTimeoutSignal(timeoutMs, signal);
   for (;;) {
-    const problems = viewsOf(shards).flatMap(findProblems);
+    const problems = listReplicaSetViews(shards).flatMap(findProblems);
     if (problems.length === 0) return;
     if (expiry.aborted)
       throw new OperatorError(`Not all nodes replicate after ${timeoutMs / 1000} s`, problems);

@@ -21,7 +21,7 @@ function isSameFieldChange(a: BreakingChange, b: BreakingChange): boolean {
  * is reported once, for the type of its rows, and not again for inputs and filters. Custom operations are left out, because the
  * command does not know which operations the running gateways have.
  */
-export function findBreaks(before: readonly Space[], after: readonly Space[]): readonly string[] {
+export function findSchemaBreaks(before: readonly Space[], after: readonly Space[]): readonly string[] {
   const changes = findBreakingChanges(buildGatewaySchema(before), buildGatewaySchema(after));
   const rowTypeNames = new Set(before.map(({ names }) => names.type));
   const rowTypeChanges = changes.filter((change) => rowTypeNames.has(parseChangedField(change).typeName));

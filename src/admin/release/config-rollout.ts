@@ -1,5 +1,5 @@
 import { OperatorError } from '../../base/errors.js';
-import { nodesOf } from '../../shards/observed-shards.js';
+import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 
 /** A reload takes milliseconds, unless it stores a user on a leader that has lost its quorum. */
@@ -28,14 +28,14 @@ export class ConfigRollout {
 
   /** Returns the names of the nodes that have not read the file. */
   listOutdatedNodes(): readonly string[] {
-    const names = nodesOf(this.#nodes.shards).map(({ name }) => name);
+    const names = listAllNodes(this.#nodes.shards).map(({ name }) => name);
     return names.filter((name) => !this.hasReloaded(name));
   }
 
   /** Returns the hashes of the other declarations that gateways still serve, as the reachable nodes report them. */
   listOutdatedGatewayHashes(): readonly string[] {
     const servedHashes = new Set<string>();
-    for (const { reach, status } of nodesOf(this.#nodes.shards)) {
+    for (const { reach, status } of listAllNodes(this.#nodes.shards)) {
       const declaration = status?.declaration;
       if (reach !== 'reachable' || declaration === undefined) continue;
 
@@ -61,7 +61,7 @@ export class ConfigRollout {
 
   /** Marks the nodes as outdated again that have restarted with another file since their reload. */
   #forgetRevertedNodes(): void {
-    for (const { name, reach, status } of nodesOf(this.#nodes.shards)) {
+    for (const { name, reach, status } of listAllNodes(this.#nodes.shards)) {
       const reloadedAt = this.#reloadedAt.get(name);
       if (reloadedAt === undefined || reach !== 'reachable') continue;
 

@@ -1,7 +1,7 @@
-import { messageOf } from '../../base/errors.js';
+import { getErrorMessage } from '../../base/errors.js';
 import type { Log } from '../../observability/log.js';
 import type { ReplicaSetView } from '../../replicaset/view.js';
-import { statusOfLeader } from '../../shards/observed-shards.js';
+import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { ConfigWatcher } from '../../config/config-watcher.js';
 
@@ -37,7 +37,7 @@ export class ReleaseFollower {
 
   /** Starts a reload if the leader announces a new release whose file this host has. Must be called with each view of one shard. */
   observe(view: ReplicaSetView): void {
-    const leaderDeclaration = statusOfLeader(view)?.declaration;
+    const leaderDeclaration = findLeaderStatus(view)?.declaration;
     if (leaderDeclaration === undefined) return;
 
     const { release } = leaderDeclaration;
@@ -67,7 +67,9 @@ export class ReleaseFollower {
     const { log } = this.#options;
     this.#lastReload = this.#lastReload
       .then(() => this.#serveCurrentFiles())
-      .catch((error: unknown) => log.error({}, `${messageOf(error)}. The last version is still served`));
+      .catch((error: unknown) =>
+        log.error({}, `${getErrorMessage(error)}. The last version is still served`),
+      );
     return this.#lastReload;
   }
 
@@ -76,7 +78,7 @@ export class ReleaseFollower {
     await watcher.checkNow();
     const { cluster } = watcher;
     // In select-only mode, the connections to the nodes were created with the spaces, so a reload cannot change them.
-    if (cluster.isPlain) return;
+    if (cluster.isSelectOnly) return;
 
     await reload(cluster);
     this.#servedHash = cluster.declaration.hash;

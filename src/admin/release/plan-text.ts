@@ -1,6 +1,6 @@
 import { alignColumns, type Paint } from '../../base/terminal.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
-import { stages, type Plan } from './plan.js';
+import { releaseStages, type ReleasePlan } from './plan.js';
 
 /* Formats the plan of a release for the terminal: what a changed config.yaml would do to a running cluster. */
 
@@ -15,9 +15,9 @@ const workKinds = {
 };
 
 const stageTitles = {
-  [stages.atOnce]: 'At once',
-  [stages.nodesAgree]: 'When all nodes have the file',
-  [stages.allAgree]: 'When all gateways have it, too',
+  [releaseStages.atOnce]: 'At once',
+  [releaseStages.nodesAgree]: 'When all nodes have the file',
+  [releaseStages.allAgree]: 'When all gateways have it, too',
 };
 
 /** An estimate is for one node. Writes wait twice as long: first for the leader, and then for the followers. */
@@ -56,7 +56,7 @@ function renderSection(title: string, lines: readonly string[]): readonly string
 }
 
 /** Warns of requests that can fail while nodes and gateways have different files. */
-function describeOrder({ steps, newlyRuled }: Plan): readonly string[] {
+function describeOrder({ steps, spacesWithFirstRule: newlyRuled }: ReleasePlan): readonly string[] {
   const restrictingSteps = steps.filter((step) => step.refuses_older_gateways);
   const restrictedSubjects = new Set(restrictingSteps.map(({ subject }) => subject));
   const lines = [...restrictedSubjects].map(
@@ -66,7 +66,7 @@ function describeOrder({ steps, newlyRuled }: Plan): readonly string[] {
   if (newlyRuled.length === 0) return lines;
 
   let rulesLine = `${newlyRuled.join(', ')}: nodes with the rules refuse gateways without them, so release switches the gateways first.`;
-  const hasImmediateSteps = steps.some(({ stage }) => stage === stages.atOnce);
+  const hasImmediateSteps = steps.some(({ stage }) => stage === releaseStages.atOnce);
   if (hasImmediateSteps)
     rulesLine += ' Until the nodes follow, what is new fails: release that first, and then the rules.';
   return [...lines, rulesLine];
@@ -84,7 +84,7 @@ function renderSteps(steps: readonly PlannedStep[], paint: Paint): readonly stri
 
 /** Returns the text of a plan. `breaks` are the changes of the GraphQL schema that can break a client. */
 export function renderPlan(
-  plan: Plan,
+  plan: ReleasePlan,
   { breaks, paint }: { breaks: readonly string[]; paint: Paint },
 ): string {
   return [
@@ -98,7 +98,7 @@ export function renderPlan(
 }
 
 /** Lists the stored position of each field, for programs that write tuples directly. */
-export function renderLayouts({ layouts }: Plan): string {
+export function renderLayouts({ layouts }: ReleasePlan): string {
   return layouts.flatMap(renderLayout).join('\n');
 }
 

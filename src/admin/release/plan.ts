@@ -1,8 +1,8 @@
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
-import { declaredOf, type Space } from '../../records/model/space.js';
-import { nodesOf } from '../../shards/observed-shards.js';
+import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
+import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { matchSpaces } from './access/matches.js';
@@ -12,10 +12,10 @@ import { findWidenings } from './access/widenings.js';
  * When a change to the stored spaces may run: at once, when all nodes have the new config.yaml, or when all gateways have it too.
  * schema/agreement.lua has the same numbers.
  */
-export const stages = { atOnce: 1, nodesAgree: 2, allAgree: 3 } as const;
+export const releaseStages = { atOnce: 1, nodesAgree: 2, allAgree: 3 } as const;
 
 /** What a release would do. A release applies the spaces of a changed config.yaml to a running cluster. */
-export interface Plan {
+export interface ReleasePlan {
   readonly steps: readonly PlannedStep[];
   /** The problems that prevent the release. */
   readonly obstacles: readonly string[];
@@ -24,22 +24,25 @@ export interface Plan {
   /** The spaces that the leader serves before the release. */
   readonly currentSpaces: readonly Space[];
   /** The names of the spaces that get their first row-level rule. A node with the rule refuses gateways without the rule. */
-  readonly newlyRuled: readonly string[];
+  readonly spacesWithFirstRule: readonly string[];
   /** A message for each space or field that more users can read or write after the release. */
   readonly widenings: readonly string[];
 }
 
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
-export async function makePlan(nodes: NodeSteps, { declaration, spaces }: ClusterDefinition): Promise<Plan> {
+export async function planRelease(
+  nodes: NodeSteps,
+  { declaration, spaces }: ClusterDefinition,
+): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
 
   const replies = await Promise.all(
-    nodes.shards.all.map((shard) => nodes.onLeader(shard, 'release.plan', declaration.given)),
+    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan', declaration.given)),
   );
   const plans = replies.map(({ result }) => result);
   const currentSpaces = parseDeclaration(plans[0]?.current).spaces;
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
-  const newlyRuledSpaces = declaredOf(spaces).filter((space) => getsFirstRule(space, currentSpaces));
+  const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
 
   return {
     steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
@@ -48,13 +51,13 @@ export async function makePlan(nodes: NodeSteps, { declaration, spaces }: Cluste
     layouts,
     currentSpaces,
     widenings: findWidenings(matchSpaces(currentSpaces, spaces, layouts)),
-    newlyRuled: newlyRuledSpaces.map(({ name }) => name),
+    spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }
 
 /** Refuses nodes before version 0.5, whose status has no `declaration`. */
 function assertNodesSupportReleases(nodes: NodeSteps): void {
-  const oldNodes = nodesOf(nodes.shards).filter(
+  const oldNodes = listAllNodes(nodes.shards).filter(
     ({ status }) => status !== null && status.declaration === undefined,
   );
   if (oldNodes.length === 0) return;

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { OperatorError } from '../../base/errors.js';
-import { nodesOf } from '../../shards/observed-shards.js';
+import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { NodeStepResult } from '../steps/step-table.js';
-import type { CommandWait, Waits } from '../waits.js';
+import type { CommandWait, WaitTracker } from '../waits.js';
 import { ConfigRollout } from './config-rollout.js';
-import { stages, type Plan } from './plan.js';
+import { releaseStages, type ReleasePlan } from './plan.js';
 
 /*
  * A release applies a changed config.yaml to a running cluster. The leader of each shard changes its spaces by itself, in three stages:
@@ -36,7 +36,7 @@ interface ReleaseOptions {
   readonly nodes: NodeSteps;
   /** The hash of the spaces that the new file declares. */
   readonly hash: string;
-  readonly plan: Plan;
+  readonly plan: ReleasePlan;
   readonly timeouts: ReleaseTimeouts;
   /** Called before the first node reads its file. */
   readonly beforeReload?: () => Promise<void>;
@@ -58,7 +58,7 @@ interface ReleaseRemainder {
 export class Release {
   readonly #options: ReleaseOptions;
   readonly #rollout: ConfigRollout;
-  readonly #waits: Waits;
+  readonly #waits: WaitTracker;
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
@@ -67,13 +67,13 @@ export class Release {
   }
 
   /** The names of the nodes that have not read the file. */
-  get outdated(): readonly string[] {
+  get outdatedNodes(): readonly string[] {
     return this.#rollout.listOutdatedNodes();
   }
 
   /** True if a space gets its first row-level rule. Nodes with that rule would refuse the gateways that still have the former file. */
   get #mustSwitchGatewaysFirst(): boolean {
-    return this.#options.plan.newlyRuled.length > 0;
+    return this.#options.plan.spacesWithFirstRule.length > 0;
   }
 
   /** Resolves when the gateways can switch to the new file. */
@@ -87,7 +87,7 @@ export class Release {
   async switchGateways(): Promise<void> {
     const { nodes, hash } = this.#options;
     const announcement = { id: randomUUID(), hash };
-    for (const shard of nodes.shards.all) await nodes.onLeader(shard, 'release.announce', announcement);
+    for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'release.announce', announcement);
 
     if (this.#mustSwitchGatewaysFirst) {
       await this.#waitForGateways();
@@ -97,7 +97,7 @@ export class Release {
 
   /** Waits for the steps of the last stage. Resolves to what is not done, and why. */
   async finish(): Promise<ReleaseRemainder> {
-    const leaders = await this.#waitForStage(stages.allAgree, (progress) => !progress.is_changing);
+    const leaders = await this.#waitForStage(releaseStages.allAgree, (progress) => !progress.is_changing);
     await this.#waitForStragglers();
 
     const remainingSteps = leaders.flatMap(({ remaining }) => remaining);
@@ -117,7 +117,7 @@ export class Release {
     // A failover starts the loop again: the next leader can lack the last writes of the deposed leader, so no follower would get them.
     let isReplicated = false;
     while (!isReplicated) {
-      const leaders = await this.#waitForStage(stages.nodesAgree, isReadyForGateways);
+      const leaders = await this.#waitForStage(releaseStages.nodesAgree, isReadyForGateways);
       const obstacles = leaders.flatMap(listObstacles);
       if (obstacles.length > 0)
         throw new OperatorError(
@@ -132,7 +132,7 @@ export class Release {
    * Resolves to true when all reachable followers have the writes of their leaders, because a gateway can read from any follower.
    * Resolves to false if a leader changes before that.
    */
-  async #waitForFollowers(leaders: readonly Progress[], waits: Waits): Promise<boolean> {
+  async #waitForFollowers(leaders: readonly Progress[], waits: WaitTracker): Promise<boolean> {
     const { nodes, timeouts } = this.#options;
     const initialTerms = new Map(leaders.map(({ shard }) => [shard, shard.replicaSet.view.term]));
     const isStillLeading = ({ shard, leader }: Progress) => {
@@ -177,7 +177,7 @@ export class Release {
   }
 
   async #readProgress(shard: Shard): Promise<Progress> {
-    const { node, result } = await this.#options.nodes.onLeader(shard, 'release.progress');
+    const { node, result } = await this.#options.nodes.runOnLeader(shard, 'release.progress');
     return { ...result, shard, leader: node };
   }
 
@@ -224,9 +224,9 @@ export class Release {
 
   /** Returns what a stage waits for: the nodes and gateways without the file, or else the leaders that have yet to notice it. */
   #listStageWaits(stage: number, blockedLeaders: readonly Progress[]): readonly CommandWait[] {
-    const names = nodesOf(this.#options.nodes.shards).map(({ name }) => name);
+    const names = listAllNodes(this.#options.nodes.shards).map(({ name }) => name);
     const waits = this.#listNodeWaits(names);
-    if (stage === stages.allAgree) waits.push(...this.#listGatewayWaits());
+    if (stage === releaseStages.allAgree) waits.push(...this.#listGatewayWaits());
     if (waits.length > 0) return waits;
 
     const timeoutMs = this.#options.timeouts.agreementMs;
@@ -265,7 +265,7 @@ export class Release {
   async #waitForStragglers(): Promise<void> {
     for (;;) {
       await this.#rollout.reloadOutdatedNodes();
-      const waits = [...this.#listNodeWaits(this.outdated), ...this.#listGatewayWaits()];
+      const waits = [...this.#listNodeWaits(this.outdatedNodes), ...this.#listGatewayWaits()];
       if (!this.#trackWaits(waits).isPending) return;
       await this.#options.nodes.pause();
     }
@@ -279,7 +279,7 @@ export class Release {
 }
 
 /** True for a step that must be done before gateways serve the new file. */
-const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= stages.nodesAgree;
+const isNeededByGateways = (step: { readonly stage: number }) => step.stage <= releaseStages.nodesAgree;
 
 const isReadyForGateways = ({ remaining }: Progress) => !remaining.some(isNeededByGateways);
 

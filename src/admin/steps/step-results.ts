@@ -76,7 +76,7 @@ export const registeredMemberSchema = z.object({
   /** True if the member replicates with the node that has replied. */
   is_running: z.boolean(),
 });
-export type RegisteredMember = z.output<typeof registeredMemberSchema>;
+export type ListedMember = z.output<typeof registeredMemberSchema>;
 
 /** A snapshot that a leader has written for a backup. */
 export const leaderSnapshotSchema = z.object({

@@ -1,9 +1,9 @@
 import { describeBackup } from '../../admin/backup/backup-text.js';
 import { type BackupWorkspace, createBackup, verifyBackup } from '../../admin/backup/create-backup.js';
 import { formatDeclaration } from '../../admin/backup/declaration-text.js';
-import { findBucketProblems, type Manifest } from '../../admin/backup/manifest.js';
+import { findBucketProblems, type BackupManifest } from '../../admin/backup/manifest.js';
 import { readBackup } from '../../admin/backup/restore-nodes.js';
-import { checkEngine, openShard, withScratch } from '../../admin/backup/scratch-copy.js';
+import { assertSameMajorVersion, openShard, withScratch } from '../../admin/backup/scratch-copy.js';
 import { OperatorError } from '../../base/errors.js';
 import { runAsOperator } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
@@ -32,7 +32,7 @@ async function runInWorkspace(args: CommandArguments, workspace: BackupWorkspace
 /** Prints the spaces that config.yaml declared when the backup was made. */
 async function printDeclaration(workspace: BackupWorkspace): Promise<number> {
   const { shards, tarantool: tarantoolVersion } = await readBackup(workspace.folder);
-  checkEngine(workspace.tarantool, tarantoolVersion);
+  assertSameMajorVersion(workspace.tarantool, tarantoolVersion);
 
   const [firstShard] = shards;
   const contents = firstShard === undefined ? undefined : await openShard(firstShard, workspace);
@@ -49,7 +49,7 @@ async function printDeclaration(workspace: BackupWorkspace): Promise<number> {
  * Describes the backup, and returns the exit code. Missing or duplicated buckets (partitions of the sharded rows) are a failure,
  * but not an exception: such a backup is kept, because it is the first step of the repair.
  */
-function printVerdict(manifest: Manifest, { folder, terminal }: BackupWorkspace): number {
+function printVerdict(manifest: BackupManifest, { folder, terminal }: BackupWorkspace): number {
   terminal.say(describeBackup(manifest));
   if (findBucketProblems(manifest).length > 0) {
     terminal.say(`${folder} can be read, but a restored cluster would have these faults`);

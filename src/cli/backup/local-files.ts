@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { Opening } from '../../admin/backup/scratch-copy.js';
+import type { OpenBackupOptions } from '../../admin/backup/scratch-copy.js';
 import { OperatorError } from '../../base/errors.js';
 import { openTerminal, type Terminal } from '../../base/terminal.js';
 import { readSettings } from '../../config/configuration.js';
@@ -11,7 +11,7 @@ import { exitCodes } from '../exit-codes.js';
 import { readOrReport } from '../run-command.js';
 
 /** The folder of a backup, with the Tarantool executable that can open its files on this machine. */
-export interface LocalBackup extends Opening {
+export interface LocalBackup extends OpenBackupOptions {
   readonly settings: Settings;
   readonly terminal: Terminal;
 }

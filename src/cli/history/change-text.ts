@@ -1,8 +1,8 @@
-import { changedFields, valueIn } from '../../admin/history/selection.js';
+import { listChangedFields, readLoggedValue } from '../../admin/history/selection.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
 import type { Author } from '../../records/query/history.js';
-import type { PastChange } from '../../records/store/changes/history.js';
+import type { VisiblePastChange } from '../../records/store/changes/history.js';
 
 /* Formats entries of the change log. Their values come from users, and must not be able to control the operator's terminal. */
 
@@ -38,7 +38,7 @@ export function renderAuthor(author: Author | null): string {
 }
 
 /** Returns the time, author and id of the transaction that has made a change. */
-export function renderTransaction({ at, author, transaction }: PastChange): string {
+export function renderTransaction({ at, author, transaction }: VisiblePastChange): string {
   return `${at.toISOString()}  ${renderAuthor(author)}  transaction ${transaction}`;
 }
 
@@ -53,9 +53,9 @@ export function countNoun(count: number, noun: string): string {
  */
 export function renderRowDifference(space: Space, before: Row | null, after: Row | null): string {
   const versions = [before, after].filter((row) => row !== null);
-  const fields = changedFields(space, before, after).filter(({ isKey }) => !isKey);
+  const fields = listChangedFields(space, before, after).filter(({ isKey }) => !isKey);
   const differences = fields.map((field) => {
-    const values = versions.map((row) => renderValue(valueIn(row, field)));
+    const values = versions.map((row) => renderValue(readLoggedValue(row, field)));
     return `${field.graphqlName}: ${values.join(' -> ')}`;
   });
   return differences.join(', ');

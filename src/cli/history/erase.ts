@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { readChanges, unlessUnrecorded, valueIn } from '../../admin/history/selection.js';
+import { readChanges, ignoreMissingLog, readLoggedValue } from '../../admin/history/selection.js';
 import { OperatorError } from '../../base/errors.js';
-import type { Transfer } from '../../import-export/file-job.js';
+import type { FileJob } from '../../import-export/file-job.js';
 import { formatId, parseId, type Id } from '../../records/model/ids.js';
 import { findSpace } from '../../records/model/space.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { rowById } from '../../records/query/read.js';
+import { createRowRead } from '../../records/query/read.js';
 import type { OperatorSession } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
@@ -36,10 +36,10 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
 }
 
 /** Rejects with OperatorError if one of the rows still exists. */
-async function assertRemoved(ids: readonly Id[], job: Transfer): Promise<void> {
+async function assertRemoved(ids: readonly Id[], job: FileJob): Promise<void> {
   const { space } = job;
-  const store = await job.nextBatch();
-  const rows = await Promise.all(ids.map((id) => store.read(rowById(space, id, leaderMode))));
+  const store = await job.beginBatch();
+  const rows = await Promise.all(ids.map((id) => store.read(createRowRead(space, id, leaderMode))));
 
   const existingIds = ids.filter((_id, index) => rows[index] !== null);
   const problems = existingIds.map(
@@ -49,19 +49,19 @@ async function assertRemoved(ids: readonly Id[], job: Transfer): Promise<void> {
 }
 
 /** Erases on the leader of each shard. Resolves to the numbers of erased changes and stored results. */
-async function eraseCopies(ids: readonly Id[], { space }: Transfer, { nodes, terminal }: OperatorSession) {
+async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, terminal }: OperatorSession) {
   const request = { hash: space.declarationHash, space: space.name, ids };
   async function readBuckets(): Promise<readonly string[]> {
     const replies = await Promise.all(
-      nodes.shards.all.map((shard) => nodes.onLeader(shard, 'erasure.buckets')),
+      nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'erasure.buckets')),
     );
     return replies.map(({ result }) => result);
   }
 
   // A bucket is the unit in which data moves between shards. It could carry a copy to a shard that has already finished.
   const bucketsBefore = await readBuckets();
-  const erasures = nodes.shards.all.map((shard) => nodes.onLeader(shard, 'erasure.erase', request));
-  const replies = await terminal.during('Erasing', Promise.all(erasures));
+  const erasures = nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'erasure.erase', request));
+  const replies = await terminal.showProgress('Erasing', Promise.all(erasures));
   const countsByShard = replies.map(({ result }) => result);
   const bucketsAfter = await readBuckets();
   if (!isDeepStrictEqual(bucketsAfter, bucketsBefore))
@@ -79,7 +79,7 @@ async function eraseCopies(ids: readonly Id[], { space }: Transfer, { nodes, ter
  * Names the removed rows that referred to the erased rows, such as the rows of a cascading removal. Only the operator knows
  * whether they must be erased too.
  */
-async function warnOfRemovedReferrers(ids: readonly Id[], job: Transfer): Promise<readonly string[]> {
+async function warnOfRemovedReferrers(ids: readonly Id[], job: FileJob): Promise<readonly string[]> {
   const erasedIds = new Set(ids.map(formatId));
   const warnings = new Set<string>();
   for (const { space: spaceName, field } of job.space.referrers) {
@@ -87,9 +87,11 @@ async function warnOfRemovedReferrers(ids: readonly Id[], job: Transfer): Promis
     const isFormerName = space.renamedTo !== null;
     if (isFormerName) continue;
 
-    const log = await readChanges(job, { space, filter: {}, kind: 'REMOVED' }).catch(unlessUnrecorded);
+    const log = await readChanges(job, { space, filter: {}, kind: 'REMOVED' }).catch(ignoreMissingLog);
     const removals = log?.changes ?? [];
-    const referrers = removals.filter(({ previous }) => erasedIds.has(formatId(valueIn(previous, field))));
+    const referrers = removals.filter(({ previous }) =>
+      erasedIds.has(formatId(readLoggedValue(previous, field))),
+    );
     if (referrers.length === 0) continue;
 
     const referrerIds = new Set(referrers.map(({ id }) => quoteUnlessPlain(id)));

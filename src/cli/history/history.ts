@@ -1,7 +1,7 @@
-import { readChanges, valueIn } from '../../admin/history/selection.js';
+import { readChanges, readLoggedValue } from '../../admin/history/selection.js';
 import type { Row } from '../../records/model/row.js';
 import type { Space } from '../../records/model/space.js';
-import type { PastChange } from '../../records/store/changes/history.js';
+import type { VisiblePastChange } from '../../records/store/changes/history.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import type { Shutdown } from '../run-command.js';
@@ -37,7 +37,7 @@ export function runHistoryCommand(args: CommandArguments, { signal }: Shutdown):
 }
 
 /** Prints a heading for each transaction, and its changes below. */
-function printAsText(space: Space, changes: readonly PastChange[]): void {
+function printAsText(space: Space, changes: readonly VisiblePastChange[]): void {
   let currentTransaction: string | undefined;
   for (const change of changes) {
     if (change.transaction !== currentTransaction) process.stdout.write(`${renderTransaction(change)}\n`);
@@ -48,7 +48,7 @@ function printAsText(space: Space, changes: readonly PastChange[]): void {
   }
 }
 
-function printAsJsonLines(space: Space, changes: readonly PastChange[]): void {
+function printAsJsonLines(space: Space, changes: readonly VisiblePastChange[]): void {
   for (const { at, author, transaction, kind, id, previous, row } of changes) {
     const json = toTerminalSafeJson({
       at,
@@ -67,5 +67,5 @@ function printAsJsonLines(space: Space, changes: readonly PastChange[]): void {
 /** Returns the values of a row by their GraphQL names, or null if the row did not exist. */
 function toFieldValues({ fields }: Space, row: Row | null): Record<string, unknown> | null {
   if (row === null) return null;
-  return Object.fromEntries(fields.map((field) => [field.graphqlName, valueIn(row, field)]));
+  return Object.fromEntries(fields.map((field) => [field.graphqlName, readLoggedValue(row, field)]));
 }

@@ -1,8 +1,8 @@
-import type { Selection } from '../../admin/history/selection.js';
+import type { ChangeSelection } from '../../admin/history/selection.js';
 import { BadInputError } from '../../base/errors.js';
 import { parseId } from '../../records/model/ids.js';
 import type { Space } from '../../records/model/space.js';
-import { timeOfTransaction } from '../../records/protocol/changes.js';
+import { parseTransactionTime } from '../../records/protocol/changes.js';
 import { parseDateTime } from '../../records/values/date-time.js';
 import type { CommandArguments } from '../command-arguments.js';
 
@@ -25,7 +25,7 @@ const timeSyntax = {
   expected:
     'a time with its zone, such as 2026-01-31T12:00Z or "2026-01-31 13:00 +01", or an age such as 15m, 2h or 1d',
 };
-const transactionTimeSyntax = { parse: timeOfTransaction, expected: 'an id that history shows' };
+const transactionTimeSyntax = { parse: parseTransactionTime, expected: 'an id that history shows' };
 const kindSyntax = {
   parse: (text: string) => changeKinds.find((kind) => kind === text.toUpperCase()),
   expected: 'added, updated or removed',
@@ -35,7 +35,7 @@ const kindSyntax = {
  * Returns which entries of the change log the arguments of `history` or `undo` select.
  * @throws BadInputError
  */
-export function parseSelection(space: Space, args: CommandArguments): Selection {
+export function parseSelection(space: Space, args: CommandArguments): ChangeSelection {
   // The id of a transaction contains its time, so only that moment of the log must be read.
   const transactionTime = parseOption(args, '--transaction', transactionTimeSyntax);
   const since = parseOption(args, '--since', timeSyntax) ?? transactionTime;

@@ -1,4 +1,4 @@
-import type { Confusion, RowLog } from '../../admin/history/reused-ids.js';
+import type { ReusedIdConflict, RowLog } from '../../admin/history/reused-ids.js';
 import type { Reversal, UndoPlan } from '../../admin/history/undo-plan.js';
 import {
   countNoun,
@@ -89,7 +89,10 @@ function renderRowsChangedSince({ overtaken }: UndoPlan, limit: number): readonl
   return [heading, ...lines];
 }
 
-function renderRowsWithReusedIds({ confusions }: UndoPlan, limit: number): readonly string[] {
+function renderRowsWithReusedIds(
+  { reusedIdConflicts: confusions }: UndoPlan,
+  limit: number,
+): readonly string[] {
   if (confusions.size === 0) return [];
 
   const heading = `Left alone, because an id was used again for another row: ${countNoun(confusions.size, 'row')}`;
@@ -98,7 +101,7 @@ function renderRowsWithReusedIds({ confusions }: UndoPlan, limit: number): reado
 }
 
 /** `row` is the child or the parent of a reference that, after the undo, would lead to another row with the parent's id. */
-function explainReusedId(row: RowLog, { child, field, parent }: Confusion): string {
+function explainReusedId(row: RowLog, { child, field, parent }: ReusedIdConflict): string {
   const reason =
     row === child
       ? `its former ${field.graphqlName} meant an earlier ${nameRow(parent)}`
@@ -110,7 +113,7 @@ function nameRow({ space, id }: RowLog): string {
   return `${space.name} ${quoteUnlessPlain(id)}`;
 }
 
-function renderIncompleteLogs({ unknown: spaces }: UndoPlan): readonly string[] {
+function renderIncompleteLogs({ spacesWithShortLogs: spaces }: UndoPlan): readonly string[] {
   return spaces.map(
     ({ name }) => `The log of ${name} begins later: whatever these transactions have changed there stays`,
   );

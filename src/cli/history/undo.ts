@@ -26,12 +26,12 @@ export function runUndoCommand(args: CommandArguments, { signal }: Shutdown): Pr
     const plan = await planUndo(job, selection);
     terminal.say(renderUndoPlan(plan, limit));
 
-    const { reversals, overtaken: rowsChangedSince, confusions: rowsWithReusedIds } = plan;
+    const { reversals, overtaken: rowsChangedSince, reusedIdConflicts: rowsWithReusedIds } = plan;
     let leftAloneCount = rowsChangedSince.length + rowsWithReusedIds.size;
     if (reversals.length === 0) {
       terminal.say('Nothing to put back');
     } else if (args.has('--apply')) {
-      const refusals = await terminal.during(
+      const refusals = await terminal.showProgress(
         'Putting the rows back',
         applyUndo(reversals, { nodes, source: job }),
       );

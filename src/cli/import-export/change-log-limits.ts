@@ -1,5 +1,5 @@
 import { readConfigText } from '../../config/cluster-config.js';
-import { recordsSettingsOf } from '../../config/former-role.js';
+import { getRecordsRoleSettings } from '../../config/former-role.js';
 import { findReplicaSets } from '../../config/instances.js';
 import { asMap } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
@@ -24,7 +24,7 @@ export async function readChangeLogLimits(
   const instances = findReplicaSets(document).flatMap((replicaSet) => replicaSet.instances);
   const instance = instances.find(({ name }) => name === node.name);
 
-  const roleSettings = recordsSettingsOf(instance?.options ?? {});
+  const roleSettings = getRecordsRoleSettings(instance?.options ?? {});
   const logSettings = asMap(roleSettings['changes']);
   return {
     maxRows: Number(logSettings['max_rows'] ?? defaultMaxRows),

@@ -1,6 +1,6 @@
 import { open, rename, rm, stat } from 'node:fs/promises';
-import { messageOf, OperatorError } from '../../base/errors.js';
-import { Export } from '../../import-export/export/export.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
+import { Exporter } from '../../import-export/export/export.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import { withProgressBar } from '../progress-bar.js';
@@ -13,7 +13,7 @@ import { formatQuantity } from './import-text.js';
 export function runExportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   return runOnSpace(args, signal, async (job) => {
     const path = args.getValue('--output');
-    const exporter = new Export(job, chooseFileFormat(path ?? '', args));
+    const exporter = new Exporter(job, chooseFileFormat(path ?? '', args));
     try {
       // If the rows go to the terminal, a progress bar would stand between them.
       if (path === undefined && process.stdout.isTTY) return await printRows(exporter);
@@ -21,11 +21,11 @@ export function runExportCommand(args: CommandArguments, { signal }: Shutdown): 
       const writing = path === undefined ? printRows(exporter) : saveRows(exporter, path);
       const exitCode = await showProgress(writing, { exporter, label: `Exporting ${job.space.name}` });
       if (exitCode === exitCodes.success)
-        process.stderr.write(`Exported ${formatQuantity(exporter.rows, 'row')}\n`);
+        process.stderr.write(`Exported ${formatQuantity(exporter.rowCount, 'row')}\n`);
       return exitCode;
     } catch (error) {
       if (!signal.aborted) throw error;
-      throw new OperatorError(`Stopped after ${exporter.rows} rows: the file is incomplete`, []);
+      throw new OperatorError(`Stopped after ${exporter.rowCount} rows: the file is incomplete`, []);
     }
   });
 }
@@ -33,33 +33,33 @@ export function runExportCommand(args: CommandArguments, { signal }: Shutdown): 
 /** Settles as `writing` does, and shows a progress bar meanwhile. */
 function showProgress<T>(
   writing: Promise<T>,
-  { exporter, label }: { exporter: Export; label: string },
+  { exporter, label }: { exporter: Exporter; label: string },
 ): Promise<T> {
   let total: number | null = null;
   async function countRows(): Promise<void> {
-    total = await exporter.count();
+    total = await exporter.countMatchingRows();
   }
 
   // Only the bar needs the total, so the export neither waits for the count nor fails with it.
   if (process.stderr.isTTY) countRows().catch(() => {});
-  return withProgressBar(() => ({ label, done: exporter.rows, total }), writing);
+  return withProgressBar(() => ({ label, done: exporter.rowCount, total }), writing);
 }
 
-async function printRows(exporter: Export): Promise<number> {
-  for await (const chunk of exporter.text()) {
+async function printRows(exporter: Exporter): Promise<number> {
+  for await (const chunk of exporter.streamText()) {
     const error = await new Promise((resolve) => process.stdout.write(chunk, resolve));
     // A reader such as `head` closes the pipe when it has enough. That needs no message.
     const isPipeClosed = error instanceof Error && 'code' in error && error.code === 'EPIPE';
     if (isPipeClosed) return exitCodes.failure;
-    if (error) throw new OperatorError('Cannot write the output', [messageOf(error)]);
+    if (error) throw new OperatorError('Cannot write the output', [getErrorMessage(error)]);
   }
   return exitCodes.success;
 }
 
 /** The file gets its name when it is complete, so a failure leaves an earlier export as it was. */
-async function saveRows(exporter: Export, path: string): Promise<number> {
+async function saveRows(exporter: Exporter, path: string): Promise<number> {
   function fail(cause: unknown): never {
-    throw new OperatorError(`Cannot write ${path}`, [messageOf(cause)], { cause });
+    throw new OperatorError(`Cannot write ${path}`, [getErrorMessage(cause)], { cause });
   }
 
   // The final rename would replace a device or a pipe.
@@ -69,13 +69,13 @@ async function saveRows(exporter: Export, path: string): Promise<number> {
   const partialPath = `${path}.partial`;
   const file = await open(partialPath, 'w').catch(fail);
   try {
-    for await (const chunk of exporter.text()) await file.appendFile(chunk).catch(fail);
+    for await (const chunk of exporter.streamText()) await file.appendFile(chunk).catch(fail);
     await file.sync().catch(fail);
     await rename(partialPath, path).catch(fail);
     return exitCodes.success;
   } finally {
     await file.close();
     // After a failure, the partial file is kept only if it has rows.
-    if (exporter.rows === 0) await rm(partialPath, { force: true });
+    if (exporter.rowCount === 0) await rm(partialPath, { force: true });
   }
 }

@@ -1,15 +1,15 @@
 import { BadInputError } from '../../base/errors.js';
-import { type Format, formats } from '../../import-export/file-job.js';
+import { type FileFormat, fileFormats } from '../../import-export/file-job.js';
 import type { CommandArguments } from '../command-arguments.js';
 
 /**
  * Returns the format that `--format` names, or else the format that the extension of the path suggests.
  * @throws BadInputError
  */
-export function chooseFileFormat(path: string, args: CommandArguments): Format {
+export function chooseFileFormat(path: string, args: CommandArguments): FileFormat {
   const formatByExtension = /\.(jsonl|ndjson)$/i.test(path) ? 'jsonl' : 'csv';
   const name = args.getValue('--format') ?? formatByExtension;
-  const format = formats.find((supported) => supported === name);
-  if (format === undefined) throw new BadInputError('--format', `must be ${formats.join(' or ')}`);
+  const format = fileFormats.find((supported) => supported === name);
+  if (format === undefined) throw new BadInputError('--format', `must be ${fileFormats.join(' or ')}`);
   return format;
 }

@@ -1,6 +1,6 @@
 import { BadInputError, OperatorError } from '../../base/errors.js';
-import type { Journal } from '../../import-export/import/journal.js';
-import type { Batch } from '../../import-export/import/run.js';
+import type { ImportJournal } from '../../import-export/import/journal.js';
+import type { ImportBatch } from '../../import-export/import/run.js';
 import type { ImportInvocation } from './import-state.js';
 
 /*
@@ -13,7 +13,7 @@ import type { ImportInvocation } from './import-state.js';
  * Records the answer of `--resume-at` in the journal, if there is one.
  * @throws OperatorError if continuing could add rows twice
  */
-export function prepareResumption(journal: Journal, invocation: ImportInvocation): void {
+export function prepareResumption(journal: ImportJournal, invocation: ImportInvocation): void {
   if (journal.isForeign)
     throw new OperatorError(
       `${journal.path} records an unfinished import with other contents, options or nodes. ${describeImportProgress(journal)}`,
@@ -27,14 +27,14 @@ export function prepareResumption(journal: Journal, invocation: ImportInvocation
   else recordWrittenBefore(journal, resumeAt);
 }
 
-export function describeImportProgress({ checkpoints }: Journal): string {
+export function describeImportProgress({ checkpoints }: ImportJournal): string {
   const lastBatch = checkpoints.at(-1);
   return lastBatch === undefined ? 'The import has begun' : `The import has reached line ${lastBatch.to}`;
 }
 
 /** Marks the lines of the batch in doubt as written, up to the line before `resumeAt`. */
-function recordWrittenBefore(journal: Journal, resumeAt: string): void {
-  const batch = journal.doubt;
+function recordWrittenBefore(journal: ImportJournal, resumeAt: string): void {
+  const batch = journal.batchInDoubt;
   if (batch === null)
     throw new BadInputError('--resume-at', 'needs an import with a batch in doubt: leave it out');
 
@@ -46,8 +46,8 @@ function recordWrittenBefore(journal: Journal, resumeAt: string): void {
   journal.onWritten({ pass: batch.pass, from: batch.from, to: line - 1, added: 0, updated: 0, refused: [] });
 }
 
-function assertSafeToResend(journal: Journal, invocation: ImportInvocation): void {
-  const batch = journal.doubt;
+function assertSafeToResend(journal: ImportJournal, invocation: ImportInvocation): void {
+  const batch = journal.batchInDoubt;
   if (batch === null || !canDuplicateRows(batch, invocation)) return;
 
   const { cluster, job } = invocation;
@@ -64,8 +64,8 @@ function assertSafeToResend(journal: Journal, invocation: ImportInvocation): voi
 }
 
 /** False if an id or another unique key identifies the rows of the batch: the nodes would refuse or update them the second time. */
-function canDuplicateRows({ pass }: Batch, { importer, job }: ImportInvocation): boolean {
-  const upsertKey = importer.options.by;
+function canDuplicateRows({ pass }: ImportBatch, { importer, job }: ImportInvocation): boolean {
+  const upsertKey = importer.options.upsertKey;
   const upsertsByOtherKey = upsertKey !== null && upsertKey !== job.space.key;
   return pass === 'withoutIds' && !upsertsByOtherKey;
 }

@@ -3,13 +3,13 @@ import { accessSync, constants, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { OperatorError } from '../../base/errors.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
-import type { Transfer } from '../../import-export/file-job.js';
-import type { Import } from '../../import-export/import/import.js';
-import { Journal } from '../../import-export/import/journal.js';
+import type { FileJob } from '../../import-export/file-job.js';
+import type { Importer } from '../../import-export/import/import.js';
+import { ImportJournal } from '../../import-export/import/journal.js';
 import type { PreviousImport } from '../../import-export/import/repeats/repeats.js';
-import { readNewest } from '../../import-export/import/repeats/stored-twins.js';
+import { readNewestRows } from '../../import-export/import/repeats/stored-twins.js';
 import { StoredRows } from '../../import-export/import/stored-rows.js';
-import type { Source } from '../../import-export/read/row-file.js';
+import type { ByteSource } from '../../import-export/read/row-file.js';
 import { listSpaceNames } from '../../records/model/former-names.js';
 import { Row } from '../../records/model/row.js';
 
@@ -21,15 +21,15 @@ import { Row } from '../../records/model/row.js';
 /** One run of the command `import`. */
 export interface ImportInvocation {
   /** The space, the command's options, and access to the stored rows. */
-  readonly job: Transfer;
+  readonly job: FileJob;
   readonly cluster: ClusterDefinition;
-  readonly importer: Import;
+  readonly importer: Importer;
   /** The file to import. */
   readonly path: string;
 }
 
 interface ImportState {
-  readonly journal: Journal;
+  readonly journal: ImportJournal;
   /** The SHA-256 of the file to import. */
   readonly contentDigest: string;
   /** The last complete import, whose rows the file can repeat. Null if there is none. */
@@ -37,12 +37,15 @@ interface ImportState {
 }
 
 /** Reads the journal of this run, and finds the previous import. Changes no file. Rejects with OperatorError. */
-export async function readImportState(source: Source, invocation: ImportInvocation): Promise<ImportState> {
+export async function readImportState(
+  source: ByteSource,
+  invocation: ImportInvocation,
+): Promise<ImportState> {
   const { job, cluster, importer } = invocation;
   const journalPath = chooseJournalPath(invocation);
-  const fileAndOptionsDigest = await importer.digestOf(source);
+  const fileAndOptionsDigest = await importer.computeDigest(source);
   const runDigest = [fileAndOptionsDigest, ...listNodeAddresses(cluster)].join(' ');
-  const journal = Journal.read(journalPath, runDigest, job.context.clock);
+  const journal = ImportJournal.read(journalPath, runDigest, job.context.clock);
   const contentDigest = await digestContent(source);
 
   if (await shouldStartOver(journal, job)) {
@@ -66,7 +69,7 @@ function chooseJournalPath({ job, path }: ImportInvocation): string {
 }
 
 /** True with `--restart`, and if the space was emptied after the recorded run had added rows. */
-async function shouldStartOver(journal: Journal, job: Transfer): Promise<boolean> {
+async function shouldStartOver(journal: ImportJournal, job: FileJob): Promise<boolean> {
   if (job.parameters.has('restart')) return true;
 
   const hasAddedSomeRows = !journal.isForeign && journal.checkpoints.some(({ added }) => added > 0);
@@ -75,7 +78,7 @@ async function shouldStartOver(journal: Journal, job: Transfer): Promise<boolean
 }
 
 async function findPreviousImport(
-  journal: Journal,
+  journal: ImportJournal,
   { job, cluster }: ImportInvocation,
 ): Promise<PreviousImport | null> {
   if (journal.hasBegun || job.parameters.has('state')) {
@@ -92,14 +95,14 @@ async function findPreviousImport(
 }
 
 /** One common node is enough, because a cluster stays the same while its nodes are replaced one by one. */
-function isCompleteOnCluster(journal: Journal, cluster: ClusterDefinition): boolean {
+function isCompleteOnCluster(journal: ImportJournal, cluster: ClusterDefinition): boolean {
   const recordedParts = journal.recordedDigest.split(' ');
   const hasCommonNode = listNodeAddresses(cluster).some((address) => recordedParts.includes(address));
   return journal.isComplete && hasCommonNode;
 }
 
 /** Returns the newest journal for the same space in the folder of `journal`, or null. */
-function findNewestNeighbor(journal: Journal, { space, context }: Transfer): Journal | null {
+function findNewestNeighbor(journal: ImportJournal, { space, context }: FileJob): ImportJournal | null {
   const folder = dirname(journal.path);
   const suffixes = listSpaceNames(space).map((spaceName) => `.${spaceName}.import`);
   try {
@@ -108,7 +111,7 @@ function findNewestNeighbor(journal: Journal, { space, context }: Transfer): Jou
     const files = entries.filter(({ stats }) => stats.isFile());
     const [newest] = files.toSorted((a, b) => b.stats.mtimeMs - a.stats.mtimeMs);
     if (newest === undefined) return null;
-    return Journal.read(join(folder, newest.name), journal.digest, context.clock);
+    return ImportJournal.read(join(folder, newest.name), journal.digest, context.clock);
   } catch {
     // The files of other imports can be unreadable, or disappear. That must not stop this import.
     return null;
@@ -116,8 +119,8 @@ function findNewestNeighbor(journal: Journal, { space, context }: Transfer): Jou
 }
 
 /** Resolves to the parts of the highest stored id; to undefined if the space is empty, or its ids have no order. */
-export async function readLastId(job: Transfer): Promise<PreviousImport['lastId']> {
-  for await (const row of readNewest(job, 1)) {
+export async function readLastId(job: FileJob): Promise<PreviousImport['lastId']> {
+  for await (const row of readNewestRows(job, 1)) {
     const parts = job.space.key.map((field) => Row.idPart(row, field));
     if (parts.every((part) => typeof part === 'string' || typeof part === 'number')) return parts;
   }
@@ -125,7 +128,7 @@ export async function readLastId(job: Transfer): Promise<PreviousImport['lastId'
 }
 
 /** Rejects with OperatorError if the last row of the previous import is gone: a restore or an undo can have taken the import back. */
-export async function assertStillStored({ lastId, path }: PreviousImport, job: Transfer): Promise<void> {
+export async function assertStillStored({ lastId, path }: PreviousImport, job: FileJob): Promise<void> {
   if (lastId === undefined) return;
 
   const { space } = job;
@@ -142,13 +145,13 @@ export async function assertStillStored({ lastId, path }: PreviousImport, job: T
   );
 }
 
-async function isSpaceEmpty(job: Transfer): Promise<boolean> {
+async function isSpaceEmpty(job: FileJob): Promise<boolean> {
   const storedRows = await openStoredRows(job);
   return storedRows.isEmpty();
 }
 
-async function openStoredRows(job: Transfer): Promise<StoredRows> {
-  const store = await job.nextBatch();
+async function openStoredRows(job: FileJob): Promise<StoredRows> {
+  const store = await job.beginBatch();
   return new StoredRows(store, job.space);
 }
 
@@ -156,7 +159,7 @@ function listNodeAddresses({ nodes }: ClusterDefinition): readonly string[] {
   return nodes.map(({ host, port }) => `${host}:${port}`).toSorted();
 }
 
-async function digestContent(source: Source): Promise<string> {
+async function digestContent(source: ByteSource): Promise<string> {
   const hash = createHash('sha256');
   for await (const chunk of source()) hash.update(chunk);
   return hash.digest('hex');

@@ -1,5 +1,5 @@
 import type { ImportPreview, ImportProblem, ImportSummary } from '../../import-export/import/report.js';
-import { quote } from '../../import-export/read/row-file.js';
+import { quoteExcerpt } from '../../import-export/read/row-file.js';
 
 /* The output of the command `import`. */
 
@@ -44,7 +44,7 @@ export function renderChangedColumns(preview: ImportPreview): readonly string[] 
   for (const [columnIndex, { header, changeCount }] of preview.columns.entries()) {
     if (changeCount === undefined) continue;
 
-    const statement = `${quote(header)} changes in ${formatQuantity(changeCount, 'row')}`;
+    const statement = `${quoteExcerpt(header)} changes in ${formatQuantity(changeCount, 'row')}`;
     const example = renderFirstChange(preview, columnIndex);
     lines.push(example === null ? statement : `${statement}, such as ${example}`);
   }
@@ -66,6 +66,6 @@ function renderFirstChange({ columns, rows }: ImportPreview, columnIndex: number
   return null;
 }
 
-const renderValue = (value: string | null): string => (value === null ? 'null' : quote(value));
+const renderValue = (value: string | null): string => (value === null ? 'null' : quoteExcerpt(value));
 
 const formatNumber = (count: number): string => count.toLocaleString('en-US');

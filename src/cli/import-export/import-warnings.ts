@@ -1,14 +1,14 @@
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { formatFailure } from '../../import-export/failure.js';
-import type { Transfer } from '../../import-export/file-job.js';
+import type { FileJob } from '../../import-export/file-job.js';
 import { batchTimeoutMs } from '../../import-export/import/batches.js';
-import type { Check } from '../../import-export/import/check.js';
-import { passes } from '../../import-export/import/run.js';
-import { quote } from '../../import-export/read/row-file.js';
+import type { ImportCheck } from '../../import-export/import/check.js';
+import { writePasses } from '../../import-export/import/run.js';
+import { quoteExcerpt } from '../../import-export/read/row-file.js';
 import { hasSerialIds } from '../../records/model/space.js';
-import { getEnd } from '../../records/protocol/changes.js';
+import { readChangeLogEnd } from '../../records/protocol/changes.js';
 import { waitForView } from '../../replicaset/replica-set.js';
-import { statusOfLeader } from '../../shards/observed-shards.js';
+import { findLeaderStatus } from '../../shards/observed-shards.js';
 import type { OpenShards } from '../../shards/open-shards.js';
 import type { NodeStatus } from '../../tarantool/node-status.js';
 import { readChangeLogLimits, type ChangeLogLimits } from './change-log-limits.js';
@@ -18,7 +18,7 @@ import { formatQuantity } from './import-text.js';
 interface ImportDestination {
   readonly cluster: ClusterDefinition;
   readonly shards: OpenShards;
-  readonly job: Transfer;
+  readonly job: FileJob;
 }
 
 /** How much of the change log an import fills, by the limit that it reaches first. */
@@ -38,7 +38,7 @@ const versionsWithoutSequenceUpdate = /^0\.[0-5]\./;
 
 /** Returns what an operator should know before an import writes. `check` is the result of validating the whole file. */
 export async function warnBeforeWriting(
-  check: Check,
+  check: ImportCheck,
   destination: ImportDestination,
 ): Promise<readonly string[]> {
   const leader = await waitForLeader(destination);
@@ -56,24 +56,26 @@ async function waitForLeader({ shards, job }: ImportDestination): Promise<NodeSt
   if (shard === undefined) return null;
 
   const signal = AbortSignal.any([job.signal, AbortSignal.timeout(batchTimeoutMs)]);
-  await waitForView(shard.replicaSet, (view) => statusOfLeader(view) !== null, signal).catch(() => {});
-  return statusOfLeader(shard.replicaSet.view);
+  await waitForView(shard.replicaSet, (view) => findLeaderStatus(view) !== null, signal).catch(() => {});
+  return findLeaderStatus(shard.replicaSet.view);
 }
 
 /** Warns of columns for fields that each update sets to the current time. */
-function warnOfUpdateTimes({ plan, counts }: Check): readonly string[] {
+function warnOfUpdateTimes({ plan, counts }: ImportCheck): readonly string[] {
   if (counts.updated === 0) return [];
 
   const warnings: string[] = [];
   for (const [field, header] of plan.file.columns) {
     if (field.isUpdateTime)
-      warnings.push(`The column ${quote(header)} is skipped for stored rows: their update sets it to now`);
+      warnings.push(
+        `The column ${quoteExcerpt(header)} is skipped for stored rows: their update sets it to now`,
+      );
   }
   return warnings;
 }
 
 function warnOfOlderLeader(
-  { plan, work }: Check,
+  { plan, rowsByPass: work }: ImportCheck,
   { packageVersion = '0.0.0' }: NodeStatus,
 ): readonly string[] {
   const hasIdSequence = hasSerialIds(plan.space) && plan.space.shardingKey === null;
@@ -87,7 +89,7 @@ function warnOfOlderLeader(
 
 /** The command `undo` needs the change log, which all spaces share. A large import pushes older changes out of that log. */
 async function warnOfChangeLog(
-  check: Check,
+  check: ImportCheck,
   leader: NodeStatus,
   destination: ImportDestination,
 ): Promise<readonly string[]> {
@@ -113,11 +115,11 @@ async function warnOfChangeLog(
 }
 
 function estimateLogUsage(
-  { work: rowsByPass, changeBytes }: Check,
+  { rowsByPass, changeBytes }: ImportCheck,
   { maxRows, maxBytes }: ChangeLogLimits,
 ): ChangeLogUsage {
   // An import writes in several passes over the file, and each written row is one change.
-  const changeCount = passes.reduce((sum, pass) => sum + rowsByPass[pass], 0);
+  const changeCount = writePasses.reduce((sum, pass) => sum + rowsByPass[pass], 0);
   const shareOfRows = changeCount / maxRows;
   const shareOfBytes = changeBytes / maxBytes;
 
@@ -140,7 +142,10 @@ async function areChangesRecorded({ shards, job }: ImportDestination): Promise<b
   const isSharded = space.shardingKey !== null && shards.bucketCount !== null;
   const target = isSharded ? { space, buckets: true as const } : { space };
   try {
-    await getEnd(shard.replicaSet, target, { deadlineAt: context.clock.now() + batchTimeoutMs, signal });
+    await readChangeLogEnd(shard.replicaSet, target, {
+      deadlineAt: context.clock.now() + batchTimeoutMs,
+      signal,
+    });
     return true;
   } catch (error) {
     // Only these codes prove that there is no log. In doubt, a needless warning is better than a missing one.

@@ -1,18 +1,18 @@
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
-import { messageOf, OperatorError } from '../../base/errors.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { openTerminal, type Terminal } from '../../base/terminal.js';
-import { internalCauseOf } from '../../graphql/errors/format-error.js';
+import { findInternalCause } from '../../graphql/errors/format-error.js';
 import { formatFailure } from '../../import-export/failure.js';
-import type { Transfer } from '../../import-export/file-job.js';
-import { Import, type Listener, type Operator } from '../../import-export/import/import.js';
-import type { Journal } from '../../import-export/import/journal.js';
+import type { FileJob } from '../../import-export/file-job.js';
+import { Importer, type ImportListener, type ImportCommandHooks } from '../../import-export/import/import.js';
+import type { ImportJournal } from '../../import-export/import/journal.js';
 import { maxFileBytes, tooLargeMessage } from '../../import-export/import/options.js';
-import { Repeats } from '../../import-export/import/repeats/repeats.js';
+import { RepeatedRowGuard } from '../../import-export/import/repeats/repeats.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
-import { sourceOf } from '../../import-export/import/source.js';
-import type { Source } from '../../import-export/read/row-file.js';
+import { createFileSource } from '../../import-export/import/source.js';
+import type { ByteSource } from '../../import-export/read/row-file.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import { renderProgress, withProgressBar, type RowProgress } from '../progress-bar.js';
@@ -33,14 +33,14 @@ const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' } a
 export function runImportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   return runOnSpace(args, signal, async (job, connection) => {
     const { cluster } = connection.configuration;
-    if (cluster.isPlain)
+    if (cluster.isSelectOnly)
       throw new OperatorError('The nodes lack the role roles.records', ['they can only be read']);
 
     const path = args.operands[1] ?? '';
     const terminal = openTerminal(process.stdout, process.env);
     const { listener, showProgress } = createProgressDisplay(path, terminal);
     const operator = createWarningPrinter(job, { connection, path, terminal });
-    const importer = new Import(job, { format: chooseFileFormat(path, args), listener, operator });
+    const importer = new Importer(job, { format: chooseFileFormat(path, args), listener, operator });
 
     const importing = withFileSource(path, (source) =>
       importOrResume(source, { job, cluster, importer, path }, terminal),
@@ -61,14 +61,14 @@ export function runImportCommand(args: CommandArguments, { signal }: Shutdown): 
 function createProgressDisplay(path: string, terminal: Terminal) {
   let progress: RowProgress = { label: phaseLabels.read, done: 0, total: null };
 
-  const listener: Listener = (event) => {
+  const listener: ImportListener = (event) => {
     if (event.type === 'problem') terminal.say(renderProblem(path, event));
     else progress = { label: phaseLabels[event.phase], done: event.rows, total: event.total };
   };
 
   function showProgress<T>(work: Promise<T>): Promise<T> {
     // If the problems go to a terminal, the same object must draw the bar, so that it prints them above the bar.
-    if (process.stdout.isTTY) return terminal.during(() => renderProgress(progress), work);
+    if (process.stdout.isTTY) return terminal.showProgress(() => renderProgress(progress), work);
     return withProgressBar(() => progress, work);
   }
 
@@ -77,9 +77,9 @@ function createProgressDisplay(path: string, terminal: Terminal) {
 
 /** Returns the callbacks that print warnings, and, once the file is checked, which stored values will change. */
 function createWarningPrinter(
-  job: Transfer,
+  job: FileJob,
   { connection, path, terminal }: { connection: ClusterConnection; path: string; terminal: Terminal },
-): Operator {
+): ImportCommandHooks {
   const destination = { cluster: connection.configuration.cluster, shards: connection.shards, job };
   const printWarning = (message: string) => terminal.say(`${path}: warning: ${message}`);
   return {
@@ -92,9 +92,9 @@ function createWarningPrinter(
 }
 
 /** Opens the file for the duration of `work`. Each call of the source reads the file from its start, and fails if it has changed. */
-async function withFileSource<T>(path: string, work: (source: Source) => Promise<T>): Promise<T> {
+async function withFileSource<T>(path: string, work: (source: ByteSource) => Promise<T>): Promise<T> {
   function fail(cause: unknown): never {
-    throw new OperatorError(`Cannot import ${path}`, [messageOf(cause)], { cause });
+    throw new OperatorError(`Cannot import ${path}`, [getErrorMessage(cause)], { cause });
   }
 
   // Without O_NONBLOCK, opening a named pipe would block.
@@ -105,7 +105,7 @@ async function withFileSource<T>(path: string, work: (source: Source) => Promise
     if (initialStats.size > maxFileBytes) fail(tooLargeMessage);
 
     return await work(async function* readUnchangedFile() {
-      const readChunks = sourceOf(file);
+      const readChunks = createFileSource(file);
       for await (const chunk of readChunks()) {
         const { mtimeMs } = await file.stat();
         if (mtimeMs !== initialStats.mtimeMs) fail('it has changed during the import');
@@ -119,7 +119,7 @@ async function withFileSource<T>(path: string, work: (source: Source) => Promise
 
 /** Resolves to null if there is nothing to do, because the whole file was imported before. */
 async function importOrResume(
-  source: Source,
+  source: ByteSource,
   invocation: ImportInvocation,
   terminal: Terminal,
 ): Promise<ImportSummary | null> {
@@ -138,7 +138,7 @@ async function importOrResume(
   }
 
   // Recognizes the rows without an id that the previous import has written.
-  const repeats = new Repeats(journal, {
+  const repeats = new RepeatedRowGuard(journal, {
     content: contentDigest,
     previous,
     answer: repeated,
@@ -160,15 +160,15 @@ async function importOrResume(
 }
 
 /** Keeps the journal of a complete import only if a later import needs it to recognize repeated rows. */
-async function closeJournal(journal: Journal, repeats: Repeats, job: Transfer): Promise<void> {
+async function closeJournal(journal: ImportJournal, repeats: RepeatedRowGuard, job: FileJob): Promise<void> {
   const importedRows = repeats.listImported();
   if (importedRows === null) journal.remove();
   else journal.complete({ ...importedRows, lastId: await readLastId(job) });
 }
 
 /** Returns an error that says how far the import has come. Before the first write, and for an internal error, returns `cause`. */
-function explainStop(cause: unknown, journal: Journal, signal: AbortSignal): unknown {
-  const isInternalError = internalCauseOf(cause) !== undefined && !signal.aborted;
+function explainStop(cause: unknown, journal: ImportJournal, signal: AbortSignal): unknown {
+  const isInternalError = findInternalCause(cause) !== undefined && !signal.aborted;
   if (!journal.hasBegun || isInternalError) return cause;
 
   const reason = signal.aborted ? 'Interrupted' : formatFailure(cause).message;

@@ -1,9 +1,9 @@
-import { expelFrom } from '../../admin/nodes/expel.js';
+import { expelFromShard } from '../../admin/nodes/expel.js';
 import { transferToAny } from '../../admin/nodes/transfer-to-any.js';
 import { waitForReplication } from '../../admin/nodes/wait.js';
 import { OperatorError } from '../../base/errors.js';
-import { unlistedMembersOf } from '../../replicaset/members.js';
-import { firstShard, type Shard, type Shards } from '../../shards/shards.js';
+import { findUnlistedMembers } from '../../replicaset/members.js';
+import { getFirstShard, type Shard, type Shards } from '../../shards/shards.js';
 import { runAsOperator, runOnCluster } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
@@ -38,7 +38,7 @@ export function runWaitCommand(args: CommandArguments, { signal }: Shutdown): Pr
   return runOnCluster(args, { signal }, async ({ connection, terminal }) => {
     const { shards } = connection;
     const timeoutMs = parseTimeoutMs(args, 'wait');
-    await terminal.during('Waiting for the nodes', waitForReplication(shards, { timeoutMs, signal }));
+    await terminal.showProgress('Waiting for the nodes', waitForReplication(shards, { timeoutMs, signal }));
 
     for (const { name, replicaSet } of shards.all)
       terminal.say(`${replicaSet.view.leader} leads ${name}, and all of its nodes replicate`);
@@ -55,7 +55,7 @@ export function runExpelCommand(args: CommandArguments, { signal }: Shutdown): P
     const timeoutMs = parseTimeoutMs(args, 'expel');
 
     for (const shard of shards) {
-      const isExpelled = await expelFrom(nodes, shard, { node, hash, timeoutMs });
+      const isExpelled = await expelFromShard(nodes, shard, { node, hash, timeoutMs });
       if (isExpelled) {
         terminal.say(`Expelled ${node} from ${shard.name}. Empty its data directory before it starts again`);
         return exitCodes.success;
@@ -86,7 +86,7 @@ function selectShardsToSearch(
 
 /** Returns the command to run for each member of the shard that config.yaml does not list. */
 function suggestExpulsions(shard: Shard): readonly string[] {
-  return unlistedMembersOf(shard.replicaSet.view).map(
+  return findUnlistedMembers(shard.replicaSet.view).map(
     ({ id, name }) => `for ${name ?? 'the member without a name'}, run expel ${id} --shard ${shard.name}`,
   );
 }
@@ -98,7 +98,7 @@ function suggestExpulsions(shard: Shard): readonly string[] {
 function findShardByNode(node: string | undefined, shards: Shards): Shard {
   const advice = `name one of ${shards.all.flatMap(listNodeNames).join(', ')}`;
   if (node === undefined) {
-    if (shards.all.length === 1) return firstShard(shards);
+    if (shards.all.length === 1) return getFirstShard(shards);
     throw new OperatorError('There are several shards', [advice]);
   }
 

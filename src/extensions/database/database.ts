@@ -5,8 +5,8 @@ import { countCost } from '../../records/api/lists.js';
 import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
-import { asChild, maxSteps, type InputAt, type Step } from '../../records/query/write.js';
-import type { OwnOperation } from '../declaration.js';
+import { linkToParent, maxSteps, type InputPathResolver, type WriteStep } from '../../records/query/write.js';
+import type { CustomOperation } from '../declaration.js';
 import { refuseExtraArguments } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
 import { createReadLimitError, createReadMethods, type DatabaseContext } from './reads.js';
@@ -20,22 +20,22 @@ import { createWriteMethods, type ParentStep } from './writes.js';
 export class UnitOfWork {
   /** The methods of each space (table) by its name. Projects know this object as `Database` of api.ts. */
   readonly db: object;
-  readonly #operation: OwnOperation;
+  readonly #operation: CustomOperation;
   readonly #inputPaths: InputPaths;
-  readonly #steps: Step[] = [];
+  readonly #steps: WriteStep[] = [];
   /** The values that the operation has passed to `db` for each step, at the index of that step. */
   readonly #passedRows: PassedRow[] = [];
   #spentCost = 0;
   #readsInFlight = 0;
 
-  constructor(operation: OwnOperation, args: Input, context: DatabaseContext) {
+  constructor(operation: CustomOperation, args: Input, context: DatabaseContext) {
     this.#operation = operation;
     this.#inputPaths = new InputPaths(operation.args, args);
     this.db = this.#createDatabase(context);
   }
 
   /** Returns the input path that an error of a step names: the path of a field, or for a whole row the operation's name. */
-  readonly findInputPath: InputAt = (stepIndex, field) => {
+  readonly findInputPath: InputPathResolver = (stepIndex, field) => {
     const { name, writes: writableSpaces } = this.#operation;
     if (field === null) return name;
 
@@ -52,7 +52,7 @@ export class UnitOfWork {
    * Returns the queued steps.
    * @throws TypeError if a read is in flight, as after `forEach(async …)`, because writes after that read would be lost
    */
-  finish(): readonly Step[] {
+  finish(): readonly WriteStep[] {
     const { place, name } = this.#operation;
     if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
     return this.#steps;
@@ -104,7 +104,7 @@ export class UnitOfWork {
   }
 
   /** Parses and queues a step, and returns its index. `parent` is the earlier step whose row this row refers to, if any. */
-  #addStep(row: PassedRow, parseStep: () => Step, parent: ParentStep | undefined): number {
+  #addStep(row: PassedRow, parseStep: () => WriteStep, parent: ParentStep | undefined): number {
     const step = this.#inputPaths.rewriteErrorPaths(row, parseStep);
     const { name, writes: writableSpaces } = this.#operation;
     const isWritable = writableSpaces.some((space) => space.name === step.space.name);
@@ -116,7 +116,7 @@ export class UnitOfWork {
     if (this.#steps.length === maxSteps)
       throw new BadInputError(name, `would change more than ${maxSteps} rows`);
 
-    const linkedStep = parent ? asChild(step, parent, this.#steps) : step;
+    const linkedStep = parent ? linkToParent(step, parent, this.#steps) : step;
     this.#steps.push(linkedStep);
     this.#passedRows.push(row);
     return this.#steps.length - 1;

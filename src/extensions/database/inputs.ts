@@ -1,14 +1,14 @@
 import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
-import { formerNamesIn, withPresentKeys } from '../../records/model/former-names.js';
-import { formatId, keyOfId, parseId, type Id } from '../../records/model/ids.js';
+import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
+import { formatId, toCanonicalIdKey, parseId, type Id } from '../../records/model/ids.js';
 import { findSpace, hasSerialIds, type Space, type SpaceField } from '../../records/model/space.js';
-import { keyOfValue } from '../../records/model/values.js';
-import { filterKeysOf, idFieldOf, type FilterKey } from '../../records/query/filter-keys.js';
-import { operatorsOf } from '../../records/query/filter.js';
+import { toEqualityKey } from '../../records/model/values.js';
+import { listFilterKeys, getKeyAsIdField, type FilterKey } from '../../records/query/filter-keys.js';
+import { listFieldOperators } from '../../records/query/filter.js';
 import type { Input } from '../../records/query/inputs.js';
 import { filterLimits } from '../../records/query/parse-filter.js';
-import { fieldTypeOf } from '../../records/values/field-types.js';
+import { getFieldType } from '../../records/values/field-types.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import { toPlainValue } from '../values.js';
 
@@ -63,7 +63,7 @@ function checkFieldNamesAndTypes(space: Space, row: Input): void {
     if (isEnum) continue;
 
     const value = row[field.graphqlName];
-    const { scalar } = fieldTypeOf(field);
+    const { scalar } = getFieldType(field);
     if (value == null || isAcceptedBy(scalar, toPlainValue(value))) continue;
     const path = `${space.names.one}.${field.graphqlName}`;
     throw new BadInputError(path, `must be of type ${scalar.name}${suggestFormat(field, value)}`);
@@ -74,12 +74,12 @@ function checkFieldNamesAndTypes(space: Space, row: Input): void {
 function suggestFormat(field: SpaceField, value: unknown): string {
   if (field.type === 'decimal' && typeof value === 'number')
     return ': a computed number can be inexact, so pass a text such as "12.50"';
-  if (field.type === 'date') return `, a text such as "${fieldTypeOf(field).example}"`;
+  if (field.type === 'date') return `, a text such as "${getFieldType(field).example}"`;
   return '';
 }
 
 /** Parses an id that an operation has passed. @throws BadInputError */
-export function idOf(space: Space, id: unknown): Id {
+export function parsePassedId(space: Space, id: unknown): Id {
   const path = `${space.names.one}.id`;
   // For a string key, a missing id would become the valid id "undefined". For numeric ids, `parseId` refuses it.
   if (id == null && !hasSerialIds(space)) throw new BadInputError(path, 'must not be null');
@@ -104,7 +104,7 @@ export function checkNewRow(space: Space, row: Input): Input {
  * Checks the new or expected values for the row with this id, and returns them unchanged. The values can include the row's
  * primary key, as a copy of the row does. A different key is refused, because the write would silently ignore it.
  */
-export function checkValues(space: Space, values: Input, id: Id): Input {
+export function checkValuesForRow(space: Space, values: Input, id: Id): Input {
   checkFieldNamesAndTypes(space, values);
   if (hasDifferentId(space, values, id) || hasDifferentKeyField(space, values, id))
     throw new TypeError(`The key of a row of ${space.name} cannot be changed or compared`);
@@ -113,8 +113,8 @@ export function checkValues(space: Space, values: Input, id: Id): Input {
 
 function hasDifferentId(space: Space, values: Input, id: Id): boolean {
   if (values['id'] == null) return false;
-  const givenId = idOf(space, values['id']);
-  return keyOfId(space, givenId) !== keyOfId(space, id);
+  const givenId = parsePassedId(space, values['id']);
+  return toCanonicalIdKey(space, givenId) !== toCanonicalIdKey(space, id);
 }
 
 function hasDifferentKeyField(space: Space, values: Input, id: Id): boolean {
@@ -123,8 +123,8 @@ function hasDifferentKeyField(space: Space, values: Input, id: Id): boolean {
   return space.key.some((field, index) => {
     const value = toPlainValue(values[field.graphqlName]);
     if (value == null) return false;
-    const givenPart = keyOfValue(formatId(value), field);
-    const actualPart = keyOfValue(formatId(idParts[index]), field);
+    const givenPart = toEqualityKey(formatId(value), field);
+    const actualPart = toEqualityKey(formatId(idParts[index]), field);
     return givenPart !== actualPart;
   });
 }
@@ -149,10 +149,10 @@ export function checkFilter(space: Space, filter: Input, spaces: readonly Space[
 
 /** Checks the top level of a filter. Returns the filters under its relations, `and`, `or` and `not`, still unchecked. */
 function checkFilterLevel({ space, filter }: SpaceFilter, spaces: readonly Space[]): SpaceFilter[] {
-  const keys = filterKeysOf(space);
+  const keys = listFilterKeys(space);
   const keyNames = keys.map(({ name }) => name);
   // A renamed field is also accepted under its former name.
-  const formerNames = formerNamesIn(space).keys();
+  const formerNames = getFormerNameMap(space).keys();
   assertKnownKeys(filter, [...keyNames, ...formerNames], `field of ${space.name}`);
   const valuesByKey = withPresentKeys(space, filter, 'filter');
 
@@ -164,7 +164,7 @@ function checkFilterLevel({ space, filter }: SpaceFilter, spaces: readonly Space
     if (key.kind === 'field') {
       checkConditions(value, key.field);
     } else if (key.kind === 'id') {
-      checkConditions(value, idFieldOf(space));
+      checkConditions(value, getKeyAsIdField(space));
     } else if (key.kind === 'search') {
       if (typeof value !== 'string') throw new TypeError(`${key.name} must be a text`);
     } else {
@@ -189,7 +189,7 @@ function toFilterList(value: unknown, { kind, name }: FilterKey): readonly Input
 
 /** Checks the conditions for one field, such as `{ gte: 1, lt: 5 }`. */
 function checkConditions(conditions: unknown, field: SpaceField): void {
-  const operatorNames = listGraphqlNames(operatorsOf(field));
+  const operatorNames = listGraphqlNames(listFieldOperators(field));
   assertKnownKeys(conditions, operatorNames, `operator of ${field.graphqlName}`);
   for (const [operator, operand] of Object.entries(conditions)) {
     if (operand == null) throw createMissingValueError(`${field.graphqlName}.${operator}`);

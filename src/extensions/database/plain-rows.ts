@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { formerNamesIn, withPresentKeys } from '../../records/model/former-names.js';
+import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
 import type { Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
@@ -63,7 +63,7 @@ const buildRowKey = ({ name, renamedTo }: Space, id: unknown): string => `${rena
 
 /** Adds each renamed field to `plain` under its former name too, and records the values as read. Returns `plain`. */
 export function addFormerProperties(space: Space, plain: Input): Input {
-  const renamings = [...formerNamesIn(space)].filter(([, present]) => Object.hasOwn(plain, present));
+  const renamings = [...getFormerNameMap(space)].filter(([, present]) => Object.hasOwn(plain, present));
   if (renamings.length === 0) return plain;
 
   // Descriptors are copied instead of values, because an invalid stored value is a getter that throws.
@@ -84,7 +84,7 @@ export function withPresentProperties(space: Space, given: Input): Input {
   if (typeof given !== 'object' || given === null) return given;
 
   let result = given;
-  for (const [former, present] of formerNamesIn(space)) {
+  for (const [former, present] of getFormerNameMap(space)) {
     const hasBothNames = Object.hasOwn(given, former) && Object.hasOwn(given, present);
     if (!hasBothNames || isDeepStrictEqual(given[former], given[present])) continue;
 

@@ -1,29 +1,29 @@
 import { GraphQLError } from 'graphql';
 import { callCost } from '../../records/api/feature.js';
 import { countCost } from '../../records/api/lists.js';
-import { parsePageRequest, readPage } from '../../records/api/page.js';
-import { presentName } from '../../records/model/former-names.js';
-import { orderNameOf, rulePathOf, type Space } from '../../records/model/space.js';
-import { filterCostOf } from '../../records/query/filter-cost.js';
-import { firstGroups, parseGroupOrder } from '../../records/query/group-order.js';
+import { parsePageRequest, readConnection } from '../../records/api/page.js';
+import { toPresentName } from '../../records/model/former-names.js';
+import { getOrderName, findRulePath, type Space } from '../../records/model/space.js';
+import { computeFilterArgumentCost } from '../../records/query/filter-cost.js';
+import { selectTopGroups, parseGroupOrder } from '../../records/query/group-order.js';
 import {
-  groupKeysOf,
+  listGroupKeys,
   parseGroupKeys,
-  totalFieldsOf,
-  type Group,
-  type Grouping,
+  listFieldsForTotal,
+  type RowGroup,
+  type RowGrouping,
 } from '../../records/query/grouping.js';
 import type { Input } from '../../records/query/inputs.js';
-import { keyOf, ordersBy, type OrderBy } from '../../records/query/order.js';
+import { readSortKey, listOrdersByField, type OrderBy } from '../../records/query/order.js';
 import { parseFilter } from '../../records/query/parse-filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { rowById } from '../../records/query/read.js';
-import { utc } from '../../records/values/periods.js';
+import { createRowRead } from '../../records/query/read.js';
+import { utcOffsets } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
-import { maxRowsPerCall, type OwnOperation } from '../declaration.js';
+import { maxRowsPerCall, type CustomOperation } from '../declaration.js';
 import { fromPlainRow, toPlainGroupKey } from '../values.js';
 import type { InputPaths } from './input-paths.js';
-import { assertKnownKeys, checkFilter, idOf, pickByGraphqlName } from './inputs.js';
+import { assertKnownKeys, checkFilter, parsePassedId, pickByGraphqlName } from './inputs.js';
 import { addFormerProperties, withPresentProperties } from './plain-rows.js';
 
 /*
@@ -34,7 +34,7 @@ import { addFormerProperties, withPresentProperties } from './plain-rows.js';
 export type DatabaseContext = Pick<CustomCallContext, 'spaces' | 'store' | 'plainRows'>;
 
 interface ReadScope {
-  readonly operation: OwnOperation;
+  readonly operation: CustomOperation;
   /** Charges the cost to the operation, and starts the read. Throws if the operation exceeds its limit. */
   readonly runRead: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
   readonly inputPaths: InputPaths;
@@ -75,8 +75,8 @@ export function createReadMethods(
     get(givenId: unknown) {
       return runRead(singleRowCost, async () => {
         const passedRow = { space, values: { id: givenId } };
-        const id = inputPaths.rewriteErrorPaths(passedRow, () => idOf(space, givenId));
-        const row = await store.read(rowById(space, id, leaderMode));
+        const id = inputPaths.rewriteErrorPaths(passedRow, () => parsePassedId(space, givenId));
+        const row = await store.read(createRowRead(space, id, leaderMode));
         if (row === null) return null;
         const [plainRow] = await plainRows.toPlain(space, [row], store);
         return plainRow;
@@ -84,12 +84,12 @@ export function createReadMethods(
     },
 
     find(options: FindOptions = {}) {
-      const cost = callCost + filterCostOf(options.filter, space, spaces);
+      const cost = callCost + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => findRows(space, options, context));
     },
 
     count(givenFilter: Input = {}) {
-      const cost = countCost + filterCostOf(givenFilter, space, spaces);
+      const cost = countCost + computeFilterArgumentCost(givenFilter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
         checkFilter(space, givenFilter, spaces);
@@ -99,7 +99,7 @@ export function createReadMethods(
     },
 
     groups(options: GroupsOptions = {}) {
-      const cost = countCost + filterCostOf(options.filter, space, spaces);
+      const cost = countCost + computeFilterArgumentCost(options.filter, space, spaces);
       return runRead(cost, () => {
         warnOfPartialCount(operation, space);
         return readGroups(space, options, context);
@@ -108,16 +108,16 @@ export function createReadMethods(
   };
 }
 
-const warnedOperations = new WeakSet<OwnOperation>();
+const warnedOperations = new WeakSet<CustomOperation>();
 
 /**
  * Warns once if an operation counts a space with a row-level read rule, and does not declare `rows`. The count then covers
  * only the caller's rows, so a check such as "at most 10 bookings" does not hold. A developer who tests without a token
  * sees all rows, and would not notice.
  */
-function warnOfPartialCount(operation: OwnOperation, space: Space): void {
+function warnOfPartialCount(operation: CustomOperation, space: Space): void {
   if (operation.rows !== undefined || warnedOperations.has(operation)) return;
-  const hasReadRule = rulePathOf(space, 'read') !== null;
+  const hasReadRule = findRulePath(space, 'read') !== null;
   if (!hasReadRule) return;
 
   warnedOperations.add(operation);
@@ -143,8 +143,8 @@ async function findRows(space: Space, options: FindOptions, context: DatabaseCon
   };
   const request = parsePageRequest(space, graphqlArgs, context);
   const afterRow = after == null ? null : fromPlainRow(space, withPresentProperties(space, after));
-  const afterKey = afterRow === null ? null : keyOf(afterRow, request.scope.order);
-  const page = await readPage({ ...request, after: afterKey }, store, leaderMode);
+  const afterKey = afterRow === null ? null : readSortKey(afterRow, request.scope.order);
+  const page = await readConnection({ ...request, after: afterKey }, store, leaderMode);
 
   // Without `first`, the operation expects all matching rows, and would take a truncated list for complete.
   if (first == null && (await page.pageInfo.hasNextPage())) {
@@ -171,8 +171,8 @@ function toOrderBy(space: Space, sortFields: readonly SortField[]): OrderBy | nu
 /** Returns the GraphQL enum value that sorts by a field. Throws if no index can sort by that field. */
 function findOrderName(space: Space, fieldName: string): string {
   if (fieldName === 'id') return 'ID';
-  const field = space.fields.find(({ graphqlName }) => graphqlName === presentName(space, fieldName));
-  if (field !== undefined && ordersBy(space, field).length > 0) return orderNameOf(field);
+  const field = space.fields.find(({ graphqlName }) => graphqlName === toPresentName(space, fieldName));
+  if (field !== undefined && listOrdersByField(space, field).length > 0) return getOrderName(field);
   throw new TypeError(`${space.name} has no index on ${fieldName}`);
 }
 
@@ -188,26 +188,26 @@ async function readGroups(
 
   const groups = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
   const defaultOrder = parseGroupOrder(space, null, grouping.by);
-  const sortedGroups = firstGroups(groups, { order: defaultOrder, grouping, limit: groups.length });
+  const sortedGroups = selectTopGroups(groups, { order: defaultOrder, grouping, limit: groups.length });
   return sortedGroups.map((group) => toPlainGroup(space, group, grouping));
 }
 
 /** Resolves the field names in `by` and `sum`. Periods such as months, minimums and maximums are not offered here. */
 function parseGroupingOptions(space: Space, options: GroupsOptions) {
-  const toPresentNames = (names: readonly string[] = []) => names.map((name) => presentName(space, name));
+  const toPresentNames = (names: readonly string[] = []) => names.map((name) => toPresentName(space, name));
 
-  const availableKeys = groupKeysOf(space).filter(({ period }) => period === null);
+  const availableKeys = listGroupKeys(space).filter(({ period }) => period === null);
   const chosenKeys = pickByGraphqlName(toPresentNames(options.by), availableKeys, 'field to group by');
   const chosenKeyNames = chosenKeys.map(({ name }) => name);
   const by = parseGroupKeys(chosenKeyNames, availableKeys);
 
-  const summableFields = totalFieldsOf(space, 'sum');
+  const summableFields = listFieldsForTotal(space, 'sum');
   const sum = pickByGraphqlName(toPresentNames(options.sum), summableFields, 'number');
-  return { by, sum, min: [], max: [], offsets: utc };
+  return { by, sum, min: [], max: [], offsets: utcOffsets };
 }
 
 /** Converts a group, whose keys and sums are lists in the order of `grouping`, to objects with the names of the fields. */
-function toPlainGroup(space: Space, group: Group, grouping: Grouping): Input {
+function toPlainGroup(space: Space, group: RowGroup, grouping: RowGrouping): Input {
   const keyEntries = grouping.by.map(({ field }, index) => [
     field.graphqlName,
     toPlainGroupKey(field, group.by[index]),

@@ -1,13 +1,13 @@
 import { asObject } from '../../base/json.js';
-import { presentName } from '../../records/model/former-names.js';
+import { toPresentName } from '../../records/model/former-names.js';
 import type { Id } from '../../records/model/ids.js';
 import {
-  incrementableFieldsOf,
-  type Fields,
+  listIncrementableFields,
+  type NonEmptyFields,
   type Space,
   type SpaceField,
 } from '../../records/model/space.js';
-import { childKinds, childrenOf, type Children } from '../../records/query/children.js';
+import { childKinds, listChildRelations, type ChildRelation } from '../../records/query/children.js';
 import {
   parseExpected,
   parseIncrement,
@@ -15,10 +15,10 @@ import {
   parseNewValues,
   type Input,
 } from '../../records/query/inputs.js';
-import { parseUpserts, upsertKeysOf } from '../../records/query/upserts.js';
-import type { Step } from '../../records/query/write.js';
+import { parseUpserts, listUpsertKeys } from '../../records/query/upserts.js';
+import type { WriteStep } from '../../records/query/write.js';
 import type { PassedRow } from './input-paths.js';
-import { assertKnownKeys, checkNewRow, checkValues, idOf } from './inputs.js';
+import { assertKnownKeys, checkNewRow, checkValuesForRow, parsePassedId } from './inputs.js';
 import { withPresentProperties } from './plain-rows.js';
 
 /*
@@ -38,7 +38,7 @@ export interface ParentStep {
 interface StepQueue {
   readonly spaces: readonly Space[];
   /** Queues the result of `parseStep`, and returns its index. `row` lets errors name the client's argument for a field. */
-  readonly addStep: (row: PassedRow, parseStep: () => Step, parent: ParentStep | undefined) => number;
+  readonly addStep: (row: PassedRow, parseStep: () => WriteStep, parent: ParentStep | undefined) => number;
 }
 
 interface WriteScope {
@@ -93,11 +93,11 @@ function queueUpdate(
   if (space.incrementName in asObject(values))
     throw new TypeError(`Amounts are an option: db.${space.name}.update(id, changes, { increment })`);
 
-  const parseStep = (): Step => {
+  const parseStep = (): WriteStep => {
     const path = space.names.one;
-    const id = idOf(space, givenId);
+    const id = parsePassedId(space, givenId);
     assertKnownKeys(options, ['expected', 'increment'], 'option of a write');
-    checkValues(space, values, id);
+    checkValuesForRow(space, values, id);
     const changes = parseNewValues(space, values, path);
     const amounts = readIncrementOption(space, options, id);
     const increment = parseIncrement(space, amounts, values, path);
@@ -120,7 +120,7 @@ function queueUpsert(
   assertKnownKeys(options, ['by'], 'option of an upsert');
   const uniqueKey = findUniqueKey(space, options.by);
 
-  const parseStep = (): Step => {
+  const parseStep = (): WriteStep => {
     const path = space.names.one;
     checkNewRow(space, input);
     const parseAsNewRows = () => [parseNewRow(space, input, path)];
@@ -137,8 +137,8 @@ function queueRemove(
   givenId: unknown,
   options: WriteOptions = {},
 ): void {
-  const parseStep = (): Step => {
-    const id = idOf(space, givenId);
+  const parseStep = (): WriteStep => {
+    const id = parsePassedId(space, givenId);
     assertKnownKeys(options, ['expected'], 'option of a write');
     const expected = parseExpectedOption(space, options, id);
     return { kind: 'remove', space, path: space.names.one, id, expected };
@@ -148,16 +148,16 @@ function queueRemove(
 
 function parseExpectedOption(space: Space, options: WriteOptions, id: Id) {
   const expected = withPresentProperties(space, options.expected ?? {});
-  checkValues(space, expected, id);
+  checkValuesForRow(space, expected, id);
   return parseExpected(space, expected, space.names.one);
 }
 
 /** Returns the amounts of the option `increment`, after checking their field names and types. */
 function readIncrementOption(space: Space, options: WriteOptions, id: Id): Input {
   const amounts = withPresentProperties(space, options.increment ?? {});
-  const fieldNames = incrementableFieldsOf(space).map(({ graphqlName }) => graphqlName);
+  const fieldNames = listIncrementableFields(space).map(({ graphqlName }) => graphqlName);
   assertKnownKeys(amounts, fieldNames, `number of ${space.name}`);
-  return checkValues(space, amounts, id);
+  return checkValuesForRow(space, amounts, id);
 }
 
 /** Splits an input into the values of the row itself, and the relations for which the input has children. */
@@ -165,8 +165,8 @@ function separateChildren(
   space: Space,
   input: Input,
   spaces: readonly Space[],
-): { values: Input; childRelations: readonly Children[] } {
-  const namedRelations = childrenOf(space, spaces).filter(({ name }) => name in asObject(input));
+): { values: Input; childRelations: readonly ChildRelation[] } {
+  const namedRelations = listChildRelations(space, spaces).filter(({ name }) => name in asObject(input));
   if (namedRelations.length === 0) return { values: input, childRelations: [] };
 
   const isRelationName = (key: string) => namedRelations.some(({ name }) => name === key);
@@ -179,7 +179,7 @@ function separateChildren(
 
 /** Queues the children of one relation. `rowsByKind` can have a list of rows under `add`, `update` and `remove`. */
 function queueChildren(
-  { name, space, field }: Children,
+  { name, space, field }: ChildRelation,
   rowsByKind: unknown,
   { queue, parentIndex }: { readonly queue: StepQueue; readonly parentIndex: number },
 ): void {
@@ -198,17 +198,19 @@ function queueChildren(
 }
 
 /** Finds the unique key whose fields `by` names: one name, or a list in any order. The default is the primary key. */
-function findUniqueKey(space: Space, by: unknown): Fields {
+function findUniqueKey(space: Space, by: unknown): NonEmptyFields {
   if (by === undefined || by === 'id') return space.key;
 
-  const keysByFieldNames = new Map<string, Fields>();
-  for (const key of upsertKeysOf(space)) {
+  const keysByFieldNames = new Map<string, NonEmptyFields>();
+  for (const key of listUpsertKeys(space)) {
     const fieldNames = key.map(({ graphqlName }) => graphqlName);
     keysByFieldNames.set(joinSorted(fieldNames), key);
   }
 
   const givenNames = [by].flat();
-  const presentNames = givenNames.map((name) => (typeof name === 'string' ? presentName(space, name) : name));
+  const presentNames = givenNames.map((name) =>
+    typeof name === 'string' ? toPresentName(space, name) : name,
+  );
   const uniqueKey = keysByFieldNames.get(joinSorted(presentNames));
   if (uniqueKey !== undefined) return uniqueKey;
 

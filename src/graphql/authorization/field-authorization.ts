@@ -12,7 +12,7 @@ import {
   type SourceLocation,
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
-import { refusalOf } from '../../records/model/permissions.js';
+import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { PropertyResolver } from '../execution/plan.js';
 import type { FieldPermissions } from './permission-table.js';
 
@@ -92,7 +92,7 @@ export class DeniedFields {
   deny({ coordinate, permission, info }: DeniedField): null {
     this.#count += 1;
     if (this.#count <= maxErrors) {
-      const { message, extensions } = refusalOf(coordinate, permission);
+      const { message, extensions } = describeMissingPermission(coordinate, permission);
       throw createWithoutStack(() => new FieldDeniedError(message, info, extensions));
     }
 

@@ -17,7 +17,7 @@ export class InputCoordinates {
   readonly #visited = new Set<unknown>();
 
   /** Yields the coordinates that a coerced value uses. An explicit null has its own coordinate, `Input.field: null`. */
-  *inValue(value: unknown, inputType: GraphQLInputType): Generator<string> {
+  *listUsed(value: unknown, inputType: GraphQLInputType): Generator<string> {
     if (value == null) return;
 
     const type = getNamedType(inputType);
@@ -29,7 +29,7 @@ export class InputCoordinates {
     }
 
     if (Array.isArray(value)) {
-      for (const item of value) yield* this.inValue(item, type);
+      for (const item of value) yield* this.listUsed(item, type);
     } else if (isEnumType(type)) {
       yield `${type.name}.${String(type.serialize(value))}`;
     } else {
@@ -39,7 +39,7 @@ export class InputCoordinates {
 
         const coordinate = `${type.name}.${name}`;
         yield fieldValue === null ? `${coordinate}: null` : coordinate;
-        yield* this.inValue(fieldValue, field.type);
+        yield* this.listUsed(fieldValue, field.type);
       }
     }
   }

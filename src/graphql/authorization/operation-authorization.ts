@@ -10,7 +10,7 @@ import {
 } from 'graphql';
 import type { Identity } from '../../auth/identity.js';
 import { isVisitorSubject } from '../../auth/visitors.js';
-import { refusalOf } from '../../records/model/permissions.js';
+import { describeMissingPermission } from '../../records/model/permissions.js';
 import type { ValidOperation } from '../documents.js';
 import { isSkipped } from '../execution/collect-fields.js';
 import { walkSelectedFields, type SelectedField } from '../execution/selected-fields.js';
@@ -47,7 +47,11 @@ export function createOperationAuthorizer(
         const required = fieldPermissions.get(coordinate) ?? [];
         const missing = required.find((permission) => !identity.permissions.has(permission));
         if (missing !== undefined) {
-          return createForbiddenError(refusalOf(coordinate, missing), selected.root, identity);
+          return createForbiddenError(
+            describeMissingPermission(coordinate, missing),
+            selected.root,
+            identity,
+          );
         }
       }
     }
@@ -61,7 +65,7 @@ function hasAllPermissions({ permissions }: Identity, required: ReadonlySet<stri
 }
 
 function createForbiddenError(
-  { message, extensions }: ReturnType<typeof refusalOf>,
+  { message, extensions }: ReturnType<typeof describeMissingPermission>,
   node: FieldNode,
   { subject }: Identity,
 ): GraphQLError {
@@ -94,7 +98,7 @@ function* listUsedCoordinates(
     return;
   }
 
-  for (const argument of field.args) yield* inputs.inValue(values[argument.name], argument.type);
+  for (const argument of field.args) yield* inputs.listUsed(values[argument.name], argument.type);
 }
 
 /**

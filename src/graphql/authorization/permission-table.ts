@@ -1,7 +1,7 @@
 import type { GraphQLSchema } from 'graphql';
 import { getMetadataStorage, type ClassType } from 'type-graphql';
 import type { RequiredPermissions } from '../../auth/field-permissions.js';
-import { extensionsIn, findMember } from '../../records/api/feature.js';
+import { iterateMemberExtensions, findMember } from '../../records/api/feature.js';
 
 /**
  * The required permissions by schema coordinate: `Type.field`, `Input.field`, `Enum.VALUE`, or `Input.field: null` for
@@ -16,11 +16,14 @@ export type FieldPermissions = ReadonlyMap<string, readonly string[]>;
  * Builds the table from the permissions in the `extensions` of the schema's members, and from `additional`.
  * @throws Error if a root field has no entry, or if a coordinate in `additional` is not in the schema
  */
-export function fieldPermissionsOf(schema: GraphQLSchema, additional: RequiredPermissions): FieldPermissions {
+export function buildPermissionTable(
+  schema: GraphQLSchema,
+  additional: RequiredPermissions,
+): FieldPermissions {
   const rootCoordinates = listRootCoordinates(schema);
   const table = new Map<string, readonly string[]>();
 
-  for (const [coordinate, { requires, nullRequires = [] }] of extensionsIn(schema)) {
+  for (const [coordinate, { requires, nullRequires = [] }] of iterateMemberExtensions(schema)) {
     if (requires !== undefined) {
       // An empty list marks a root field as public on purpose.
       const needsEntry = requires.length > 0 || rootCoordinates.includes(coordinate);

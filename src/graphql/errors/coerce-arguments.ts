@@ -16,7 +16,12 @@ import {
   type ValueNode,
   type VariableDefinitionNode,
 } from 'graphql';
-import { maxInputErrors, messageOf, requiredInput, type InputError } from '../../base/errors.js';
+import {
+  maxInputErrors,
+  getErrorMessage,
+  createRequiredInputError,
+  type InputError,
+} from '../../base/errors.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -114,7 +119,7 @@ export class ArgumentCoercion {
 
   /** Returns the value, or reports it as missing if its type does not allow null. */
   #checkRequired(value: unknown, type: GraphQLInputType, path: string): unknown {
-    if (value == null && isNonNullType(type)) return this.#report(requiredInput(path));
+    if (value == null && isNonNullType(type)) return this.#report(createRequiredInputError(path));
     return value;
   }
 
@@ -156,7 +161,7 @@ export class ArgumentCoercion {
     const value = this.#coerceValue(input, type, path);
 
     const isRequired = definition?.type.kind === Kind.NON_NULL_TYPE;
-    if (value == null && isRequired) return this.#report(requiredInput(path));
+    if (value == null && isRequired) return this.#report(createRequiredInputError(path));
     return value;
   }
 
@@ -196,7 +201,7 @@ export class ArgumentCoercion {
     }
 
     // The gateway's exact numeric scalars throw this message for a number that may have lost digits.
-    const message = messageOf(error);
+    const message = getErrorMessage(error);
     if (message.startsWith(`${type.name} must be text here`)) {
       return 'must be sent as a text in quotes: a number with so many digits can be a rounded one';
     }

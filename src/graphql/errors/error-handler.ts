@@ -1,8 +1,8 @@
 import { getOperationAST, type GraphQLError, type GraphQLSchema } from 'graphql';
 import type { Logger } from 'pino';
 import type { Identity } from '../../auth/identity.js';
-import { messageOf } from '../../base/errors.js';
-import { cutTuples } from '../../observability/log.js';
+import { getErrorMessage } from '../../base/errors.js';
+import { redactTuples } from '../../observability/log.js';
 import { describeOperation } from '../../observability/operation-log.js';
 import { MutationOutcomeUnknownError } from '../../records/model/errors.js';
 import { OutcomeUnknownError, TransferUnconfirmedError } from '../../replicaset/errors.js';
@@ -13,7 +13,7 @@ import { addCoercionDetails, type InvalidOperation } from './coercion-errors.js'
 import { explainLateCall } from './deadline.js';
 import {
   appliedKey,
-  internalCauseOf,
+  findInternalCause,
   isRetryable,
   idempotencyKeyExtension,
   requestIdKey,
@@ -72,7 +72,7 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
 
   /** Logs a cause that is hidden from the client, and tags the error with the request id of that log line. */
   function logAndTagInternalError(error: GraphQLError, tracker: OperationTracker): void {
-    const cause = internalCauseOf(error);
+    const cause = findInternalCause(error);
     if (cause === undefined) return;
 
     error.extensions[requestIdKey] = tracker.requestId;
@@ -111,7 +111,7 @@ function markIfApplied(error: GraphQLError, tracker: OperationTracker): void {
 /** Returns the log fields for a mutation or a leadership transfer whose outcome is unknown; null for other errors. */
 function describeUnknownOutcome({ originalError: error, path, extensions }: GraphQLError): object | null {
   if (error instanceof TransferUnconfirmedError) {
-    return { path, to: error.to, reason: messageOf(error.cause) };
+    return { path, to: error.to, reason: getErrorMessage(error.cause) };
   }
   if (!(error instanceof MutationOutcomeUnknownError)) return null;
 
@@ -122,7 +122,7 @@ function describeUnknownOutcome({ originalError: error, path, extensions }: Grap
   return {
     path,
     idempotencyKey: extensions[idempotencyKeyExtension] ?? error.details.idempotencyKey,
-    attempts: callError.attempts.map((attempt) => ({ ...attempt, message: cutTuples(attempt.message) })),
-    reason: cutTuples(messageOf(callError.cause)),
+    attempts: callError.attempts.map((attempt) => ({ ...attempt, message: redactTuples(attempt.message) })),
+    reason: redactTuples(getErrorMessage(callError.cause)),
   };
 }

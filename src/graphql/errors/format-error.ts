@@ -87,7 +87,7 @@ export function isRetryable(error: unknown): boolean {
 const isRetryableCode = (code: string): boolean => isErrorCode(code) && errorCodes[code].retryable;
 
 /** Returns the cause of an error that is masked for the client, or undefined for a public error. */
-export function internalCauseOf(error: unknown): unknown {
+export function findInternalCause(error: unknown): unknown {
   return toPublicError(error) === null ? unwrapError(error) : undefined;
 }
 

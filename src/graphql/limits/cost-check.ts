@@ -1,5 +1,5 @@
 import { OperationTypeNode, type GraphQLError, type GraphQLSchema } from 'graphql';
-import { kindOf } from '../../base/operation-kind.js';
+import { getOperationKind } from '../../base/operation-kind.js';
 import { countCost } from '../../records/api/lists.js';
 import type { ValidOperation } from '../documents.js';
 import type { createPlanner } from '../execution/plan.js';
@@ -36,8 +36,8 @@ export function createCostCheck(
   const itemizeCost = createCostItemizer(schema);
   const measureIntrospection = createIntrospectionMeter(schema, {
     plan,
-    costOf: estimateCost,
-    leastMax: max,
+    estimateCost,
+    alwaysAllowedSize: max,
   });
 
   /** Returns a budget, or an error if the operation is too expensive even with no rows in its lists of unknown size. */
@@ -58,7 +58,7 @@ export function createCostCheck(
       charge(dueTokens);
     };
 
-    const kind = kindOf(valid.operation);
+    const kind = getOperationKind(valid.operation);
     // A subscription is charged once, for the most that one event may cost.
     chargeUpTo(kind === OperationTypeNode.SUBSCRIPTION ? max : itemized.base);
     return { ...itemized, max, canStop: kind !== OperationTypeNode.MUTATION, onSpent: chargeUpTo };

@@ -10,7 +10,7 @@ import {
 import { asObject } from '../../base/json.js';
 import type { CancelSignal } from '../../replicaset/replica-set.js';
 import type { ItemizedCost } from './cost.js';
-import { fieldCostsOf } from './field-costs.js';
+import { collectFieldCosts } from './field-costs.js';
 import { createLimitError } from './limits.js';
 
 /*
@@ -139,7 +139,7 @@ function createListCostError({ info: { path, fieldNodes } }: CountedList, max: n
 
 /** Wraps the resolver of each list that has a size argument, so that it reports its rows if the context has a meter. */
 export function addCostMeter(schema: GraphQLSchema): void {
-  for (const [coordinate, { items, itemsOf }] of fieldCostsOf(schema)) {
+  for (const [coordinate, { items, nestedListSizes: itemsOf }] of collectFieldCosts(schema)) {
     // The field is either a list, or a connection with the list `nodes`.
     const listSize = items ?? itemsOf?.['nodes'];
     const hasSizeArgument = listSize?.by !== undefined;

@@ -15,7 +15,7 @@ import {
   type SelectionSetNode,
   type ValueNode,
 } from 'graphql';
-import type { FieldCost, Items } from '../../records/api/feature.js';
+import type { FieldCost, ListSizeEstimate } from '../../records/api/feature.js';
 import type { ValidOperation } from '../documents.js';
 import {
   appliesTo,
@@ -28,7 +28,7 @@ import {
 } from '../execution/collect-fields.js';
 import { metaFields } from '../execution/plan.js';
 import { addCosts, evaluateCost, pickHighestCost, multiplyCosts, type CostFormula } from './cost-formula.js';
-import { fieldCostsOf, type FieldCosts } from './field-costs.js';
+import { collectFieldCosts, type FieldCosts } from './field-costs.js';
 
 type Variables = Readonly<Record<string, unknown>>;
 
@@ -38,7 +38,7 @@ type Variables = Readonly<Record<string, unknown>>;
  * event. Skipped fields count too, and an interface or a union counts as its most expensive type.
  */
 export function createCostEstimator(schema: GraphQLSchema): (operation: ValidOperation) => number {
-  return createCachingEstimator({ schema, costs: fieldCostsOf(schema), unsizedRows: null });
+  return createCachingEstimator({ schema, costs: collectFieldCosts(schema), unsizedRows: null });
 }
 
 /** A list field at one place in a document. `fieldNodes` is the same array for every parent object, so it can be a key. */
@@ -56,7 +56,7 @@ export interface ItemizedCost {
 }
 
 export function createCostItemizer(schema: GraphQLSchema): (operation: ValidOperation) => ItemizedCost {
-  const model = { schema, costs: fieldCostsOf(schema), unsizedRows: 0 };
+  const model = { schema, costs: collectFieldCosts(schema), unsizedRows: 0 };
   const estimateBase = createCachingEstimator(model);
   const rowFormulas = new WeakMap<readonly FieldNode[], CostFormula>();
 
@@ -167,7 +167,7 @@ class Estimator {
 
     const name = field.name.value;
     const declaredCost = this.#model.costs.get(`${parentType.name}.${name}`) ?? {};
-    const { work = 0, filter, items, itemsOf: childLists = {} } = declaredCost;
+    const { work = 0, filter, items, nestedListSizes: childLists = {} } = declaredCost;
     const size = sizes.get(name) ?? this.#estimateSize(items, field, unsizedRows);
 
     const valueType = findValueType(parentType, name);
@@ -216,7 +216,11 @@ class Estimator {
   }
 
   /** Returns the number of items in a list, going by the arguments of `field`. Without `list`, there is one value. */
-  #estimateSize(list: Items | undefined, field: FieldNode, unsizedRows: number | null): CostFormula {
+  #estimateSize(
+    list: ListSizeEstimate | undefined,
+    field: FieldNode,
+    unsizedRows: number | null,
+  ): CostFormula {
     if (list === undefined) return 1;
 
     const { by: sizeArgumentNames = [], max, otherwise: defaultSize } = list;

@@ -18,7 +18,7 @@ import {
   type CollectedFields,
   type Fragments,
 } from '../execution/collect-fields.js';
-import { createLimitError, type LimitName, type Limits } from './limits.js';
+import { createLimitError, type LimitName, type OperationLimits } from './limits.js';
 
 /** The depth of the root fields of an operation. */
 const rootDepth = 1;
@@ -28,7 +28,7 @@ const rootDepth = 1;
  * the parser, and bound the time of validation.
  * @throws GraphQLError with LIMIT_EXCEEDED, at the first violation
  */
-export function checkTokens(source: Source, limits: Limits): void {
+export function checkTokens(source: Source, limits: OperationLimits): void {
   const counts = { tokens: 0, nesting: 0, directives: 0, fragmentSpreads: 0 };
   const count = (name: keyof typeof counts, token: Token): void => {
     counts[name] += 1;
@@ -91,7 +91,7 @@ const tokenRules: Readonly<Record<TokenLimit, (max: number) => string>> = {
  * each other in a cycle.
  * @throws GraphQLError with LIMIT_EXCEEDED
  */
-export function checkDocumentLimits(document: DocumentNode, limits: Limits): void {
+export function checkDocumentLimits(document: DocumentNode, limits: OperationLimits): void {
   const operations = document.definitions.filter(isOperation);
   const max = limits.operations;
   const actual = operations.length;
@@ -110,7 +110,7 @@ export function checkDocumentLimits(document: DocumentNode, limits: Limits): voi
   }
 }
 
-function checkName({ name }: OperationDefinitionNode, { operationName: max }: Limits): void {
+function checkName({ name }: OperationDefinitionNode, { operationName: max }: OperationLimits): void {
   if (name === undefined || name.value.length <= max) return;
   throw createLimitError('operationName', `The name of an operation may have ${max} characters at most`, {
     max,
@@ -122,13 +122,13 @@ function checkName({ name }: OperationDefinitionNode, { operationName: max }: Li
 /** Walks the selections of one document, keeps running totals, and throws as soon as a limit is exceeded. */
 class SelectionChecker {
   readonly #fragments: Fragments;
-  readonly #limits: Limits;
+  readonly #limits: OperationLimits;
   readonly #reachedFragments = new Set<FragmentDefinitionNode>();
   #selections = 0;
   #aliases = 0;
   #overlaps = 0;
 
-  constructor(fragments: Fragments, limits: Limits) {
+  constructor(fragments: Fragments, limits: OperationLimits) {
     this.#fragments = fragments;
     this.#limits = limits;
   }

@@ -6,7 +6,12 @@ import {
   isUnionType,
   type GraphQLSchema,
 } from 'graphql';
-import { callCost, extensionsIn, fixed, type FieldCost } from '../../records/api/feature.js';
+import {
+  callCost,
+  iterateMemberExtensions,
+  createFixedListSize,
+  type FieldCost,
+} from '../../records/api/feature.js';
 
 /**
  * What the cost limit needs to know about fields, by coordinate, such as `Query.employees`: the size of a list
@@ -19,17 +24,17 @@ const clusterFieldCosts: Readonly<Record<string, FieldCost>> = {
   // The argument `last` sets the size, which is 20 by default.
   'Query.leadershipHistory': { items: { by: ['last'], max: 1_000, otherwise: 20 } },
   // The largest reasonable replica set has seven nodes, each of which replicates with the six others.
-  'Topology.nodes': { items: fixed(7) },
-  'ClusterNode.replication': { items: fixed(6) },
-  'Topology.declarationProblems': { items: fixed(20) },
+  'Topology.nodes': { items: createFixedListSize(7) },
+  'ClusterNode.replication': { items: createFixedListSize(6) },
+  'Topology.declarationProblems': { items: createFixedListSize(20) },
   'Mutation.transferLeadership': { work: callCost },
 };
 
 /** Collects the costs of the cluster's fields, of introspection, and of all fields that have `extensions.cost`. */
-export function fieldCostsOf(schema: GraphQLSchema): FieldCosts {
+export function collectFieldCosts(schema: GraphQLSchema): FieldCosts {
   const builtInCosts = { ...clusterFieldCosts, ...estimateIntrospectionCosts(schema) };
   const costs = new Map(Object.entries(builtInCosts));
-  for (const [coordinate, { cost }] of extensionsIn(schema)) {
+  for (const [coordinate, { cost }] of iterateMemberExtensions(schema)) {
     if (cost != null) costs.set(coordinate, cost);
   }
   return costs;
@@ -37,7 +42,7 @@ export function fieldCostsOf(schema: GraphQLSchema): FieldCosts {
 
 /** Returns the cost of a list that has the average number of items per owner. */
 const estimateAverageList = (items: readonly unknown[], owners: readonly unknown[]): FieldCost => ({
-  items: fixed(items.length / owners.length),
+  items: createFixedListSize(items.length / owners.length),
 });
 
 /** Gives each list of introspection its average size in this schema, so that the total is exact if all types are read. */
@@ -58,8 +63,8 @@ function estimateIntrospectionCosts(schema: GraphQLSchema): Readonly<Record<stri
   const directiveLocations = directives.flatMap(({ locations }) => locations);
 
   return {
-    '__Schema.types': { items: fixed(types.length) },
-    '__Schema.directives': { items: fixed(directives.length) },
+    '__Schema.types': { items: createFixedListSize(types.length) },
+    '__Schema.directives': { items: createFixedListSize(directives.length) },
     '__Type.fields': estimateAverageList(fields, types),
     '__Type.inputFields': estimateAverageList(inputFields, types),
     '__Type.enumValues': estimateAverageList(enumValues, types),

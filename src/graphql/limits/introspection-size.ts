@@ -27,9 +27,9 @@ interface IntrospectionMeterOptions {
   /** Returns the execution plan: the tree of selected fields with their resolvers. Null if there can be no plan. */
   readonly plan: (document: DocumentNode, operation: OperationDefinitionNode) => OperationPlan | null;
   /** Estimates the cost of an operation, which is about the number of values in its response. */
-  readonly costOf: (operation: ValidOperation) => number;
+  readonly estimateCost: (operation: ValidOperation) => number;
   /** The size that is allowed however small the schema is. */
-  readonly leastMax: number;
+  readonly alwaysAllowedSize: number;
 }
 
 /**
@@ -52,7 +52,7 @@ export function createIntrospectionMeter(
     const hasVariables = (operation.variableDefinitions ?? []).length > 0;
     if (plan === null || hasVariables || !readsOnlySchema(plan.root)) return null;
 
-    max ??= Math.max(options.leastMax, estimateFullIntrospection());
+    max ??= Math.max(options.alwaysAllowedSize, estimateFullIntrospection());
     const size = new ValueCounter(schema, max).count(plan.root, undefined);
     return { size, max };
   }
@@ -60,7 +60,7 @@ export function createIntrospectionMeter(
   function estimateFullIntrospection(): number {
     const document = parse(getIntrospectionQuery(fullIntrospectionOptions));
     const operation = getOperationAST(document);
-    return operation == null ? 0 : options.costOf({ document, operation, variables: null });
+    return operation == null ? 0 : options.estimateCost({ document, operation, variables: null });
   }
 
   return ({ document, operation }) => {

@@ -1,7 +1,7 @@
 import { GraphQLError, type ASTNode, type GraphQLErrorOptions } from 'graphql';
 
 /** Maximum size of an operation. All but `cost` apply to its whole document. */
-export interface Limits {
+export interface OperationLimits {
   /** Names, values and punctuators. */
   readonly tokens: number;
   /** Nested brackets of any kind. */
@@ -25,7 +25,7 @@ export interface Limits {
   readonly cost: number;
 }
 
-export const defaultLimits: Limits = {
+export const defaultLimits: OperationLimits = {
   // Enough for a query of 700 rows by id, each with an alias.
   tokens: 10_000,
   // The parser is recursive. The deepest useful document for this schema nests about 20.
@@ -53,7 +53,7 @@ export const defaultLimits: Limits = {
 };
 
 /** Clients receive this name in `extensions.limit`. */
-export type LimitName = keyof Limits | 'variableDepth';
+export type LimitName = keyof OperationLimits | 'variableDepth';
 
 interface LimitViolation {
   readonly max: number;

@@ -41,7 +41,7 @@ export class RateLimiter {
   }
 
   /** Returns the milliseconds until a token is available, or 0. Takes no token. */
-  waitMsOf(subject: string): number {
+  peekWaitMs(subject: string): number {
     return this.#computeWaitMs(this.#countTokens(subject, this.#clock.now()));
   }
 
@@ -71,7 +71,7 @@ export class RateLimiter {
   }
 }
 
-export function rateLimited(retryAfterMs: number): GraphQLHttpError {
+export function createRateLimitError(retryAfterMs: number): GraphQLHttpError {
   const headers = { 'retry-after': String(Math.ceil(retryAfterMs / 1_000)) };
   const message = `Rate limit exceeded; retry in ${retryAfterMs} ms`;
   return new GraphQLHttpError(message, { code: 'RATE_LIMITED', retryAfterMs }, { status: 429, headers });

@@ -6,8 +6,8 @@ import {
   type GraphQLSchema,
   type OperationDefinitionNode,
 } from 'graphql';
-import { clusterPermissionsOf } from '../../auth/field-permissions.js';
-import { kindOf } from '../../base/operation-kind.js';
+import { buildClusterFieldPermissions } from '../../auth/field-permissions.js';
+import { getOperationKind } from '../../base/operation-kind.js';
 import type { Space } from '../../records/model/space.js';
 import type { ValidOperation } from '../documents.js';
 import {
@@ -40,7 +40,7 @@ export function createLiveInspector(
   { spaces, maxRootFields }: { readonly spaces: readonly Space[]; readonly maxRootFields: number },
 ): (operation: ValidOperation) => Inspection {
   const queryType = schema.getQueryType();
-  const clusterFieldPermissions = clusterPermissionsOf(spaces);
+  const clusterFieldPermissions = buildClusterFieldPermissions(spaces);
   const spacesByTypeName = indexSpacesByTypeName(spaces);
   const cache = new WeakMap<OperationDefinitionNode, Inspection>();
 
@@ -93,7 +93,7 @@ export function createLiveInspector(
 
   return (valid) => {
     // `query @live` counts as a subscription here, so only ordinary queries and mutations return early.
-    if (kindOf(valid.operation) !== OperationTypeNode.SUBSCRIPTION) return null;
+    if (getOperationKind(valid.operation) !== OperationTypeNode.SUBSCRIPTION) return null;
 
     if (!cache.has(valid.operation)) cache.set(valid.operation, inspect(valid));
     return cache.get(valid.operation) ?? null;

@@ -1,5 +1,5 @@
 import type { ExecutionResult, FormattedExecutionResult } from 'graphql';
-import { createGenerator, end, type ClosableGenerator } from '../../base/closable-generator.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
 import type { LiveQuery } from '../../records/store/live/live-query.js';
 import type { FailedOperation } from '../errors/error-handler.js';
 import { executeShared } from '../execute-prepared.js';
@@ -133,7 +133,7 @@ class SharedQuery {
           subscriber.wake = resolve;
         });
       }
-      return end;
+      return iteratorDone;
     };
     return createGenerator(next, () => this.#unsubscribe(subscriber));
   }

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { Export } from '../../import-export/export/export.js';
+import { Exporter } from '../../import-export/export/export.js';
 import { exportOptionNames } from '../../import-export/export/request.js';
-import type { Format } from '../../import-export/file-job.js';
+import type { FileFormat } from '../../import-export/file-job.js';
 import { acceptsGzip, addVary, GzipEncoder } from '../compression.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { beginStream, exportPath, openTransfer, reportFailure, getFailureStatus } from './guards.js';
@@ -14,7 +14,7 @@ export interface ExportRouteOptions extends FileRouteOptions {
   readonly compression: boolean;
 }
 
-const mediaTypes: Readonly<Record<Format, string>> = {
+const mediaTypes: Readonly<Record<FileFormat, string>> = {
   csv: 'text/csv; charset=utf-8; header=present',
   jsonl: 'application/x-ndjson',
 };
@@ -45,8 +45,8 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
   if (shouldCompress) headers['content-encoding'] = 'gzip';
 
   try {
-    const file = new Export(transfer, format);
-    for await (const text of file.text()) {
+    const file = new Exporter(transfer, format);
+    for await (const text of file.streamText()) {
       // The response begins only with the first chunk, so that an earlier failure can still get an error status.
       if (!reply.sent) beginStream(reply, headers);
       const chunk = gzip === null ? text : await gzip.encode(text);
@@ -54,7 +54,10 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
       if (!canWriteMore) await once(reply.raw, 'drain', { signal: disconnected });
     }
 
-    logger.info({ requestId: request.id, subject, space: space.name, rows: file.rows }, 'Exported a list');
+    logger.info(
+      { requestId: request.id, subject, space: space.name, rows: file.rowCount },
+      'Exported a list',
+    );
     const gzipTrailer = await gzip?.finish();
     reply.raw.end(gzipTrailer);
   } catch (error) {
@@ -77,7 +80,7 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
   return undefined;
 }
 
-function buildDownloadHeaders(fileName: string, format: Format): Record<string, string> {
+function buildDownloadHeaders(fileName: string, format: FileFormat): Record<string, string> {
   return {
     'content-type': mediaTypes[format],
     'content-disposition': `attachment; filename="${encodeURIComponent(fileName)}"`,

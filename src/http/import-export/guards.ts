@@ -6,11 +6,11 @@ import { InvalidTokenError } from '../../auth/errors.js';
 import type { Identity } from '../../auth/identity.js';
 import type { Clock } from '../../base/clock.js';
 import { formatFailure } from '../../import-export/failure.js';
-import { formats, Transfer, type Format } from '../../import-export/file-job.js';
+import { fileFormats, FileJob, type FileFormat } from '../../import-export/file-job.js';
 import { errorCodes, isErrorCode } from '../../graphql/errors/error-codes.js';
-import { internalCauseOf, requestIdKey } from '../../graphql/errors/format-error.js';
+import { findInternalCause, requestIdKey } from '../../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
-import { rateLimited, type RateLimiter } from '../../graphql/limits/rate-limiter.js';
+import { createRateLimitError, type RateLimiter } from '../../graphql/limits/rate-limiter.js';
 import { OperationTracker } from '../../graphql/operation-tracker.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { lookUpSpace, type Space } from '../../records/model/space.js';
@@ -60,7 +60,7 @@ export function openTransfer(
   request: FileRouteRequest,
   reply: FastifyReply,
   options: OpenTransferOptions,
-): { readonly transfer: Transfer; readonly format: Format } {
+): { readonly transfer: FileJob; readonly format: FileFormat } {
   const { api, clock, requestTimeoutMs } = options;
   const { identity, id: requestId } = request;
   admitRequest(request, options);
@@ -78,7 +78,7 @@ export function openTransfer(
   const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
   const context = pipeline.createContext({ ...buildOperationSource(request, 'http', signal), tracker });
   const admitBatch = () => admitNextBatch({ identity, signal, spacesAtStart: spaces }, options);
-  const transfer = new Transfer({
+  const transfer = new FileJob({
     space,
     api: pipeline,
     context,
@@ -101,7 +101,7 @@ function admitRequest({ headers, identity }: FileRouteRequest, options: FileRout
   }
 
   const waitMs = rateLimiter?.take(identity.subject) ?? 0;
-  if (waitMs > 0) throw rateLimited(waitMs);
+  if (waitMs > 0) throw createRateLimitError(waitMs);
 }
 
 interface RunningTransfer {
@@ -140,8 +140,8 @@ function createInterruptionError(reason: string): GraphQLHttpError {
 }
 
 /** Returns the space and the format that a name such as `employees.csv` stands for. Throws if either is unknown. */
-function parseFileName(fileName: string, spaces: readonly Space[]): { space: Space; format: Format } {
-  const format = formats.find((extension) => fileName.endsWith(`.${extension}`));
+function parseFileName(fileName: string, spaces: readonly Space[]): { space: Space; format: FileFormat } {
+  const format = fileFormats.find((extension) => fileName.endsWith(`.${extension}`));
   const baseName = fileName.slice(0, fileName.lastIndexOf('.'));
   // GraphQL clients know a space by the name of its list query, so that name is accepted too.
   const space = lookUpSpace(baseName, spaces) ?? spaces.find(({ names }) => names.many === baseName);
@@ -183,7 +183,7 @@ export function reportFailure(
   logger: Logger,
 ): GraphQLFormattedError {
   const formatted = formatFailure(error);
-  const cause = internalCauseOf(error);
+  const cause = findInternalCause(error);
   if (cause === undefined) return formatted;
 
   logger.error({ err: cause, requestId: id }, 'Internal error in request');

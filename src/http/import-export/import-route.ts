@@ -4,17 +4,17 @@ import { open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { Import, type Listener } from '../../import-export/import/import.js';
+import { Importer, type ImportListener } from '../../import-export/import/import.js';
 import {
   importParameters,
   maxFileBytes,
   tooLargeMessage,
-  withParameters,
+  rewriteFlagsAsParameters,
 } from '../../import-export/import/options.js';
 import type { ImportEvent, ImportProblem, ImportSummary } from '../../import-export/import/report.js';
 import { findRun } from '../../import-export/import/run.js';
-import { sourceOf } from '../../import-export/import/source.js';
-import type { Transfer } from '../../import-export/file-job.js';
+import { createFileSource } from '../../import-export/import/source.js';
+import type { FileJob } from '../../import-export/file-job.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
 import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
 import { createBadRequestError, joinHeaderValues, HttpRequestError } from '../operation-request.js';
@@ -74,13 +74,13 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
 
   const isStreamed = request.headers.accept?.includes(jsonLines) === true;
   const problems: ImportProblem[] = [];
-  const listener: Listener = (originalEvent) => {
+  const listener: ImportListener = (originalEvent) => {
     const event = rewordEventForHttp(originalEvent);
     return isStreamed ? sendEvent(reply, event, transfer) : collectProblem(problems, event);
   };
 
   try {
-    const job = new Import(transfer, { format, listener });
+    const job = new Importer(transfer, { format, listener });
     if (job.options.repeated === 'skip') {
       throw createBadRequestError(
         'repeated must be add: only the command records which lines it has imported',
@@ -137,13 +137,13 @@ function collectProblem(problems: ImportProblem[], event: ImportEvent): void {
 /** Returns the event with a message that names URL parameters instead of command-line flags. */
 function rewordEventForHttp(event: ImportEvent): ImportEvent {
   if (event.type !== 'problem') return event;
-  return { ...event, message: withParameters(event.message) };
+  return { ...event, message: rewriteFlagsAsParameters(event.message) };
 }
 
 /** Returns the summary with warnings that name URL parameters instead of command-line flags. */
 function rewordSummaryForHttp(summary: ImportSummary): ImportSummary {
   if (summary.warnings === undefined) return summary;
-  return { ...summary, warnings: summary.warnings.map(withParameters) };
+  return { ...summary, warnings: summary.warnings.map(rewriteFlagsAsParameters) };
 }
 
 const createFileTooLargeError = () => new HttpRequestError(413, 'PAYLOAD_TOO_LARGE', tooLargeMessage);
@@ -170,9 +170,9 @@ function checkHeaders({ headers }: FileRouteRequest): void {
 
 /** Imports the request body through a temporary file, because an import reads its input several times. */
 async function importBody(
-  job: Import,
+  job: Importer,
   request: FileRouteRequest,
-  transfer: Transfer,
+  transfer: FileJob,
 ): Promise<ImportSummary> {
   const path = join(tmpdir(), `employee-gateway-import-${randomUUID()}`);
   const handle = await open(path, 'wx+', 0o600);
@@ -180,12 +180,12 @@ async function importBody(
     // A deleted file stays usable through its handle, and is not left behind even if the process is killed.
     await rm(path);
     await copyBodyToFile(request, handle);
-    const source = sourceOf(handle);
+    const source = createFileSource(handle);
     if (job.options.isDryRun) return await job.dryRun(source);
 
     // A request that repeats the idempotency key and the file of an earlier run continues that run.
     const runId = joinHeaderValues(request.headers['idempotency-key']) ?? randomUUID();
-    const digest = await job.digestOf(source);
+    const digest = await job.computeDigest(source);
     const run = await findRun(transfer, runId, digest);
     return await job.write(source, run);
   } finally {
@@ -207,7 +207,7 @@ async function copyBodyToFile({ raw }: FileRouteRequest, handle: FileHandle): Pr
 const formatEvent = (event: ImportEvent): string => `${JSON.stringify(event)}\n`;
 
 /** Streams an event, and waits while the client reads slowly. Disconnects a client that has stopped reading. */
-async function sendEvent(reply: FastifyReply, event: ImportEvent, { signal }: Transfer): Promise<void> {
+async function sendEvent(reply: FastifyReply, event: ImportEvent, { signal }: FileJob): Promise<void> {
   if (!reply.sent) beginStream(reply, { 'content-type': jsonLines });
   const canWriteMore = reply.raw.write(formatEvent(event));
   if (canWriteMore) return;

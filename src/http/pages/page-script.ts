@@ -24,12 +24,12 @@ const reportMissingFilesScript = `{
 }`;
 
 /** Returns the script that the build puts inline into a page, where it runs even if the page's files are missing. */
-export function pageScriptOf(page: string): string {
+export function buildPageScript(page: string): string {
   if (page === 'console') return addTrailingSlashScript + reportMissingFilesScript;
   return reportMissingFilesScript;
 }
 
 /** Returns the hash by which the Content-Security-Policy allows the inline script of a page, and no other. */
-export function pageScriptHashOf(page: string): string {
-  return createHash('sha256').update(pageScriptOf(page)).digest('base64');
+export function hashPageScript(page: string): string {
+  return createHash('sha256').update(buildPageScript(page)).digest('base64');
 }

@@ -3,14 +3,14 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import type { WithoutToken } from '../../auth/identity.js';
-import { createRuledIdentities } from '../../graphql/context.js';
+import type { TokenlessAccess } from '../../auth/identity.js';
+import { createIdentityExtender } from '../../graphql/context.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { buildPageSecurityHeaders, type CspPolicy } from '../security-headers.js';
 import { canListOperations } from '../expensive-operations-route.js';
 import type { PageName } from './page-names.js';
-import { pageScriptHashOf } from './page-script.js';
+import { hashPageScript } from './page-script.js';
 
 /** A browser UI, built by `npm run pages`. */
 interface Page {
@@ -27,7 +27,7 @@ interface PagesOptions {
   /** The pages that are served. */
   readonly pages: readonly PageName[];
   /** How the gateway treats a request without a token. */
-  readonly withoutToken: WithoutToken;
+  readonly withoutToken: TokenlessAccess;
   /** The directory of built pages. A page that is built later is served from then on. */
   readonly directory: string;
   /** True if clients may read the schema. */
@@ -159,7 +159,7 @@ function addSpaceDescriptionsRoute(app: FastifyInstance, { api, isReadOnly }: Pa
     if (canListOperations(identity)) void reply.header('x-sees-operations', '1');
 
     const { spaces, pipeline } = api.current;
-    const applyAccessRules = createRuledIdentities(spaces);
+    const applyAccessRules = createIdentityExtender(spaces);
     const { permissions } = applyAccessRules(identity);
     return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
   });
@@ -188,7 +188,7 @@ async function sendPage(
   const file = join(page.name, 'index.html');
   const isBuilt = await isFile(join(directory, file));
   if (isBuilt) {
-    const scriptHash = pageScriptHashOf(page.name);
+    const scriptHash = hashPageScript(page.name);
     void reply.headers(buildPageSecurityHeaders(page.policy, { scriptHash }));
     // Caches must revalidate the HTML, because it contains the names of the current assets.
     return reply.header('cache-control', 'no-cache').sendFile(file);

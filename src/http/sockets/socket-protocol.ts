@@ -8,7 +8,7 @@ import {
 } from 'graphql-ws';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../../auth/errors.js';
 import type { Credentials, Identity } from '../../auth/identity.js';
-import { createGenerator, end, type ClosableGenerator } from '../../base/closable-generator.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../../base/closable-generator.js';
 import { isObject } from '../../base/json.js';
 import type { ErrorCode } from '../../graphql/errors/error-codes.js';
 import { executePrepared } from '../../graphql/execute-prepared.js';
@@ -17,7 +17,7 @@ import type { Pipeline } from '../../graphql/pipeline.js';
 import type { PreparedOperation } from '../../graphql/prepare-operation.js';
 import { isSubscription } from '../../graphql/run-operation.js';
 import type { ServedApi } from '../../graphql/served-api.js';
-import type { Transport } from '../../graphql/transport.js';
+import type { OperationTransport } from '../../graphql/transport.js';
 import type { TraceContext } from '../../observability/operation-observer.js';
 import { StoppingError } from '../../replicaset/errors.js';
 import type { ActiveOperations } from '../active-operations.js';
@@ -26,7 +26,7 @@ import type { ConnectionLimiter } from '../connection-limiter.js';
 /** The state of one socket, which graphql-ws passes to its hooks as `extra`. */
 export interface SocketContext {
   readonly socketId: string;
-  readonly transport: Transport;
+  readonly transport: OperationTransport;
   readonly operations: ActiveOperations;
   /** The credentials of the upgrade request. */
   readonly credentials: Credentials;
@@ -198,7 +198,7 @@ async function streamResults(
 
   const sendAllResults = async () => {
     for await (const result of results) await operation.send(result);
-    return end;
+    return iteratorDone;
   };
   const unsubscribe = () => results.return(undefined);
   return createGenerator<never>(sendAllResults, unsubscribe);

@@ -9,7 +9,7 @@ import {
 } from 'graphql-ws';
 import type { Logger } from 'pino';
 import { WebSocket, WebSocketServer } from 'ws';
-import { unauthenticated } from '../../auth/identity.js';
+import { unauthenticatedIdentity } from '../../auth/identity.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { isObject, parseJson } from '../../base/json.js';
 import { ActiveOperations } from '../active-operations.js';
@@ -142,7 +142,7 @@ export class SocketServer {
       operations,
       credentials: readCredentials(request),
       traceContext: request.headers,
-      identity: unauthenticated,
+      identity: unauthenticatedIdentity,
       closed: closed.signal,
       sendResult: (id, resultJson) => messages.sendResult(id, resultJson),
       close: (code, reason) => void messages.close(code, reason),

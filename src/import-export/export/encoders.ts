@@ -1,9 +1,9 @@
 import { stringify } from 'csv-stringify/sync';
 import { BadInputError } from '../../base/errors.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { fieldTypes, fieldTypeOf } from '../../records/values/field-types.js';
+import { fieldTypes, getFieldType } from '../../records/values/field-types.js';
 import { escapeText, hiddenMarker, incompleteMarker } from '../markers.js';
-import type { Format, Transfer } from '../file-job.js';
+import type { FileFormat, FileJob } from '../file-job.js';
 import type { ExportColumn } from './request.js';
 
 /** One row: a value for each column, as the API returns it in JSON. Undefined stands for a value that the caller may not read. */
@@ -13,12 +13,12 @@ export type ExportedValues = readonly unknown[];
 export interface FileEncoder {
   /** The text before the first row. */
   readonly head: string;
-  rows(rows: readonly ExportedValues[]): string;
+  encodeRows(rows: readonly ExportedValues[]): string;
   /** Returns the last line of a failed export, which marks the file as incomplete. */
   encodeFailure(reason: string): string;
 }
 
-type CreateEncoder = (columns: readonly ExportColumn[], parameters: Transfer['parameters']) => FileEncoder;
+type CreateEncoder = (columns: readonly ExportColumn[], parameters: FileJob['parameters']) => FileEncoder;
 
 const delimiters = { comma: ',', semicolon: ';', tab: '\t' };
 const decimalSigns = { point: '.', comma: ',' };
@@ -52,7 +52,7 @@ const createCsvEncoder: CreateEncoder = (columns, parameters) => {
 
   return {
     head: byteOrderMark + formatLines([titles]),
-    rows: (rows) => formatLines(rows.map(formatCells)),
+    encodeRows: (rows) => formatLines(rows.map(formatCells)),
     encodeFailure(reason) {
       const reasonInOneCell = reason.replaceAll(/[\s",;]+/g, ' ');
       return `${incompleteMarker} ${reasonInOneCell}\r\n`;
@@ -61,7 +61,7 @@ const createCsvEncoder: CreateEncoder = (columns, parameters) => {
 };
 
 function createCellFormatter(field: SpaceField, decimalSign: string): (value: unknown) => string {
-  if (fieldTypeOf(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
+  if (getFieldType(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
 
   const isNumber = fieldTypes[field.type].numberKind !== undefined;
   if (isNumber) return (value) => String(value).replace('.', decimalSign);
@@ -86,13 +86,13 @@ const createJsonLinesEncoder: CreateEncoder = (columns, parameters) => {
 
   return {
     head: '',
-    rows: (rows) => rows.map(formatLine).join(''),
+    encodeRows: (rows) => rows.map(formatLine).join(''),
     encodeFailure: (reason) => `${JSON.stringify({ [incompleteMarker]: reason })}\n`,
   };
 };
 
 /** For each format, the function that creates its encoder. The function throws BadInputError for an invalid parameter. */
-export const encoders: Readonly<Record<Format, CreateEncoder>> = {
+export const encoderFactories: Readonly<Record<FileFormat, CreateEncoder>> = {
   csv: createCsvEncoder,
   jsonl: createJsonLinesEncoder,
 };

@@ -1,14 +1,14 @@
-import type { PageRequest } from '../../records/api/page.js';
+import type { ConnectionRequest } from '../../records/api/page.js';
 import { InvalidStoredValueError, StoreError } from '../../records/model/errors.js';
-import { outputOf, Row } from '../../records/model/row.js';
+import { readOutputValue, Row } from '../../records/model/row.js';
 import { isId, type SpaceField } from '../../records/model/space.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
-import { fieldTypeOf } from '../../records/values/field-types.js';
+import { getFieldType } from '../../records/values/field-types.js';
 import { formatFailure } from '../failure.js';
-import type { Format, Transfer } from '../file-job.js';
-import { encoders, type FileEncoder, type ExportedValues } from './encoders.js';
+import type { FileFormat, FileJob } from '../file-job.js';
+import { encoderFactories, type FileEncoder, type ExportedValues } from './encoders.js';
 import { readPages } from './pages.js';
 import { parseColumns, parseExportQuery, type ExportColumn } from './request.js';
 
@@ -16,26 +16,26 @@ import { parseColumns, parseExportQuery, type ExportColumn } from './request.js'
  * Streams the rows of a space that match a filter, as CSV or JSON Lines. Only one page of rows is in memory: the next page is read
  * when the consumer asks for more text.
  */
-export class Export {
+export class Exporter {
   /** The number of rows exported so far. */
-  rows = 0;
-  readonly #job: Transfer;
-  readonly #query: PageRequest;
+  rowCount = 0;
+  readonly #job: FileJob;
+  readonly #query: ConnectionRequest;
   readonly #columns: readonly ExportColumn[];
   readonly #encoder: FileEncoder;
 
   /** @throws BadInputError for an invalid parameter, GraphQLHttpError for a missing permission */
-  constructor(job: Transfer, format: Format) {
+  constructor(job: FileJob, format: FileFormat) {
     this.#job = job;
     this.#query = parseExportQuery(job);
     this.#columns = parseColumns(job);
-    this.#encoder = encoders[format](this.#columns, job.parameters);
+    this.#encoder = encoderFactories[format](this.#columns, job.parameters);
   }
 
   /** Resolves to the number of rows that match the filter now. */
-  async count(): Promise<number> {
+  async countMatchingRows(): Promise<number> {
     const { space, filter } = this.#query;
-    const store = await this.#job.nextBatch();
+    const store = await this.#job.beginBatch();
     return store.read({ kind: 'count', space, filter, mode: leaderMode });
   }
 
@@ -43,17 +43,17 @@ export class Export {
    * Yields the file, one page at a time. If the first page fails, it rejects without having yielded. After a later failure it yields
    * a last line that marks the file as incomplete, and then rejects.
    */
-  async *text(): AsyncGenerator<string, void> {
+  async *streamText(): AsyncGenerator<string, void> {
     const encoder = this.#encoder;
     let hasBegun = false;
     try {
       for await (const { rows, store } of readPages(this.#job, this.#query)) {
         const values = await this.#readValues(rows, store);
         const head = hasBegun ? '' : encoder.head;
-        const text = head + encoder.rows(values);
+        const text = head + encoder.encodeRows(values);
 
         hasBegun = true;
-        this.rows += rows.length;
+        this.rowCount += rows.length;
         yield text;
       }
     } catch (error) {
@@ -84,10 +84,10 @@ export class Export {
 function createValueReader(field: SpaceField): (row: Row) => unknown {
   if (isId(field)) return ({ id }) => String(id);
 
-  const { scalar } = fieldTypeOf(field);
+  const { scalar } = getFieldType(field);
   return (row) => {
     try {
-      const value = outputOf(row, field);
+      const value = readOutputValue(row, field);
       return value === null ? null : scalar.serialize(value);
     } catch (error) {
       // Unlike a GraphQL response, a file has no place for the error of one field. So the export fails, and names the row.

@@ -1,10 +1,10 @@
-import type { PageRequest } from '../../records/api/page.js';
-import { keyOf, type Key } from '../../records/query/order.js';
+import type { ConnectionRequest } from '../../records/api/page.js';
+import { readSortKey, type RowSortKey } from '../../records/query/order.js';
 import { leaderMode } from '../../records/query/read-mode.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { formatFailure } from '../failure.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 
 /** A page of this size is about 100 kB of text, which occupies the event loop for a few milliseconds. */
 const maxPageRows = 1_000;
@@ -23,16 +23,16 @@ const isPageTooLong = (error: unknown): boolean =>
  * can be empty. A page that is too long is retried with a tenth of the rows. Rejects like `Store.read`.
  */
 export async function* readPages(
-  job: Transfer,
-  { space, filter, descending, scope: { order } }: PageRequest,
+  job: FileJob,
+  { space, filter, descending, scope: { order } }: ConnectionRequest,
 ): AsyncGenerator<{ readonly rows: readonly MaskedRow[]; readonly store: Store }> {
   const query = { kind: 'page', space, filter, order, descending, mode: leaderMode, before: null } as const;
-  let after: Key | null = null;
+  let after: RowSortKey | null = null;
   let limit = maxPageRows;
 
   while (true) {
     const minTimeoutMs: number = after === null ? 0 : laterPageTimeoutMs;
-    const store: Store = await job.nextBatch(minTimeoutMs);
+    const store: Store = await job.beginBatch(minTimeoutMs);
     let rows: readonly MaskedRow[];
     try {
       const page = await store.read({ ...query, after, limit });
@@ -46,6 +46,6 @@ export async function* readPages(
 
     const lastRowOfFullPage = rows[limit - 1];
     if (lastRowOfFullPage === undefined) return;
-    after = keyOf(lastRowOfFullPage, order);
+    after = readSortKey(lastRowOfFullPage, order);
   }
 }

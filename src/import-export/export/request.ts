@@ -2,10 +2,10 @@ import { Kind, type ArgumentNode } from 'graphql';
 import { BadInputError } from '../../base/errors.js';
 import { ArgumentCoercion } from '../../graphql/errors/coerce-arguments.js';
 import { parseJson } from '../../base/json.js';
-import { parsePageRequest, type PageRequest } from '../../records/api/page.js';
-import { findFieldByAnyName, formerOf } from '../../records/model/former-names.js';
+import { parsePageRequest, type ConnectionRequest } from '../../records/api/page.js';
+import { findFieldByAnyName, toFormerField } from '../../records/model/former-names.js';
 import type { SpaceField } from '../../records/model/space.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 
 /** The options of an export, as parameters of the URL and as flags of the command. */
 export const exportOptionNames = ['filter', 'order-by', 'columns', 'delimiter', 'decimal'] as const;
@@ -17,7 +17,7 @@ const jsonExamples = { filter: '{"id":{"in":["1","2"]}}', 'order-by': '{"field":
  * such as `employees(filter: $filter, orderBy: $orderBy)`.
  * @throws BadInputError for an invalid option, GraphQLHttpError for a missing permission
  */
-export function parseExportQuery(job: Transfer): PageRequest {
+export function parseExportQuery(job: FileJob): ConnectionRequest {
   const { space, schema, context } = job;
   const queryName = space.names.many;
   job.require(`Query.${queryName}`);
@@ -36,7 +36,7 @@ export function parseExportQuery(job: Transfer): PageRequest {
 }
 
 /** Returns null if the option is missing or empty. */
-function parseJsonOption({ parameters }: Transfer, name: keyof typeof jsonExamples): unknown {
+function parseJsonOption({ parameters }: FileJob, name: keyof typeof jsonExamples): unknown {
   const value = parseJson(parameters.get(name) || 'null');
   if (value === undefined) throw new BadInputError(name, `must be JSON, such as ${jsonExamples[name]}`);
   return value;
@@ -58,7 +58,7 @@ export interface ExportColumn {
  * Parses the option `columns`, and drops duplicates. The default is all fields that the caller may read.
  * @throws BadInputError for an unknown field, GraphQLHttpError for a missing permission
  */
-export function parseColumns(job: Transfer): readonly ExportColumn[] {
+export function parseColumns(job: FileJob): readonly ExportColumn[] {
   const names = job.parameters.get('columns');
   if (!names) {
     const allowedFields = job.space.fields.filter((field) => job.allows(formatCoordinate(job, field)));
@@ -73,7 +73,7 @@ export function parseColumns(job: Transfer): readonly ExportColumn[] {
   return [...columnsByTitle.values()];
 }
 
-function parseColumn(job: Transfer, name: string): ExportColumn {
+function parseColumn(job: FileJob, name: string): ExportColumn {
   const { space } = job;
   const field = findFieldByAnyName(space, name);
   if (field === undefined)
@@ -84,10 +84,10 @@ function parseColumn(job: Transfer, name: string): ExportColumn {
   job.require(formatCoordinate(job, field));
 
   const isCurrentName = name === field.graphqlName || name === field.name;
-  const title = isCurrentName ? field.graphqlName : formerOf(field).graphqlName;
+  const title = isCurrentName ? field.graphqlName : toFormerField(field).graphqlName;
   return { field, title };
 }
 
 /** Returns the name by which permissions know a field, such as `Employee.salary`. */
-const formatCoordinate = ({ space }: Transfer, field: SpaceField): string =>
+const formatCoordinate = ({ space }: FileJob, field: SpaceField): string =>
   `${space.names.type}.${field.graphqlName}`;

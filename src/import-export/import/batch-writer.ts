@@ -1,16 +1,16 @@
 import { createHash } from 'node:crypto';
-import { idOf, type Row } from '../../records/model/row.js';
+import { readRowId, type Row } from '../../records/model/row.js';
 import type { Write } from '../../records/query/write.js';
-import type { FileRow, Problem } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileRow, FileProblem } from '../read/row-file.js';
+import type { FileJob } from '../file-job.js';
 import { batchTimeoutMs } from './batches.js';
 import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
 import type { ImportPlan } from './plan.js';
-import type { Batch, ImportRun } from './run.js';
+import type { ImportBatch, ImportRun } from './run.js';
 import { StoredRows } from './stored-rows.js';
 
 interface BatchWriterOptions {
-  readonly job: Transfer;
+  readonly job: FileJob;
   readonly plan: ImportPlan;
   readonly run: ImportRun;
   /** True if the check before the import has compared the ids in the file with the ids of the stored rows. */
@@ -20,11 +20,11 @@ interface BatchWriterOptions {
 interface BatchResult {
   added: number;
   updated: number;
-  readonly problems: Problem[];
+  readonly problems: FileProblem[];
 }
 
 /** What to do with a row: send its step (an add, update or upsert), report a problem, or nothing. */
-type RowDecision = RowStep | { readonly problem: Problem } | 'nothingToChange';
+type RowDecision = RowStep | { readonly problem: FileProblem } | 'nothingToChange';
 
 /**
  * Writes one batch of an imported file, normally as one transaction. If the database nodes refuse it, it is sent again in parts, and
@@ -32,16 +32,16 @@ type RowDecision = RowStep | { readonly problem: Problem } | 'nothingToChange';
  * replies, sends the same parts under the same keys, and writes only the parts that are missing.
  */
 export class BatchWriter {
-  readonly #job: Transfer;
+  readonly #job: FileJob;
   readonly #plan: ImportPlan;
   readonly #run: ImportRun;
-  readonly #batch: Batch;
+  readonly #batch: ImportBatch;
   readonly #hasComparedIds: boolean;
   /** True in the last pass over the file, which only sets the references between rows that earlier passes have written. */
   readonly #isReferencePass: boolean;
   #sentPartCount = 0;
 
-  constructor(batch: Batch, { job, plan, run, hasComparedIds }: BatchWriterOptions) {
+  constructor(batch: ImportBatch, { job, plan, run, hasComparedIds }: BatchWriterOptions) {
     this.#batch = batch;
     this.#job = job;
     this.#plan = plan;
@@ -81,7 +81,7 @@ export class BatchWriter {
 
     let storedRows: readonly (Row | null)[] = [];
     if (lookups.some((lookup) => lookup !== null)) {
-      const store = await this.#job.nextBatch(batchTimeoutMs);
+      const store = await this.#job.beginBatch(batchTimeoutMs);
       storedRows = await new StoredRows(store, plan.space).find(key, lookups);
     }
 
@@ -116,7 +116,7 @@ export class BatchWriter {
       : plan.collectChanges(row);
     if (Object.keys(changes).length === 0) return 'nothingToChange';
 
-    const step = plan.buildUpdate(row, idOf(plan.space, stored), changes);
+    const step = plan.buildUpdate(row, readRowId(plan.space, stored), changes);
     return { row, step };
   }
 
@@ -136,7 +136,7 @@ export class BatchWriter {
     const advancesIds = run.isByOperator && batch.pass === 'withIds';
     const keepsTimes = run.isByOperator && this.#isReferencePass;
 
-    const store = await this.#job.nextBatch(batchTimeoutMs);
+    const store = await this.#job.beginBatch(batchTimeoutMs);
     run.onSending?.(batch);
     const outcome = await store.write(
       { ...write, digest, advancesIds, keepsTimes },
@@ -149,7 +149,7 @@ export class BatchWriter {
     return addedByUpserts + addedDirectly;
   }
 
-  #explainRefusal(refusal: RowRefusal): Problem {
+  #explainRefusal(refusal: RowRefusal): FileProblem {
     const { row } = refusal;
     if ('limitError' in refusal) return { line: row.line, column: null, message: refusal.limitError.message };
 

@@ -1,5 +1,5 @@
-import { UnreadableFileError, type FileRow, type Problem, type RowSequence } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import { UnreadableFileError, type FileRow, type FileProblem, type RowSequence } from '../read/row-file.js';
+import type { FileJob } from '../file-job.js';
 import { readBatches, batchTimeoutMs } from './batches.js';
 import { estimateChangeBytes } from './change-bytes.js';
 import {
@@ -20,7 +20,7 @@ import type { ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
 import { askAboutReformattedKeys, askAboutReformattedValues } from './reformatted.js';
 import type { ImportPreview, ImportProgress } from './report.js';
-import { isWrittenInPass, passes, type WritePass } from './run.js';
+import { isWrittenInPass, writePasses, type WritePass } from './run.js';
 import { StoredRows } from './stored-rows.js';
 import { tryRows } from './trial.js';
 import { askAboutTwins } from './repeats/stored-twins.js';
@@ -30,7 +30,7 @@ const maxPreviewRows = 20;
 /** What checking or writing a file reports after each batch of rows. */
 export interface BatchReport {
   readonly progress: ImportProgress;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly FileProblem[];
 }
 
 /**
@@ -44,7 +44,7 @@ export type CheckDepth = 'file' | 'questions' | 'cluster';
 interface CheckOptions {
   /** The rows to import, which can be fewer than the file has. */
   readonly file: RowSequence;
-  readonly job: Transfer;
+  readonly job: FileJob;
   readonly options: ImportOptions;
   readonly forbidden: ForbiddenFields;
   /** True to ask the user before an upsert adds a row without an id that equals a stored row, its "twin". */
@@ -58,7 +58,7 @@ interface SampleRow {
 }
 
 interface BatchComparison {
-  readonly problems: readonly Problem[];
+  readonly problems: readonly FileProblem[];
   /** For each row of the batch, the stored row that it updates, or null. Empty if no row was looked up. */
   readonly targets: readonly (UpdateTarget | null)[];
 }
@@ -66,18 +66,18 @@ interface BatchComparison {
 const noComparison: BatchComparison = { problems: [], targets: [] };
 
 /** Validates a whole file before an import writes anything. `run` yields the problems, and fills the counts and the preview. */
-export class Check {
+export class ImportCheck {
   readonly plan: ImportPlan;
   readonly file: RowSequence;
   readonly counts = { rows: 0, added: 0, updated: 0 };
   /** The number of rows to write in each of the import's passes over the file. */
-  readonly work: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
+  readonly rowsByPass: Record<WritePass, number> = { withIds: 0, withoutIds: 0, references: 0 };
   readonly invalidLines = new Set<number>();
   /** An estimate of what the import adds to the change log. */
   changeBytes = 0;
   /** True if the check runs with the depth `cluster`. */
   isFullCheck = false;
-  readonly #job: Transfer;
+  readonly #job: FileJob;
   readonly #options: ImportOptions;
   readonly #forbidden: ForbiddenFields;
   readonly #asksAboutTwins: boolean;
@@ -143,20 +143,20 @@ export class Check {
     assertJsonLinesHaveId(plan);
 
     if (usesDatabase && !isSpaceEmpty && this.#mustSearchForTwins()) {
-      const search = { file, job: this.#job, newRowCount: this.work.withoutIds };
+      const search = { file, job: this.#job, newRowCount: this.rowsByPass.withoutIds };
       const problems = await askAboutTwins(plan, search);
       yield { problems, progress: { phase: 'check', rows: this.counts.rows, total } };
     }
   }
 
   async #isSpaceEmpty(): Promise<boolean> {
-    const store = await this.#job.nextBatch();
+    const store = await this.#job.beginBatch();
     return new StoredRows(store, this.plan.space).isEmpty();
   }
 
   /** An upsert by id adds each row without an id, even if an earlier import has added that row. */
   #mustSearchForTwins(): boolean {
-    return this.#asksAboutTwins && this.plan.isUpsertById && this.work.withoutIds > 0;
+    return this.#asksAboutTwins && this.plan.isUpsertById && this.rowsByPass.withoutIds > 0;
   }
 
   /** Finds the stored row for each row of a batch, and the problems that depend on stored rows. */
@@ -166,11 +166,11 @@ export class Check {
   ): Promise<BatchComparison> {
     const { plan } = this;
     const job = this.#job;
-    const store = await job.nextBatch(batchTimeoutMs);
+    const store = await job.beginBatch(batchTimeoutMs);
     const storedRows = isSpaceEmpty ? [] : await findStoredRows(plan, rows, store);
     const targets = await toUpdateTargets(storedRows, { job, store });
 
-    const problems: Problem[] = [];
+    const problems: FileProblem[] = [];
     // A spreadsheet can have reformatted strings, such as `01581` to `1581`.
     if (!isSpaceEmpty && this.#options.reformatted !== 'write') {
       const unmatchedRows = rows.filter((_, index) => storedRows[index] === null);
@@ -233,8 +233,8 @@ export class Check {
     }
 
     this.changeBytes += estimateChangeBytes(this.plan, row, target?.stored ?? null);
-    for (const pass of passes) {
-      if (isWrittenInPass(pass, this.plan, row)) this.work[pass] += 1;
+    for (const pass of writePasses) {
+      if (isWrittenInPass(pass, this.plan, row)) this.rowsByPass[pass] += 1;
     }
   }
 

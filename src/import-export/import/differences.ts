@@ -1,11 +1,11 @@
-import { fits, Row } from '../../records/model/row.js';
+import { fitsDeclaredType, Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { keyOfValue, toNormal, toStored } from '../../records/model/values.js';
+import { toEqualityKey, normalizeFieldValue, toStored } from '../../records/model/values.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 import type { ImportPlan } from './plan.js';
 import type { PreviewRow } from './report.js';
 import { StoredRows } from './stored-rows.js';
@@ -22,7 +22,7 @@ export interface UpdateTarget {
 /** Finds the fields of each stored row that permissions or row-level rules hide from the caller. Null entries stay null. */
 export async function toUpdateTargets(
   rows: readonly (MaskedRow | null)[],
-  { job, store }: { readonly job: Transfer; readonly store: Store },
+  { job, store }: { readonly job: FileJob; readonly store: Store },
 ): Promise<readonly (UpdateTarget | null)[]> {
   const { space } = job;
   const deniedFields = space.fields.filter(
@@ -64,7 +64,7 @@ export const readVisibleValue = (
 export function readValidValue(stored: Row, field: SpaceField): StoredValue | undefined {
   const value = Row.read(stored, field);
   if (value === null) return field.default;
-  return fits(value, field) ? toStored(Row.raw(stored, field)) : undefined;
+  return fitsDeclaredType(value, field) ? toStored(Row.raw(stored, field)) : undefined;
 }
 
 /** True if the row changes the stored value of a field. A hidden value counts as changed: otherwise a dry run would confirm a guess. */
@@ -81,7 +81,7 @@ export function changesStoredValue({ values }: FileRow, target: UpdateTarget, fi
   if (field.type === 'datetime' && String(newValue).replace('.000Z', 'Z') === oldValue) return false;
 
   if (newValue === null || oldValue == null) return true;
-  return keyOfValue(newValue, field) !== keyOfValue(oldValue, field);
+  return toEqualityKey(newValue, field) !== toEqualityKey(oldValue, field);
 }
 
 export const listFieldsChangedByRow = (
@@ -93,7 +93,7 @@ export const listFieldsChangedByRow = (
 
 function formatForPreview(value: StoredValue, field: SpaceField): string | null {
   // Normalizing a decimal would drop its zeros at the end.
-  const displayValue = field.type === 'decimal' ? value : toNormal(value, field);
+  const displayValue = field.type === 'decimal' ? value : normalizeFieldValue(value, field);
   return displayValue?.toString() ?? null;
 }
 

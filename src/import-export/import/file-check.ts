@@ -1,6 +1,6 @@
 import { hasDefault, type SpaceField } from '../../records/model/space.js';
-import { upsertKeysOf } from '../../records/query/upserts.js';
-import { UnreadableFileError, type FileRow, type Problem } from '../read/row-file.js';
+import { listUpsertKeys } from '../../records/query/upserts.js';
+import { UnreadableFileError, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
 import { findForbiddenFields, type ForbiddenFields } from './permissions.js';
 import type { ImportPlan } from './plan.js';
@@ -26,7 +26,7 @@ export function assertCsvHasNeededColumns({ space, file, upsertKey, requiredFiel
     ? `an upsert finds rows by ${formatKeyNames(upsertKey)}. Add it, or name another unique key with --by`
     : `every new row of ${space.name} needs it. Add it, or change stored rows with --upsert`;
   const message = `The column is missing: ${reason}`;
-  const keyInFile = upsertKeysOf(space).find((key) => key.every((field) => columns.has(field)));
+  const keyInFile = listUpsertKeys(space).find((key) => key.every((field) => columns.has(field)));
   const suggestion = keyInFile === undefined ? {} : { upsertBy: formatKeyNames(keyInFile) };
   throw new UnreadableFileError(
     missingFields.map(({ graphqlName }) => ({
@@ -69,7 +69,7 @@ export function assertPermitted(plan: ImportPlan, row: FileRow, forbidden: Forbi
  * Returns the problems of a row. Also adds its unique keys to the indexes of the plan, by which duplicates in later rows are found.
  * Call it once for each row, in the order of the file.
  */
-export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly Problem[] {
+export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly FileProblem[] {
   const problems = [...row.problems];
   reportMissingValues(problems, plan, row);
 
@@ -92,7 +92,7 @@ export function checkAndIndexRow(plan: ImportPlan, row: FileRow): readonly Probl
   return problems;
 }
 
-function reportMissingValues(problems: Problem[], plan: ImportPlan, row: FileRow): void {
+function reportMissingValues(problems: FileProblem[], plan: ImportPlan, row: FileRow): void {
   const isAlwaysAdded = plan.isAlwaysAdded(row);
   // An update may omit a required field (undefined), but not empty it (null).
   const missingFields = plan.requiredFields.filter(

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { openFile } from '../read/open-file.js';
-import { UnreadableFileError, type Problem, type Source } from '../read/row-file.js';
-import type { Format, Transfer } from '../file-job.js';
-import { Check, type BatchReport, type CheckDepth } from './check.js';
+import { UnreadableFileError, type FileProblem, type ByteSource } from '../read/row-file.js';
+import type { FileFormat, FileJob } from '../file-job.js';
+import { ImportCheck, type BatchReport, type CheckDepth } from './check.js';
 import { preserveStoredValues } from './kept-values.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
-import type { Repeats } from './repeats/repeats.js';
+import type { RepeatedRowGuard } from './repeats/repeats.js';
 import type { ImportEvent, ImportSummary } from './report.js';
 import type { ImportRun } from './run.js';
 import { writeCheckedFile } from './write-file.js';
@@ -17,32 +17,32 @@ const progressIntervalMs = 200;
 const maxWarnings = 100;
 
 /** Receives the problems and the progress of an import. The import waits for a returned promise. */
-export type Listener = (
+export type ImportListener = (
   event: Extract<ImportEvent, { type: 'problem' | 'progress' }>,
 ) => Promise<unknown> | void;
 
 /** The callbacks of an import from the command line. An import over HTTP does not have them. */
-export interface Operator {
+export interface ImportCommandHooks {
   /** Called after a check without an open question, and before the first write. */
-  readonly onChecked: (check: Check) => Promise<void>;
+  readonly onChecked: (check: ImportCheck) => Promise<void>;
   readonly onWarning: (message: string) => void;
 }
 
 /** A check is complete if it has read the whole file, and no question is open. `check` is null if it could not even start. */
 type CheckResult =
-  | { readonly isComplete: true; readonly check: Check }
-  | { readonly isComplete: false; readonly check: Check | null };
+  | { readonly isComplete: true; readonly check: ImportCheck }
+  | { readonly isComplete: false; readonly check: ImportCheck | null };
 
 /**
  * One attempt at importing a file: it checks the whole file, and then writes it in batches. A "question" is a problem that the user
  * must settle with an option, such as an ambiguous date. Any question prevents the writing, even with `--skip-invalid`.
  */
-export class Import {
+export class Importer {
   readonly options: ImportOptions;
-  readonly #job: Transfer;
-  readonly #format: Format;
-  readonly #listener: Listener;
-  readonly #operator: Operator | undefined;
+  readonly #job: FileJob;
+  readonly #format: FileFormat;
+  readonly #listener: ImportListener;
+  readonly #operator: ImportCommandHooks | undefined;
   readonly #forbidden: ForbiddenFields;
   readonly #warnings = new Set<string>();
   /** The questions reported so far, each as JSON with its column. A question is reported only once for a column. */
@@ -51,8 +51,12 @@ export class Import {
 
   /** @throws BadInputError for an invalid option, GraphQLHttpError if the caller may not import */
   constructor(
-    job: Transfer,
-    { format, listener, operator }: { format: Format; listener: Listener; operator?: Operator },
+    job: FileJob,
+    {
+      format,
+      listener,
+      operator,
+    }: { format: FileFormat; listener: ImportListener; operator?: ImportCommandHooks },
   ) {
     this.#job = job;
     this.#format = format;
@@ -63,8 +67,8 @@ export class Import {
   }
 
   /** Hashes the file and the options that affect the written rows. An attempt can resume an earlier one only with an equal digest. */
-  async digestOf(source: Source): Promise<string> {
-    const { by, read, reformatted } = this.options;
+  async computeDigest(source: ByteSource): Promise<string> {
+    const { upsertKey: by, read, reformatted } = this.options;
     const upsertKeyNames = by?.map(({ name }) => name);
     // JSON leaves out undefined options. So an import that version 0.5 has begun, with its fewer options, keeps its digest.
     const settings = [this.#job.space.name, this.#format, upsertKeyNames, { ...read, reformatted }];
@@ -75,7 +79,7 @@ export class Import {
   }
 
   /** Checks the file, and reports what an import would do. `repeats` leaves out the rows that a previous import has written. */
-  async dryRun(source: Source, repeats?: Repeats): Promise<ImportSummary> {
+  async dryRun(source: ByteSource, repeats?: RepeatedRowGuard): Promise<ImportSummary> {
     const { check, isComplete } = await this.#checkFile(source, { depth: 'cluster', repeats });
     if (isComplete) await this.#operator?.onChecked(check);
 
@@ -86,7 +90,7 @@ export class Import {
   }
 
   /** Checks the file and writes its rows. `run` tells how far earlier attempts have come. Rejects if the database fails. */
-  async write(source: Source, run: ImportRun, repeats?: Repeats): Promise<ImportSummary> {
+  async write(source: ByteSource, run: ImportRun, repeats?: RepeatedRowGuard): Promise<ImportSummary> {
     const depth = this.#chooseCheckDepth(run);
     const { check, isComplete } = await this.#checkFile(source, { depth, repeats });
     const hasBlockingProblems = this.#problemCount > 0 && !this.options.skipsInvalid;
@@ -111,10 +115,10 @@ export class Import {
   }
 
   async #checkFile(
-    source: Source,
-    { depth, repeats }: { depth: CheckDepth; repeats: Repeats | undefined },
+    source: ByteSource,
+    { depth, repeats }: { depth: CheckDepth; repeats: RepeatedRowGuard | undefined },
   ): Promise<CheckResult> {
-    let check: Check | null = null;
+    let check: ImportCheck | null = null;
     try {
       check = await this.#prepareCheck(source, repeats);
       await this.#runAndReport(check.run(depth));
@@ -129,7 +133,7 @@ export class Import {
   }
 
   /** Opens the file, and selects the rows and values to import. Rejects with UnreadableFileError. */
-  async #prepareCheck(source: Source, repeats: Repeats | undefined): Promise<Check> {
+  async #prepareCheck(source: ByteSource, repeats: RepeatedRowGuard | undefined): Promise<ImportCheck> {
     const { options } = this;
     const job = this.#job;
     const forbidden = this.#forbidden;
@@ -142,13 +146,13 @@ export class Import {
     const wholeFile = await openFile(job.space, source, readOptions);
     this.#reportWarnings(wholeFile.warnings);
 
-    const plan = new ImportPlan(job, wholeFile, options.by);
+    const plan = new ImportPlan(job, wholeFile, options.upsertKey);
     const selectedRows = repeats === undefined ? wholeFile : await repeats.selectAndTrackRows(plan);
     const file = preserveStoredValues(selectedRows, { plan, job, options, forbidden });
 
     // A twin is a stored row that equals a row without an id. There is no need to ask if the user has decided about repeated rows.
     const asksAboutTwins = options.repeated !== 'add' && !repeats?.hasOmittedRows;
-    return new Check(plan, { file, job, options, forbidden, asksAboutTwins });
+    return new ImportCheck(plan, { file, job, options, forbidden, asksAboutTwins });
   }
 
   #reportWarnings(messages: Iterable<string>): void {
@@ -175,7 +179,7 @@ export class Import {
     }
   }
 
-  async #reportProblems(problems: readonly Problem[]): Promise<void> {
+  async #reportProblems(problems: readonly FileProblem[]): Promise<void> {
     const sortedProblems = problems.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0));
     for (const problem of sortedProblems) {
       if (problem.question !== undefined) {
@@ -190,7 +194,7 @@ export class Import {
   }
 
   /** Builds a summary in which no row is added or updated. Callers that know these counts replace them. */
-  #summarize(outcome: ImportSummary['outcome'], check: Check | null): ImportSummary {
+  #summarize(outcome: ImportSummary['outcome'], check: ImportCheck | null): ImportSummary {
     const rows = check?.counts.rows ?? 0;
     const skipped = check?.invalidLines.size ?? 0;
     const summary = { outcome, rows, added: 0, updated: 0, skipped, problemCount: this.#problemCount };

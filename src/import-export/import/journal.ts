@@ -2,11 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { Clock } from '../../base/clock.js';
-import { messageOf, OperatorError } from '../../base/errors.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
-import { passes, type Batch, type ImportCheckpoint, type ImportRun } from './run.js';
+import { writePasses, type ImportBatch, type ImportCheckpoint, type ImportRun } from './run.js';
 
-const batchSchema = z.object({ pass: z.enum(passes), from: z.number(), to: z.number() });
+const batchSchema = z.object({ pass: z.enum(writePasses), from: z.number(), to: z.number() });
 
 const importedRowsSchema = z.object({
   /** The digest of the imported file's bytes. */
@@ -49,7 +49,7 @@ export type ImportedRows = z.output<typeof importedRowsSchema>;
  * its attempts. Each line is appended before the import goes on, so after a kill only the outcome of the last batch is unknown.
  * Methods that access the file throw OperatorError.
  */
-export class Journal implements ImportRun {
+export class ImportJournal implements ImportRun {
   readonly path: string;
   /** Identifies the file contents, the options and the cluster of the current command. */
   readonly digest: string;
@@ -62,7 +62,7 @@ export class Journal implements ImportRun {
   #supersededId: string | null = null;
 
   /** Loads a journal. A missing or empty file gives a journal that has not begun. */
-  static read(path: string, digest: string, clock: Clock): Journal {
+  static read(path: string, digest: string, clock: Clock): ImportJournal {
     const text = accessJournalFile(path, () => readText(path));
     const lines = text.split('\n');
     // Invalid lines are skipped: a full disk can have cut a line.
@@ -72,7 +72,7 @@ export class Journal implements ImportRun {
     const isJournal = lines.length > 1 && entries[0]?.is === 'begun';
     if (text !== '' && !isJournal)
       throw new OperatorError(`${path} is not the state of an import`, ['name another file with --state']);
-    return new Journal(entries, { path, digest, clock });
+    return new ImportJournal(entries, { path, digest, clock });
   }
 
   private constructor(
@@ -123,7 +123,7 @@ export class Journal implements ImportRun {
   }
 
   /** The batch that was sent but has no recorded outcome, or null. `at` is the time of its first sending, in epoch milliseconds. */
-  get doubt(): (Batch & { readonly at: number }) | null {
+  get batchInDoubt(): (ImportBatch & { readonly at: number }) | null {
     const lastSettledIndex = this.#entries.findLastIndex((entry) => entry.is !== 'sent');
     const nextEntry = this.#entries[lastSettledIndex + 1];
     return nextEntry?.is === 'sent' ? nextEntry : null;
@@ -138,15 +138,15 @@ export class Journal implements ImportRun {
 
   /** Creates the file for a new run, in place of the file of a superseded run. Fails if another command has begun meanwhile. */
   begin(): void {
-    const journalOnDisk = Journal.read(this.path, this.digest, this.#clock);
+    const journalOnDisk = ImportJournal.read(this.path, this.digest, this.#clock);
     if (journalOnDisk.id === this.#supersededId) this.remove();
 
     // The flag `wx` fails if the file exists.
     this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, omitted: [...this.omitted] }, 'wx');
   }
 
-  onSending(sent: Batch): void {
-    if (this.doubt === null) this.#append({ is: 'sent', ...sent, at: this.#clock.date().getTime() });
+  onSending(sent: ImportBatch): void {
+    if (this.batchInDoubt === null) this.#append({ is: 'sent', ...sent, at: this.#clock.date().getTime() });
   }
 
   onWritten(checkpoint: ImportCheckpoint): void {
@@ -181,7 +181,7 @@ function accessJournalFile<T>(path: string, action: () => T): T {
   } catch (cause) {
     throw new OperatorError(
       `Cannot keep the state of the import in ${path} (see --state)`,
-      [messageOf(cause)],
+      [getErrorMessage(cause)],
       { cause },
     );
   }

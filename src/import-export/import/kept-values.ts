@@ -1,7 +1,7 @@
 import type { SpaceField } from '../../records/model/space.js';
-import { keyOfValue } from '../../records/model/values.js';
+import { toEqualityKey } from '../../records/model/values.js';
 import type { FileRow, RowSequence } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 import { batchTimeoutMs } from './batches.js';
 import {
   changesStoredValue,
@@ -17,7 +17,7 @@ import { findReformattedFields } from './reformatted.js';
 
 interface ImportContext {
   readonly plan: ImportPlan;
-  readonly job: Transfer;
+  readonly job: FileJob;
   readonly options: ImportOptions;
   readonly forbidden: ForbiddenFields;
 }
@@ -58,7 +58,7 @@ async function findTargets(
   rows: readonly FileRow[],
   { plan, job }: ImportContext,
 ): Promise<readonly (UpdateTarget | null)[]> {
-  const store = await job.nextBatch(batchTimeoutMs);
+  const store = await job.beginBatch(batchTimeoutMs);
   const storedRows = await findStoredRows(plan, rows, store);
   return toUpdateTargets(storedRows, { job, store });
 }
@@ -100,5 +100,5 @@ function equalsFallback(plan: ImportPlan, { values }: FileRow, field: SpaceField
   if (value == null) return true;
 
   const fallback = plan.getFallback(field);
-  return fallback !== null && keyOfValue(value, field) === keyOfValue(fallback, field);
+  return fallback !== null && toEqualityKey(value, field) === toEqualityKey(fallback, field);
 }

@@ -1,5 +1,5 @@
-import type { Fields, SpaceField } from '../../records/model/space.js';
-import { keyOfValue } from '../../records/model/values.js';
+import type { NonEmptyFields, SpaceField } from '../../records/model/space.js';
+import { toEqualityKey } from '../../records/model/values.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 
 // A slot is three consecutive 32-bit numbers: the two halves of a hash, and a line number.
@@ -19,11 +19,11 @@ const maxLoadFactor = 0.75;
  * count as equal is below one in a million.
  */
 export class KeyIndex {
-  readonly key: Fields;
+  readonly key: NonEmptyFields;
   #slots = new Uint32Array(initialSlotCount * slotSize);
   #usedSlotCount = 0;
 
-  constructor(key: Fields) {
+  constructor(key: NonEmptyFields) {
     this.key = key;
   }
 
@@ -42,7 +42,7 @@ export class KeyIndex {
   }
 
   /** Returns the first line with this key value, or null if no such line was added. */
-  lineOf(parts: readonly StoredValue[]): number | null {
+  findLine(parts: readonly StoredValue[]): number | null {
     const { high, low } = this.#hashKey(parts);
     return this.#readLine(this.#findSlot(high, low));
   }
@@ -93,7 +93,7 @@ const accentsOfLatinLetters = /(?<=[a-z])[\u0300-\u0362]+/g;
  * is approximated by removing case and Latin accents. The database finds the remaining duplicates when the rows are written.
  */
 function toComparableText(value: StoredValue, field: SpaceField): string {
-  const text = keyOfValue(value, field);
+  const text = toEqualityKey(value, field);
   if (field.collation === null) return text;
   return text.toLowerCase().normalize('NFD').replaceAll(accentsOfLatinLetters, '');
 }

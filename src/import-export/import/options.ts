@@ -1,10 +1,10 @@
 import { BadInputError } from '../../base/errors.js';
 import { findFieldByAnyName } from '../../records/model/former-names.js';
-import { orderNameOf, type Fields, type Space } from '../../records/model/space.js';
-import { upsertKeysOf } from '../../records/query/upserts.js';
+import { getOrderName, type NonEmptyFields, type Space } from '../../records/model/space.js';
+import { listUpsertKeys } from '../../records/query/upserts.js';
 import { parseReadOptions, readOptionNames } from '../read/options.js';
-import type { ReadOptions } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileReadOptions } from '../read/row-file.js';
+import type { FileJob } from '../file-job.js';
 import type { ImportParameters } from './report.js';
 
 /** The largest file to import. It equals the default memory of a Tarantool node (`memtx.memory`). */
@@ -33,7 +33,7 @@ const shellQuotedNullValue = /(?<=the parameter null=)'([^']*)'/g;
  * Rewrites a message for an HTTP client: `--dates dmy` becomes `the parameter dates=dmy`. Strings in double quotes come from the
  * imported file, and stay as they are.
  */
-export function withParameters(message: string): string {
+export function rewriteFlagsAsParameters(message: string): string {
   const rewritten = message.replaceAll(
     quotedStringOrFlag,
     (match, flagName: unknown, spaceBeforeValue: unknown) => {
@@ -52,16 +52,16 @@ export interface ImportOptions {
   readonly isDryRun: boolean;
   readonly skipsInvalid: boolean;
   /** The key by which an upsert finds a row. Null to add all rows. */
-  readonly by: Fields | null;
+  readonly upsertKey: NonEmptyFields | null;
   /** What to do where a string differs from the stored one only as a spreadsheet reformats it. Undefined to ask. */
   readonly reformatted: (typeof reformattedChoices)[number] | undefined;
   /** What to do with rows without an id that are stored already. Undefined to ask. */
   readonly repeated: (typeof repeatedChoices)[number] | undefined;
-  readonly read: ReadOptions;
+  readonly read: FileReadOptions;
 }
 
 /** Parses the flags of the command, or the parameters of the URL. @throws BadInputError */
-export function parseImportOptions({ space, parameters }: Transfer): ImportOptions {
+export function parseImportOptions({ space, parameters }: FileJob): ImportOptions {
   function parseSwitch(name: keyof ImportParameters): boolean {
     const text = parameters.get(name) ?? 'false';
     if (!['', 'true', 'false'].includes(text)) throw new BadInputError(name, 'must be true, false or empty');
@@ -81,7 +81,7 @@ export function parseImportOptions({ space, parameters }: Transfer): ImportOptio
   return {
     isDryRun: parseSwitch('dry-run'),
     skipsInvalid: parseSwitch('skip-invalid'),
-    by: givenKey === undefined ? defaultKey : parseUpsertKey(space, givenKey),
+    upsertKey: givenKey === undefined ? defaultKey : parseUpsertKey(space, givenKey),
     reformatted: parseChoice('reformatted', reformattedChoices),
     repeated: parseChoice('repeated', repeatedChoices),
     read: parseReadOptions((name) => parameters.get(name)),
@@ -89,11 +89,12 @@ export function parseImportOptions({ space, parameters }: Transfer): ImportOptio
 }
 
 /** Formats a key as the option `by` takes it, such as `tenantId,email`. */
-export const formatKeyNames = (key: Fields): string => key.map(({ graphqlName }) => graphqlName).join(',');
+export const formatKeyNames = (key: NonEmptyFields): string =>
+  key.map(({ graphqlName }) => graphqlName).join(',');
 
 /** Finds the unique key that the option `by` names. @throws BadInputError */
-function parseUpsertKey(space: Space, text: string): Fields {
-  const keys = upsertKeysOf(space);
+function parseUpsertKey(space: Space, text: string): NonEmptyFields {
+  const keys = listUpsertKeys(space);
   const spelling = normalizeSpelling(text);
   const keyBySpelling = keys.find((key) => listNormalizedSpellings(space, key).includes(spelling));
   if (keyBySpelling !== undefined) return keyBySpelling;
@@ -109,10 +110,10 @@ function parseUpsertKey(space: Space, text: string): Fields {
   );
 }
 
-function listNormalizedSpellings(space: Space, key: Fields): readonly string[] {
+function listNormalizedSpellings(space: Space, key: NonEmptyFields): readonly string[] {
   const graphqlNames = formatKeyNames(key);
   const declaredNames = key.map(({ name }) => name).join(',');
-  const graphqlEnumValue = key === space.key ? 'id' : key.map(orderNameOf).join('_AND_');
+  const graphqlEnumValue = key === space.key ? 'id' : key.map(getOrderName).join('_AND_');
   return [graphqlNames, declaredNames, graphqlEnumValue].map(normalizeSpelling);
 }
 

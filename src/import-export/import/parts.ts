@@ -6,7 +6,7 @@ import {
   SeveralShardsError,
 } from '../../records/model/errors.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { maxSteps, sequenceOf, type Step, type Write } from '../../records/query/write.js';
+import { maxSteps, createSequenceWrite, type WriteStep, type Write } from '../../records/query/write.js';
 import type { FileRow } from '../read/row-file.js';
 
 /*
@@ -17,7 +17,7 @@ import type { FileRow } from '../read/row-file.js';
 /** A row of the file, with the step that writes it: an add, an update or an upsert. */
 export interface RowStep {
   readonly row: FileRow;
-  readonly step: Step;
+  readonly step: WriteStep;
 }
 
 /** Why the nodes have refused a row: for a mistake in it, or for a limit that it exceeds by itself. */
@@ -51,7 +51,7 @@ export async function sendInParts(
 
   const stepLists = splitIntoLists(rowSteps).map((list) => ({ steps: list.map(({ step }) => step) }));
   try {
-    await send(sequenceOf(stepLists), rowSteps);
+    await send(createSequenceWrite(stepLists), rowSteps);
     return [];
   } catch (error) {
     const recovery = decideRecovery(error, rowSteps);

@@ -1,9 +1,9 @@
 import { getNamedType, isEnumType, isInputObjectType, type GraphQLNamedType } from 'graphql';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
-import { inputFieldsOf, type Fields, type SpaceField } from '../../records/model/space.js';
-import { upsertKeysOf } from '../../records/query/upserts.js';
+import { listInputFields, type NonEmptyFields, type SpaceField } from '../../records/model/space.js';
+import { listUpsertKeys } from '../../records/query/upserts.js';
 import type { FileRow } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 import { formatKeyNames, type ImportOptions } from './options.js';
 
 /** The fields that the caller of an import lacks the permission to write. */
@@ -28,9 +28,9 @@ export const findForbiddenFields = (
  * of that mutation that the caller may not use, so that each row can be checked against them.
  * @throws GraphQLHttpError with the code FORBIDDEN
  */
-export function authorizeImport(job: Transfer, options: ImportOptions): ForbiddenFields {
+export function authorizeImport(job: FileJob, options: ImportOptions): ForbiddenFields {
   const { space, schema } = job;
-  const verb = options.by === null ? 'add' : 'upsert';
+  const verb = options.upsertKey === null ? 'add' : 'upsert';
   const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
   // `wantedName` is the regular name of a mutation. Its actual name can differ after a conflict of names.
   const mutation = mutations.find(({ extensions }) => extensions.wantedName === `${verb}${space.names.type}`);
@@ -42,11 +42,11 @@ export function authorizeImport(job: Transfer, options: ImportOptions): Forbidde
   }
 
   job.require(`Mutation.${mutation.name}`);
-  if (options.by !== null) requireKeyPermission(job, inputType, options.by);
+  if (options.upsertKey !== null) requireKeyPermission(job, inputType, options.upsertKey);
 
   const maySetValue = (field: SpaceField) => job.allows(`${inputType.name}.${field.graphqlName}`);
   const maySetNull = (field: SpaceField) => job.allows(`${inputType.name}.${field.graphqlName}: null`);
-  const fields = inputFieldsOf(space);
+  const fields = listInputFields(space);
   return {
     forValues: fields.filter((field) => !maySetValue(field)),
     forNulls: fields.filter((field) => field.isNullable && !maySetNull(field)),
@@ -54,7 +54,7 @@ export function authorizeImport(job: Transfer, options: ImportOptions): Forbidde
 }
 
 /** Requires the permission to find rows by this key. The upsert mutation selects its key by an enum value, which carries that permission. */
-function requireKeyPermission(job: Transfer, inputType: GraphQLNamedType, key: Fields): void {
+function requireKeyPermission(job: FileJob, inputType: GraphQLNamedType, key: NonEmptyFields): void {
   // The enum is the type of the first input field.
   const inputFields = isInputObjectType(inputType) ? Object.values(inputType.getFields()) : [];
   const keyEnum = getNamedType(inputFields[0]?.type);
@@ -63,7 +63,7 @@ function requireKeyPermission(job: Transfer, inputType: GraphQLNamedType, key: F
   // Without its deprecated aliases, the enum has one value for each key, in the order of the keys.
   const currentValues = enumValues.filter(({ deprecationReason }) => deprecationReason == null);
   const keyNames = formatKeyNames(key);
-  const keyIndex = upsertKeysOf(job.space).map(formatKeyNames).indexOf(keyNames);
+  const keyIndex = listUpsertKeys(job.space).map(formatKeyNames).indexOf(keyNames);
   const enumValue = currentValues[keyIndex];
   if (enumValue === undefined) throw new TypeError(`${inputType.name} has no value for the key ${keyNames}`);
 

@@ -1,19 +1,19 @@
 import type { Id } from '../../records/model/ids.js';
-import { idOf, Row } from '../../records/model/row.js';
+import { readRowId, Row } from '../../records/model/row.js';
 import {
   canBeGenerated,
-  changeableFieldsOf,
-  inputFieldsOf,
+  listChangeableFields,
+  listInputFields,
   isRequired,
-  uniqueKeysOf,
-  type Fields,
+  listSpaceUniqueKeys,
+  type NonEmptyFields,
   type Space,
   type SpaceField,
 } from '../../records/model/space.js';
-import type { FieldValues, Step } from '../../records/query/write.js';
+import type { FieldValues, WriteStep } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import type { FileRow, Problem, RowFile } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileRow, FileProblem, RowFile } from '../read/row-file.js';
+import type { FileJob } from '../file-job.js';
 import { KeyIndex } from './key-index.js';
 import { createKeyNormalizer, type KeyParts } from './stored-rows.js';
 
@@ -28,7 +28,7 @@ export class ImportPlan {
   readonly space: Space;
   readonly file: RowFile;
   /** The unique key by which an upsert finds stored rows. Null if all rows are added. */
-  readonly upsertKey: Fields | null;
+  readonly upsertKey: NonEmptyFields | null;
   readonly isUpsertById: boolean;
   /** The line of each id in the file. It is filled while the file is checked. */
   readonly idIndex: KeyIndex;
@@ -42,7 +42,7 @@ export class ImportPlan {
   /** The fallback of each field, by `field.index`. */
   readonly #fallbacks: readonly StoredValue[];
 
-  constructor({ space, context }: Transfer, file: RowFile, upsertKey: Fields | null) {
+  constructor({ space, context }: FileJob, file: RowFile, upsertKey: NonEmptyFields | null) {
     this.space = space;
     this.file = file;
     this.upsertKey = upsertKey;
@@ -58,7 +58,7 @@ export class ImportPlan {
 
     const currentSpaceName = space.renamedTo ?? space.name;
     this.selfReferences = space.fields.filter(({ references }) => references === currentSpaceName);
-    this.#changeableFields = changeableFieldsOf(space).filter((field) => !upsertKey?.includes(field));
+    this.#changeableFields = listChangeableFields(space).filter((field) => !upsertKey?.includes(field));
   }
 
   /** Returns the value that the field gets if the row is added. */
@@ -72,13 +72,13 @@ export class ImportPlan {
   }
 
   /** Returns the value or fallback for each field of a key. Returns null if any is missing. */
-  getKeyParts(row: FileRow, key: Fields): KeyParts {
+  getKeyParts(row: FileRow, key: NonEmptyFields): KeyParts {
     const parts = key.map((field) => this.getValueOrFallback(row, field));
     return parts.includes(null) ? null : parts;
   }
 
   /** Like `getKeyParts`, but also returns null if the row can be an update that keeps a stored, and so unknown, part of the key. */
-  getCertainKeyParts(row: FileRow, key: Fields): KeyParts {
+  getCertainKeyParts(row: FileRow, key: NonEmptyFields): KeyParts {
     const canKeepStoredValue = (field: SpaceField) =>
       row.values[field.index] == null && this.canChange(field);
     if (!this.isAlwaysAdded(row) && key.some(canKeepStoredValue)) return null;
@@ -120,7 +120,7 @@ export class ImportPlan {
     const referencedId = row.values[reference.index] ?? null;
     if (referencedId === null) return false;
 
-    const referencedLine = this.idIndex.lineOf([referencedId]);
+    const referencedLine = this.idIndex.findLine([referencedId]);
     if (referencedLine === null || referencedLine === row.line) return false;
     if (referencedLine > row.line) return true;
 
@@ -129,7 +129,7 @@ export class ImportPlan {
   }
 
   /** Builds the step that writes a row without its deferred references. */
-  buildAddOrUpsert(row: FileRow): Step<'add' | 'upsert'> {
+  buildAddOrUpsert(row: FileRow): WriteStep<'add' | 'upsert'> {
     const { space, upsertKey } = this;
     // Errors of the database name a step by its path.
     const path = String(row.line);
@@ -144,14 +144,14 @@ export class ImportPlan {
     return { kind: 'upsert', space, path, values, by: upsertKey, changes: this.collectChanges(row) };
   }
 
-  buildUpdate({ line }: FileRow, id: Id, changes: FieldValues): Step<'update'> {
+  buildUpdate({ line }: FileRow, id: Id, changes: FieldValues): WriteStep<'update'> {
     return { kind: 'update', space: this.space, path: String(line), id, changes, expected: {} };
   }
 
   /** Builds an update if the row is too incomplete for an upsert, and otherwise an add or upsert. `stored` is null for a new row. */
-  buildStep(row: FileRow, stored: Row | null): Step {
+  buildStep(row: FileRow, stored: Row | null): WriteStep {
     if (stored === null || !this.omitsRequiredField(row)) return this.buildAddOrUpsert(row);
-    return this.buildUpdate(row, idOf(this.space, stored), this.collectChanges(row));
+    return this.buildUpdate(row, readRowId(this.space, stored), this.collectChanges(row));
   }
 
   /** Returns the values that an update sets. It keeps what the file does not give. An empty cell clears only a nullable field. */
@@ -177,7 +177,7 @@ export class ImportPlan {
   }
 
   /** Creates a problem whose message is the values of the fields, and then `reason`. Without fields, it is about the whole row. */
-  createProblem({ line, values }: FileRow, fields: readonly SpaceField[], reason: string): Problem {
+  createProblem({ line, values }: FileRow, fields: readonly SpaceField[], reason: string): FileProblem {
     const filledFields = fields.filter(({ index }) => values[index] != null);
     const mainField = filledFields[0] ?? fields[0];
     if (mainField === undefined) return { line, column: null, message: `This row ${reason}` };
@@ -195,7 +195,7 @@ export class ImportPlan {
   }
 
   /** Returns a problem if the row gives another id than its stored row has. An id never changes, so the file can mean another row. */
-  findIdConflict(row: FileRow, stored: Row): Problem | null {
+  findIdConflict(row: FileRow, stored: Row): FileProblem | null {
     for (const field of this.listIdFieldsToVerify(row)) {
       const givenPart = this.getValueOrFallback(row, field);
       const storedPart = Row.idPart(stored, field);
@@ -212,7 +212,7 @@ export class ImportPlan {
   }
 
   /** Creates the problem for a row that can only update, but matches no stored row. */
-  createNotFoundProblem(row: FileRow): Problem {
+  createNotFoundProblem(row: FileRow): FileProblem {
     const omittedFields = this.requiredFields.filter(({ index }) => row.values[index] === undefined);
     const names = omittedFields.map((field) => this.getColumnName(field));
     const advice = names.length > 0 ? `, and a new row needs ${names.join(', ')}` : '';
@@ -222,7 +222,7 @@ export class ImportPlan {
 
 /** `presets` has the value from the caller's token for each field, or null. */
 function listRequiredFields(space: Space, presets: readonly StoredValue[]): readonly SpaceField[] {
-  return inputFieldsOf(space).filter((field) => {
+  return listInputFields(space).filter((field) => {
     if (isRequired(space, field)) return true;
 
     const tokenLacksPreset = field.preset !== null && presets[field.index] === null;
@@ -231,16 +231,16 @@ function listRequiredFields(space: Space, presets: readonly StoredValue[]): read
 }
 
 /** Returns each unique key other than the primary key once, beginning with the upsert key. */
-function listSecondaryKeys(space: Space, upsertKey: Fields | null): readonly Fields[] {
-  const keys: Fields[] = [];
-  for (const key of [upsertKey, ...uniqueKeysOf(space)]) {
+function listSecondaryKeys(space: Space, upsertKey: NonEmptyFields | null): readonly NonEmptyFields[] {
+  const keys: NonEmptyFields[] = [];
+  for (const key of [upsertKey, ...listSpaceUniqueKeys(space)]) {
     if (key === null || isSameKey(space.key, key)) continue;
     if (!keys.some((listedKey) => isSameKey(listedKey, key))) keys.push(key);
   }
   return keys;
 }
 
-const isSameKey = (a: Fields, b: Fields): boolean =>
+const isSameKey = (a: NonEmptyFields, b: NonEmptyFields): boolean =>
   a.length === b.length && a.every((field) => b.includes(field));
 
 const maxQuotedLength = 40;

@@ -2,7 +2,7 @@ import { Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import type { RowFilter } from '../../records/query/filter.js';
 import type { Store } from '../../records/store/store.js';
-import { quote, type FileRow, type Problem } from '../read/row-file.js';
+import { quoteExcerpt, type FileRow, type FileProblem } from '../read/row-file.js';
 import { readVisibleValue, type UpdateTarget } from './differences.js';
 import { reformattedChoices } from './options.js';
 import type { ImportPlan } from './plan.js';
@@ -41,7 +41,7 @@ export function askAboutReformattedValues(
   plan: ImportPlan,
   rows: readonly FileRow[],
   targets: readonly (UpdateTarget | null)[],
-): readonly Problem[] {
+): readonly FileProblem[] {
   const question = { option: 'reformatted', choices: reformattedChoices } as const;
   const advice = 'use --reformatted keep to keep such stored values, or --reformatted write to replace them';
 
@@ -51,7 +51,7 @@ export function askAboutReformattedValues(
 
     return findReformattedFields(plan, row, target).map((field) => {
       const storedValue = String(readVisibleValue(target, field));
-      const reason = `is what a spreadsheet makes of the stored ${quote(storedValue)}: ${advice}`;
+      const reason = `is what a spreadsheet makes of the stored ${quoteExcerpt(storedValue)}: ${advice}`;
       return { ...plan.createProblem(row, [field], reason), question };
     });
   });
@@ -65,17 +65,17 @@ export async function askAboutReformattedKeys(
   plan: ImportPlan,
   unmatchedRows: readonly FileRow[],
   store: Store,
-): Promise<readonly Problem[]> {
+): Promise<readonly FileProblem[]> {
   const question = { option: 'reformatted', choices: ['write'] } as const;
   const advice =
     'format the column as text and enter its values again, or add such rows with --reformatted write';
 
-  function createQuestion(row: FileRow, field: SpaceField, original: string): Problem {
+  function createQuestion(row: FileRow, field: SpaceField, original: string): FileProblem {
     const reason = `matches no stored row, and is what a spreadsheet makes of ${original}: ${advice}`;
     return { ...plan.createProblem(row, [field], reason), question };
   }
 
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   for (const field of plan.upsertKey ?? []) {
     if (!canBeReformatted(plan, field)) continue;
 
@@ -87,7 +87,7 @@ export async function askAboutReformattedKeys(
 
     const match = await findRowWithLostZeros(plan, unmatchedRows, { field, store });
     if (match !== undefined)
-      problems.push(createQuestion(match.row, field, `the stored ${quote(match.storedValue)}`));
+      problems.push(createQuestion(match.row, field, `the stored ${quoteExcerpt(match.storedValue)}`));
   }
   return problems;
 }

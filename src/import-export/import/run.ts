@@ -1,7 +1,7 @@
 import { KeyUnusedError, type Write } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportCounts } from './report.js';
 
@@ -9,8 +9,8 @@ import type { ImportCounts } from './report.js';
  * An import writes in these passes over the file. Rows with an id come first, because a generated id could otherwise take the id of a
  * later row. The last pass sets the references to rows that did not exist yet.
  */
-export const passes = ['withIds', 'withoutIds', 'references'] as const;
-export type WritePass = (typeof passes)[number];
+export const writePasses = ['withIds', 'withoutIds', 'references'] as const;
+export type WritePass = (typeof writePasses)[number];
 
 export function isWrittenInPass(pass: WritePass, plan: ImportPlan, row: FileRow): boolean {
   if (pass === 'withIds') return plan.hasId(row);
@@ -19,14 +19,14 @@ export function isWrittenInPass(pass: WritePass, plan: ImportPlan, row: FileRow)
 }
 
 /** Rows that a pass writes together. `from` and `to` are the line numbers of the first and the last row. */
-export interface Batch {
+export interface ImportBatch {
   readonly pass: WritePass;
   readonly from: number;
   readonly to: number;
 }
 
 /** The outcome of a batch that is finished. */
-export interface ImportCheckpoint extends Batch, Omit<ImportCounts, 'skipped'> {
+export interface ImportCheckpoint extends ImportBatch, Omit<ImportCounts, 'skipped'> {
   /** The lines that the nodes have refused. */
   readonly refused: readonly number[];
 }
@@ -45,7 +45,7 @@ export interface ImportRun {
   readonly checkpoints?: readonly ImportCheckpoint[];
   /** Called before the first write. */
   begin(): Promise<unknown> | void;
-  onSending?(batch: Batch): void;
+  onSending?(batch: ImportBatch): void;
   onWritten?(checkpoint: ImportCheckpoint): void;
 }
 
@@ -54,13 +54,13 @@ export interface ImportRun {
  * write with an idempotency key marks that the run has begun.
  * Rejects like `Store.write`, also if the id was used with another digest, or with other presets.
  */
-export async function findRun(job: Transfer, id: string, digest: string): Promise<ImportRun> {
+export async function findRun(job: FileJob, id: string, digest: string): Promise<ImportRun> {
   const origin = { kind: 'operation', name: 'import', args: { digest }, hasFailed: false } as const;
   const beginMarker: Write = { origin, spaces: [], steps: [], presets: collectCallerPresets(job) };
   const idempotencyKey = `${id}:import`;
 
   async function send(write: Write): Promise<unknown> {
-    const store = await job.nextBatch();
+    const store = await job.beginBatch();
     return store.write(write, idempotencyKey, 'import');
   }
 
@@ -76,7 +76,7 @@ export async function findRun(job: Transfer, id: string, digest: string): Promis
 }
 
 /** Returns the "presets": the values that new rows get from the caller's token, such as a tenant, by the names of their claims. */
-function collectCallerPresets({ space, context }: Transfer): ReadonlyMap<string, StoredValue> {
+function collectCallerPresets({ space, context }: FileJob): ReadonlyMap<string, StoredValue> {
   const presets = new Map<string, StoredValue>();
   for (const field of space.fields) {
     if (field.preset !== null) presets.set(field.preset, context.store.presetOf(field));

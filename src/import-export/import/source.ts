@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises';
-import type { Source } from '../read/row-file.js';
+import type { ByteSource } from '../read/row-file.js';
 
 /** A chunk holds about one batch of rows, so it can be parsed while the database writes the previous batch. */
 const chunkBytes = 2 ** 14;
@@ -8,7 +8,7 @@ const chunkBytes = 2 ** 14;
  * Returns a function that streams an open file from its start, as often as it is called. It reads by position, because a read stream
  * would close the handle at the end of the first pass.
  */
-export function sourceOf(handle: FileHandle): Source {
+export function createFileSource(handle: FileHandle): ByteSource {
   return async function* readChunks() {
     let position = 0;
     while (true) {

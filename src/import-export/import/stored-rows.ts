@@ -1,10 +1,10 @@
 import type { Id } from '../../records/model/ids.js';
 import { Row } from '../../records/model/row.js';
-import type { Fields, Space, SpaceField } from '../../records/model/space.js';
-import { keyMakerOf } from '../../records/model/values.js';
+import type { NonEmptyFields, Space, SpaceField } from '../../records/model/space.js';
+import { createRowKeyBuilder } from '../../records/model/values.js';
 import { everyRow, type RowFilter } from '../../records/query/filter.js';
 import { leaderMode } from '../../records/query/read-mode.js';
-import { firstRows, rowById } from '../../records/query/read.js';
+import { createFirstRowsRead, createRowRead } from '../../records/query/read.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { maxListLength } from '../../records/values/filter-operators.js';
@@ -19,7 +19,7 @@ const toId = (parts: readonly StoredValue[]): Id => (parts.length > 1 ? parts : 
 /** For a key of one field, returns a function that maps `[value]` to a string. Values that the database treats as equal get equal strings. */
 export function createKeyNormalizer(field: SpaceField): (parts: readonly StoredValue[]) => string | null {
   // The function is made for whole rows. With the index 0, `[value]` counts as a row.
-  return keyMakerOf([{ ...field, index: 0 }]);
+  return createRowKeyBuilder([{ ...field, index: 0 }]);
 }
 
 /** Looks up rows of a space by unique keys, on the leader. It finds only rows that the caller may read. The store batches concurrent reads. */
@@ -38,7 +38,7 @@ export class StoredRows {
   }
 
   /** Resolves to the row for each entry of `lookups`, in the same order. Null if there is no such row, or the entry is null. */
-  async find(key: Fields, lookups: readonly KeyParts[]): Promise<readonly (MaskedRow | null)[]> {
+  async find(key: NonEmptyFields, lookups: readonly KeyParts[]): Promise<readonly (MaskedRow | null)[]> {
     const [field] = key;
     const usesInFilter = key.length === 1 && key !== this.#space.key && field.type !== 'boolean';
     if (!usesInFilter)
@@ -75,9 +75,9 @@ export class StoredRows {
     return pages.flat();
   }
 
-  async #findOne(key: Fields, parts: readonly StoredValue[]): Promise<MaskedRow | null> {
+  async #findOne(key: NonEmptyFields, parts: readonly StoredValue[]): Promise<MaskedRow | null> {
     if (key === this.#space.key) {
-      const row = await this.#store.read(rowById(this.#space, toId(parts), leaderMode));
+      const row = await this.#store.read(createRowRead(this.#space, toId(parts), leaderMode));
       return row === null ? null : this.#store.reveal(this.#space, row);
     }
 
@@ -87,7 +87,7 @@ export class StoredRows {
   }
 
   async #read(filter: RowFilter, limit: number): Promise<readonly MaskedRow[]> {
-    const query = firstRows({ space: this.#space, filter, mode: leaderMode }, limit);
+    const query = createFirstRowsRead({ space: this.#space, filter, mode: leaderMode }, limit);
     const { rows } = await this.#store.read(query);
     // A field with a read rule stays masked until the store has evaluated that rule for the caller.
     return this.#store.revealAll(this.#space, rows);

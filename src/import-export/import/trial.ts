@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Row } from '../../records/model/row.js';
-import type { Fields, SpaceField } from '../../records/model/space.js';
-import { relationsIn } from '../../records/query/filter.js';
-import { upsertKeysOf } from '../../records/query/upserts.js';
+import type { NonEmptyFields, SpaceField } from '../../records/model/space.js';
+import { listRelationFilters } from '../../records/query/filter.js';
+import { listUpsertKeys } from '../../records/query/upserts.js';
 import { TrialPassedError, type Write } from '../../records/query/write.js';
 import type { Store } from '../../records/store/store.js';
-import { idAdvice, type FileRow, type Problem } from '../read/row-file.js';
+import { idAdvice, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
 import { sendInParts, type RowStep, type RowMistake, type RowRefusal } from './parts.js';
 import type { ImportPlan } from './plan.js';
@@ -30,9 +30,9 @@ export async function tryRows(
   rows: readonly FileRow[],
   storedRows: readonly (Row | null)[],
   context: TrialContext,
-): Promise<readonly Problem[]> {
+): Promise<readonly FileProblem[]> {
   const { plan, store } = context;
-  const problems: Problem[] = [];
+  const problems: FileProblem[] = [];
   const rowSteps: RowStep[] = [];
   for (const [index, row] of rows.entries()) {
     const stored = storedRows[index] ?? null;
@@ -50,7 +50,7 @@ export async function tryRows(
 }
 
 /** Returns a problem if the stored row has another id, or if a row that can only update has no stored row. */
-function findLookupProblem(plan: ImportPlan, row: FileRow, stored: Row | null): Problem | null {
+function findLookupProblem(plan: ImportPlan, row: FileRow, stored: Row | null): FileProblem | null {
   if (stored !== null) return plan.findIdConflict(row, stored);
 
   const canOnlyUpdate = !plan.isAlwaysAdded(row) && plan.omitsRequiredField(row);
@@ -94,7 +94,7 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
   if (mistake.code === 'NOT_FOUND') {
     const refersToRowInFile = (field: SpaceField) =>
       plan.selfReferences.includes(field) &&
-      plan.idIndex.lineOf([plan.getValueOrFallback(row, field)]) !== null;
+      plan.idIndex.findLine([plan.getValueOrFallback(row, field)]) !== null;
     return !mistake.fields.some(refersToRowInFile);
   }
 
@@ -102,13 +102,15 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
     const isIncomplete =
       row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
     const rules = [store.ruleOfStep(step, 'add'), store.ruleOfStep(step, 'update')];
-    const rulesReadImportedSpace = rules.flatMap(relationsIn).some(({ space }) => space === plan.space.name);
+    const rulesReadImportedSpace = rules
+      .flatMap(listRelationFilters)
+      .some(({ space }) => space === plan.space.name);
     return !isIncomplete && !rulesReadImportedSpace;
   }
   return true;
 }
 
-function explainRefusal(plan: ImportPlan, refusal: RowRefusal): Problem {
+function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
   const { row } = refusal;
   if ('limitError' in refusal) return { line: row.line, column: null, message: refusal.limitError.message };
 
@@ -131,17 +133,17 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): Problem {
 }
 
 /** Returns the unique key that a row violates. Returns undefined for any other mistake, and if several keys have the reported field. */
-function findTakenKey(plan: ImportPlan, { code, fields }: RowMistake): Fields | undefined {
+function findTakenKey(plan: ImportPlan, { code, fields }: RowMistake): NonEmptyFields | undefined {
   if (code !== 'EXISTS') return undefined;
 
   const candidates = plan.uniqueIndexes.filter(({ key }) => fields.some((field) => key.includes(field)));
   return candidates.length === 1 ? candidates[0]?.key : undefined;
 }
 
-function explainTakenKey(plan: ImportPlan, row: FileRow, key: Fields): Problem {
+function explainTakenKey(plan: ImportPlan, row: FileRow, key: NonEmptyFields): FileProblem {
   const upsertBy = formatKeyNames(key);
   const canSuggestUpsert =
-    plan.upsertKey === null && upsertKeysOf(plan.space).map(formatKeyNames).includes(upsertBy);
+    plan.upsertKey === null && listUpsertKeys(plan.space).map(formatKeyNames).includes(upsertBy);
   if (!canSuggestUpsert) return plan.createProblem(row, key, 'is already taken by another row');
 
   const flag = key === plan.space.key ? '--upsert' : `--by ${upsertBy}`;

@@ -1,10 +1,16 @@
 import type { FileRow } from '../read/row-file.js';
-import type { Transfer } from '../file-job.js';
+import type { FileJob } from '../file-job.js';
 import { BatchWriter } from './batch-writer.js';
 import { readBatches } from './batches.js';
-import type { BatchReport, Check } from './check.js';
+import type { BatchReport, ImportCheck } from './check.js';
 import type { ImportCounts, ImportProgress } from './report.js';
-import { isWrittenInPass, passes, type ImportCheckpoint, type WritePass, type ImportRun } from './run.js';
+import {
+  isWrittenInPass,
+  writePasses,
+  type ImportCheckpoint,
+  type WritePass,
+  type ImportRun,
+} from './run.js';
 
 /**
  * Writes the valid rows of a checked file in up to three passes: rows with ids, rows without ids, and references between rows. Each
@@ -14,8 +20,8 @@ import { isWrittenInPass, passes, type ImportCheckpoint, type WritePass, type Im
  * interruption leaves at most one batch with an unknown outcome.
  */
 export async function* writeCheckedFile(
-  check: Check,
-  { job, run }: { readonly job: Transfer; readonly run: ImportRun },
+  check: ImportCheck,
+  { job, run }: { readonly job: FileJob; readonly run: ImportRun },
 ): AsyncGenerator<BatchReport, ImportCounts> {
   const { plan, file, invalidLines } = check;
   const tracker = new WriteTracker(check);
@@ -28,8 +34,8 @@ export async function* writeCheckedFile(
     yield { problems, progress: tracker.progress };
   }
 
-  for (const pass of passes) {
-    if (check.work[pass] === 0) continue;
+  for (const pass of writePasses) {
+    if (check.rowsByPass[pass] === 0) continue;
     const isPending = (row: FileRow) =>
       row.line > tracker.lastLineByPass[pass] &&
       !invalidLines.has(row.line) &&
@@ -58,9 +64,9 @@ class WriteTracker {
   readonly #totalRows: number;
   #finishedRows = 0;
 
-  constructor(check: Check) {
+  constructor(check: ImportCheck) {
     this.#invalidLines = check.invalidLines;
-    this.#totalRows = passes.reduce((sum, pass) => sum + check.work[pass], 0);
+    this.#totalRows = writePasses.reduce((sum, pass) => sum + check.rowsByPass[pass], 0);
   }
 
   get progress(): ImportProgress {

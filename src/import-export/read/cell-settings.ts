@@ -1,11 +1,11 @@
-import type { Offsets } from '../../records/values/periods.js';
+import type { TimeZoneOffsets } from '../../records/values/periods.js';
 import type { Ambiguities } from './convention.js';
-import type { ReadOptions } from './row-file.js';
+import type { FileReadOptions } from './row-file.js';
 
 /** What the parsers of cells know about an imported file: the user's options, and what was detected. */
-export interface CellSettings extends ReadOptions {
+export interface CellSettings extends FileReadOptions {
   /** The UTC offsets of the zone that the option `timezone` names. Null without that option. */
-  readonly zone: Offsets | null;
+  readonly zone: TimeZoneOffsets | null;
   /** True if this kind of file normally has decimal points, so that `1.234` is read as a fraction without asking the user. */
   readonly prefersDecimalPoint: boolean;
   /** Where the parsers record cells that can be read in several ways. Shared by all columns. */

@@ -1,13 +1,13 @@
-import { BadInputError, messageOf } from '../../base/errors.js';
+import { BadInputError, getErrorMessage } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import { toHalfWidth } from '../../base/localized-numbers.js';
 import { hasDefault, type SpaceField } from '../../records/model/space.js';
-import { parseValue } from '../../records/model/values.js';
-import { nameOfValue } from '../../records/values/enum-type.js';
-import { fieldTypeOf, fieldTypes, type TypeName } from '../../records/values/field-types.js';
+import { parseValueToStore } from '../../records/model/values.js';
+import { toEnumMemberName } from '../../records/values/enum-type.js';
+import { getFieldType, fieldTypes, type TypeName } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
 import { idLimits } from '../../records/values/number-types.js';
-import { utc } from '../../records/values/periods.js';
+import { utcOffsets } from '../../records/values/periods.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellParser, CellSettings } from './cell-settings.js';
 import { createDateParser, createDateTimeParser } from './date-cells.js';
@@ -46,11 +46,11 @@ export function createCellReader(field: SpaceField, header: string, settings: Ce
   if (field.type === 'string') return createStringReader(field);
 
   // The web console has headers such as `Hired at (UTC)`.
-  const columnSettings = /\(UTC\)/i.test(header) ? { ...settings, zone: utc } : settings;
+  const columnSettings = /\(UTC\)/i.test(header) ? { ...settings, zone: utcOffsets } : settings;
   const createParser = parserFactories[field.type];
   const parse = createParser(columnSettings, field);
   const isJson = createParser === createJsonParser;
-  const isDateTime = fieldTypeOf(field) === fieldTypes.datetime;
+  const isDateTime = getFieldType(field) === fieldTypes.datetime;
   const emptyValue = chooseEmptyValue(field);
 
   return (cell) => {
@@ -93,7 +93,7 @@ function chooseEmptyValue(field: SpaceField): '' | null {
  */
 function createEnumMatcher(values: readonly string[]): (text: string) => string {
   const valuesBySpelling = new Map<string, string>();
-  for (const value of values) valuesBySpelling.set(nameOfValue(value), value);
+  for (const value of values) valuesBySpelling.set(toEnumMemberName(value), value);
   // Declared spellings are set last, so that they win over the GraphQL name of another value.
   for (const value of values) valuesBySpelling.set(value, value);
 
@@ -136,7 +136,7 @@ function parseBase64(text: string): string | CellMistake {
 function createJsonParser(_settings: CellSettings, field: SpaceField): CellParser {
   return (text) => {
     // For a field that holds ids, the API takes the JSON text itself.
-    const holdsIds = fieldTypeOf(field).scalar !== jsonScalar;
+    const holdsIds = getFieldType(field).scalar !== jsonScalar;
     if (holdsIds) return text;
 
     if (isTooDeep(text)) return new CellMistake(tooDeepReason);
@@ -156,7 +156,7 @@ export function toJsonInput(value: unknown): unknown {
   try {
     return jsonScalar.parseValue(value);
   } catch (error) {
-    return new CellMistake(`as ${messageOf(error)}`);
+    return new CellMistake(`as ${getErrorMessage(error)}`);
   }
 }
 
@@ -164,7 +164,7 @@ export function toJsonInput(value: unknown): unknown {
 export function validateCellInput(input: unknown, field: SpaceField): StoredValue | CellMistake {
   if (input === null || input instanceof CellMistake) return input;
   try {
-    return parseValue(input, field, '');
+    return parseValueToStore(input, field, '');
   } catch (error) {
     if (error instanceof BadInputError) return new CellMistake(error.reason);
     throw error;

@@ -5,19 +5,25 @@ import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
 import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
 import type { HeaderMatcher, ColumnTarget } from './headers.js';
-import { CellMistake, quote, type FileRow, type Problem, type ReadOptions } from './row-file.js';
+import {
+  CellMistake,
+  quoteExcerpt,
+  type FileRow,
+  type FileProblem,
+  type FileReadOptions,
+} from './row-file.js';
 
 /** What the readers of CSV and of JSON Lines need to turn one file into rows. */
 export interface FileReadContext {
   readonly headers: HeaderMatcher;
   readonly columns: ColumnRegistry;
-  readonly options: ReadOptions;
+  readonly options: FileReadOptions;
 }
 
 /** A row of an imported file, which collects values and problems while its cells are read. */
 export interface RowDraft extends FileRow {
   readonly values: (StoredValue | undefined)[];
-  readonly problems: Problem[];
+  readonly problems: FileProblem[];
 }
 
 /**
@@ -43,7 +49,7 @@ export class ColumnRegistry {
   /** Records a column, and returns its reader. Keep the reader for all passes: it learns the format of numbers and dates. */
   add(header: string, target: ColumnTarget, overrides: Partial<CellSettings> = {}): ColumnReader {
     if (target === 'skipped') {
-      this.warnings.add(`The column ${quote(header)} is skipped: the database sets its values`);
+      this.warnings.add(`The column ${quoteExcerpt(header)} is skipped: the database sets its values`);
       return ignoreCell;
     }
     if (target === 'id') return this.#addCompositeId(header);
@@ -99,7 +105,7 @@ export function reportMistake(
   text: string,
   { reason, question }: CellMistake,
 ): void {
-  const message = `${quote(text)} ${reason}`;
+  const message = `${quoteExcerpt(text)} ${reason}`;
   if (question === undefined) problems.push({ line, column, message });
   else problems.push({ line, column, message, question });
 }

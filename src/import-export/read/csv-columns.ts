@@ -8,7 +8,7 @@ import {
   type ColumnTarget,
 } from './headers.js';
 import { findIgnoredColumns, isPositionName, formatPositionName } from './ignored-columns.js';
-import { maxProblemsPerLine, UnreadableFileError, type Problem } from './row-file.js';
+import { maxProblemsPerLine, UnreadableFileError, type FileProblem } from './row-file.js';
 
 /** A column of a CSV file, with the field that it fills and the function that reads its cells. */
 export interface BoundColumn {
@@ -64,7 +64,7 @@ function describeUnknownColumns(
   columns: readonly NamedColumn[],
   line: number,
   headers: HeaderMatcher,
-): readonly Problem[] {
+): readonly FileProblem[] {
   const unknownColumns = columns.filter(({ target }) => target === undefined).slice(0, maxProblemsPerLine);
   const allNamesToIgnore = unknownColumns.map(chooseNameToIgnore);
   return unknownColumns.map((column) =>
@@ -76,8 +76,8 @@ function describeUnknownColumns(
 }
 
 /** Returns a problem for each column that fills the same field as an earlier column. It asks which of the two to ignore. */
-function describeDuplicateColumns(columns: readonly NamedColumn[], line: number): readonly Problem[] {
-  const problems: Problem[] = [];
+function describeDuplicateColumns(columns: readonly NamedColumn[], line: number): readonly FileProblem[] {
+  const problems: FileProblem[] = [];
   const firstColumns = new Map<ColumnTarget, NamedColumn>();
   for (const column of columns) {
     const { name, target } = column;

@@ -2,7 +2,12 @@ import { parseRecords, type CsvRecord, type CsvDialect } from './csv-records.js'
 import type { DecodedText } from './encoding.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
 import { isPositionName } from './ignored-columns.js';
-import { quote, createUnreadableError, UnreadableFileError, type ReadOptions } from './row-file.js';
+import {
+  quoteExcerpt,
+  createUnreadableError,
+  UnreadableFileError,
+  type FileReadOptions,
+} from './row-file.js';
 
 const delimiters = { comma: ',', semicolon: ';', tab: '\t', pipe: '|' } as const;
 
@@ -35,7 +40,7 @@ const countFilledCells = ({ cells }: CsvRecord): number => cells.filter((cell) =
 export async function findHeader(
   text: DecodedText,
   headers: HeaderMatcher,
-  options: ReadOptions,
+  options: FileReadOptions,
 ): Promise<CsvHeader> {
   const start = await readStart(text);
   const looksLikeJson = /^\s*(\{\s*"|\[\s*\{)/.test(start);
@@ -69,7 +74,7 @@ async function readStart(text: DecodedText): Promise<string> {
 async function listCandidates(
   start: string,
   headers: HeaderMatcher,
-  { delimiter: givenDelimiter, ignore = [] }: ReadOptions,
+  { delimiter: givenDelimiter, ignore = [] }: FileReadOptions,
 ): Promise<readonly Candidate[]> {
   const ignoredNames = new Set(ignore.filter((name) => !isPositionName(name.trim())).map(normalizeHeader));
   const possibleDelimiters = givenDelimiter ? [delimiters[givenDelimiter]] : Object.values(delimiters);
@@ -111,7 +116,10 @@ function compareCandidates(a: Candidate, b: Candidate): number {
 function createMissingHeaderError(start: string, headers: HeaderMatcher): UnreadableFileError {
   const [firstLine = ''] = start.trim().split(/[\r\n]/, 1);
   const advice = `name its columns as in ${headers.formatFieldNames()}, with commas, semicolons or tabs between them`;
-  return createUnreadableError(1, `The file begins with ${quote(firstLine)}, and has no header: ${advice}`);
+  return createUnreadableError(
+    1,
+    `The file begins with ${quoteExcerpt(firstLine)}, and has no header: ${advice}`,
+  );
 }
 
 /** A record with as many cells as the header, and at least three, is data. Skipping it as a title would lose a row. */

@@ -12,7 +12,7 @@ import {
   createIncompleteExportError,
   maxProblemsPerLine,
   CellMistake,
-  quote,
+  quoteExcerpt,
   type FilePass,
 } from './row-file.js';
 
@@ -55,7 +55,7 @@ function addTitleWarnings(warnings: Set<string>, { titles, delimiter }: CsvHeade
   for (const { line, cells } of titles) {
     const title = cells.filter((cell) => !isBlank(cell)).join(delimiter);
     const isExcelDelimiterHint = /^sep=/i.test(title);
-    if (!isExcelDelimiterHint) warnings.add(`Line ${line} is skipped as a title: ${quote(title)}`);
+    if (!isExcelDelimiterHint) warnings.add(`Line ${line} is skipped as a title: ${quoteExcerpt(title)}`);
   }
 }
 
@@ -183,7 +183,7 @@ class RowReader {
     if (wasReadAsNull || isEnumValue) return;
 
     if (this.#layout.isExport) {
-      const fact = `${quote(marker)} in the column ${quote(name)} is read as a string, as in an export`;
+      const fact = `${quoteExcerpt(marker)} in the column ${quoteExcerpt(name)} is read as a string, as in an export`;
       columns.warnings.add(`${fact}. If it stands for no value, name it with --null`);
       return;
     }
@@ -199,12 +199,12 @@ class RowReader {
 function explainStrayCell(index: number, { cells, delimiter }: CsvHeader): CellMistake {
   if (index >= cells.length)
     return new CellMistake(
-      `is beyond the ${cells.length} columns of the header: put quotes around a value that contains ${quote(delimiter)}`,
+      `is beyond the ${cells.length} columns of the header: put quotes around a value that contains ${quoteExcerpt(delimiter)}`,
     );
 
   const name = formatPositionName(index);
   return new CellMistake(
-    `is in a column without a header: name its field, or skip it with --ignore ${quote(name)}`,
+    `is in a column without a header: name its field, or skip it with --ignore ${quoteExcerpt(name)}`,
     { option: 'ignore', choices: [name] },
   );
 }

@@ -1,4 +1,4 @@
-import { dateTime } from '../../records/values/date-time.js';
+import { dateTimeScalar } from '../../records/values/date-time.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import type { CellParser, CellSettings } from './cell-settings.js';
@@ -48,7 +48,7 @@ export function createDateTimeParser(settings: CellSettings): CellParser {
   return (text) => {
     if (isIsoDateTime(text)) return text;
     if (rareIsoForm.test(text))
-      return isAcceptedBy(dateTime, text) ? dateTime.parseValue(text).toISOString() : invalidTime;
+      return isAcceptedBy(dateTimeScalar, text) ? dateTimeScalar.parseValue(text).toISOString() : invalidTime;
 
     const parts = splitDateTime(text);
     const day = parseDay(parts.day);

@@ -1,6 +1,6 @@
 import { binarySearch } from '../../base/binary-search.js';
 import { isDate } from '../../records/values/date.js';
-import type { Offsets } from '../../records/values/periods.js';
+import type { TimeZoneOffsets } from '../../records/values/periods.js';
 import { findNamedMonth } from './month-names.js';
 import type { ReadChoice } from './row-file.js';
 
@@ -136,7 +136,7 @@ const secondsPerDay = 86_400;
  * Returns the UTC offsets with which the clocks of a zone show a local time: normally one, none if a clock change skips that time,
  * and two if a change repeats it. `zone` is the list `[offset, time of change, offset, …, offset]`. All numbers are seconds.
  */
-export function findUtcOffsets(localSeconds: number, zone: Offsets): readonly number[] {
+export function findUtcOffsets(localSeconds: number, zone: TimeZoneOffsets): readonly number[] {
   const changeCount = (zone.length - 1) / 2;
   const getChangeTime = (change: number) => zone[2 * change + 1] ?? Infinity;
 

@@ -2,7 +2,7 @@ import type { CsvRecord } from './csv-records.js';
 import type { DecodedText } from './encoding.js';
 import { anyLineBreak, splitLines } from './lines.js';
 import { askAboutNull, nullMarkers } from './null-markers.js';
-import { quote, createUnreadableError, type ReadOptions } from './row-file.js';
+import { quoteExcerpt, createUnreadableError, type FileReadOptions } from './row-file.js';
 
 /*
  * Recognizes and parses a "dump": the text format of PostgreSQL's COPY and of `mariadb -B`. It has tabs between cells, backslashes as
@@ -163,7 +163,7 @@ export interface DumpDecision {
 export async function decideDump(
   text: DecodedText,
   header: CsvRecord,
-  options: ReadOptions,
+  options: FileReadOptions,
 ): Promise<DumpDecision> {
   const evidence = await collectEvidence(text, header);
   if (evidence === null) return { isDump: false };
@@ -176,7 +176,7 @@ export async function decideDump(
 
   if (options.null === undefined && nullMarker !== undefined) {
     const { reason, question } = askAboutNull(nullMarker.cell);
-    throw createUnreadableError(nullMarker.line, `${quote(nullMarker.cell)} ${reason}`, question);
+    throw createUnreadableError(nullMarker.line, `${quoteExcerpt(nullMarker.cell)} ${reason}`, question);
   }
 
   if (isDump) {
@@ -188,7 +188,7 @@ export async function decideDump(
   if (escape === undefined) return { isDump: false };
   throw createUnreadableError(
     escape.line,
-    `${quote(escape.cell)} can have the escapes of a database dump: use --escapes backslash for a dump, or --escapes none to keep the backslashes`,
+    `${quoteExcerpt(escape.cell)} can have the escapes of a database dump: use --escapes backslash for a dump, or --escapes none to keep the backslashes`,
     { option: 'escapes', choices: ['backslash', 'none'] },
   );
 }

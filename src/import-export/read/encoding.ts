@@ -1,5 +1,11 @@
 import { findImplausibleWord, findWordBeyondAscii, type FoundWord } from './plausible-text.js';
-import { quote, readChoices, createUnreadableError, type ReadChoice, type Source } from './row-file.js';
+import {
+  quoteExcerpt,
+  readChoices,
+  createUnreadableError,
+  type ReadChoice,
+  type ByteSource,
+} from './row-file.js';
 
 /* Detects the character encoding of an imported file, and decodes the file. */
 
@@ -40,7 +46,10 @@ const validCharacterBeyondAscii = /[\x80-\uFFFC]/;
  * Chooses the encoding of a file: the one that its first bytes show, or else `givenEncoding`, or else a guess from the whole file.
  * @throws UnreadableFileError
  */
-export async function openText(source: Source, givenEncoding: Encoding | undefined): Promise<DecodedText> {
+export async function openText(
+  source: ByteSource,
+  givenEncoding: Encoding | undefined,
+): Promise<DecodedText> {
   const firstBytes = await readFirstBytes(source);
   const unsupportedFormat = unsupportedFormats.find(({ signature }) => firstBytes.startsWith(signature));
   if (unsupportedFormat !== undefined)
@@ -58,7 +67,7 @@ export async function openText(source: Source, givenEncoding: Encoding | undefin
 }
 
 /** Resolves to the start of the file, as a string with one character for each byte. */
-async function readFirstBytes(source: Source): Promise<string> {
+async function readFirstBytes(source: ByteSource): Promise<string> {
   const maxLength = 512;
   let bytes = '';
   for await (const chunk of source()) {
@@ -86,7 +95,10 @@ function detectUtf16(firstBytes: string): Encoding | undefined {
   return undefined;
 }
 
-async function* decode(source: Source, decoder: InstanceType<typeof TextDecoder>): AsyncGenerator<string> {
+async function* decode(
+  source: ByteSource,
+  decoder: InstanceType<typeof TextDecoder>,
+): AsyncGenerator<string> {
   // Without `stream`, some versions of Node decode Windows-1252 as Latin-1, which has no €.
   for await (const chunk of source()) yield decoder.decode(chunk, { stream: true });
   yield decoder.decode();
@@ -98,7 +110,7 @@ const isInvalidData = (error: unknown): boolean =>
 const singleByteEncodings = readChoices.encoding.filter((name) => !name.startsWith('utf'));
 
 /** Decodes the file. @throws UnreadableFileError with the line of the first invalid bytes */
-async function* decodeStrictly(source: Source, encoding: Encoding): AsyncGenerator<string> {
+async function* decodeStrictly(source: ByteSource, encoding: Encoding): AsyncGenerator<string> {
   try {
     yield* decode(source, new TextDecoder(encoding, { fatal: true }));
   } catch (error) {
@@ -111,7 +123,7 @@ async function* decodeStrictly(source: Source, encoding: Encoding): AsyncGenerat
   }
 }
 
-async function isValidUtf8(source: Source): Promise<boolean> {
+async function isValidUtf8(source: ByteSource): Promise<boolean> {
   try {
     for await (const _ of decode(source, new TextDecoder('utf-8', { fatal: true }))) {
       // The text is not needed: the decoder throws at invalid bytes.
@@ -124,7 +136,7 @@ async function isValidUtf8(source: Source): Promise<boolean> {
 }
 
 /** Rejects with a question for the encoding if a part of the file is UTF-8, or a word fits no Western language. */
-async function assertPlausibleWindows1252(source: Source): Promise<void> {
+async function assertPlausibleWindows1252(source: ByteSource): Promise<void> {
   const question = { option: 'encoding', choices: singleByteEncodings } as const;
   const advice = 'save the whole file as UTF-8, or name its encoding with --encoding';
 
@@ -150,12 +162,12 @@ async function assertPlausibleWindows1252(source: Source): Promise<void> {
 }
 
 /** Chooses UTF-8 if the whole file is valid UTF-8, and otherwise Windows-1252 with a warning. Rejects if neither fits. */
-async function guessEncoding(source: Source): Promise<{ encoding: Encoding; warning?: string }> {
+async function guessEncoding(source: ByteSource): Promise<{ encoding: Encoding; warning?: string }> {
   if (await isValidUtf8(source)) return { encoding: 'utf-8' };
   await assertPlausibleWindows1252(source);
 
   const example = await findWord(source, 'windows-1252', findWordBeyondAscii);
-  const reading = example === null ? '' : `, so line ${example.line} has ${quote(example.word)}`;
+  const reading = example === null ? '' : `, so line ${example.line} has ${quoteExcerpt(example.word)}`;
   const warning = `The file is read as Windows-1252${reading}. If that is wrong, name its encoding with --encoding`;
   return { encoding: 'windows-1252', warning };
 }
@@ -171,14 +183,14 @@ function listReadings(word: string): string {
   const bytes = Uint8Array.from(word, (character) => charactersByByte.indexOf(character));
 
   return singleByteEncodings
-    .map((encoding) => `${quote(decodeBytes(bytes, encoding))} in ${encoding}`)
+    .map((encoding) => `${quoteExcerpt(decodeBytes(bytes, encoding))} in ${encoding}`)
     .join(', ');
 }
 
 export const countLineBreaks = (text: string): number => text.match(/\r\n?|\n/g)?.length ?? 0;
 
 /** Resolves to the number of the first line that matches, or to null. Invalid bytes are decoded as the replacement character. */
-async function findLine(source: Source, encoding: Encoding, pattern: RegExp): Promise<number | null> {
+async function findLine(source: ByteSource, encoding: Encoding, pattern: RegExp): Promise<number | null> {
   const found = await findWord(source, encoding, (text) => {
     const match = pattern.exec(text);
     return match === null ? undefined : { word: match[0], index: match.index };
@@ -188,7 +200,7 @@ async function findLine(source: Source, encoding: Encoding, pattern: RegExp): Pr
 
 /** Applies `find` to each chunk of the decoded file. Resolves to the first word found, with its line number, or to null. */
 async function findWord(
-  source: Source,
+  source: ByteSource,
   encoding: Encoding,
   find: (text: string) => FoundWord | undefined,
 ): Promise<{ readonly word: string; readonly line: number } | null> {

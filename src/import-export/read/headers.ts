@@ -1,6 +1,6 @@
-import { formerNamesIn, formerOf } from '../../records/model/former-names.js';
-import { relationNameOf, type Space, type SpaceField } from '../../records/model/space.js';
-import { quote, type Problem } from './row-file.js';
+import { getFormerNameMap, toFormerField } from '../../records/model/former-names.js';
+import { getRelationName, type Space, type SpaceField } from '../../records/model/space.js';
+import { quoteExcerpt, type FileProblem } from './row-file.js';
 
 /**
  * Where the values of a column go: into one field; into all fields of a composite primary key (`id`); or nowhere (`skipped`), as for
@@ -17,7 +17,7 @@ export const normalizeHeader = (header: string): string =>
 
 /** Returns `department` for the reference `department_id`, and null for a field that is not a reference. */
 const findRelationName = (field: SpaceField): string | null =>
-  field.references === null ? null : relationNameOf(field);
+  field.references === null ? null : getRelationName(field);
 
 /** Finds the field of a space that a CSV header or a key of JSON Lines names. A renamed field is also found by its former name. */
 export class HeaderMatcher {
@@ -32,14 +32,14 @@ export class HeaderMatcher {
 
     // A later name replaces an equal earlier name, so the names are added by rising priority.
     const { fields } = space;
-    for (const [formerName, currentName] of formerNamesIn(space)) {
+    for (const [formerName, currentName] of getFormerNameMap(space)) {
       for (const field of fields) {
         const hasCurrentName = field.graphqlName === currentName || findRelationName(field) === currentName;
         if (hasCurrentName) this.#addFieldName(formerName, field);
       }
     }
     for (const field of fields) this.#addFieldName(findRelationName(field), field);
-    for (const field of fields) this.#addFieldName(formerOf(field).name, field);
+    for (const field of fields) this.#addFieldName(toFormerField(field).name, field);
     if (space.key.length > 1) this.#addName('id', 'id');
     for (const field of fields) this.#addFieldName(field.name, field);
     for (const field of fields) this.#addFieldName(field.graphqlName, field);
@@ -81,12 +81,12 @@ export class HeaderMatcher {
     header: string,
     line: number,
     { nameToIgnore, allNamesToIgnore }: { nameToIgnore: string; allNamesToIgnore: readonly string[] },
-  ): Problem {
-    const advice = `rename it to one of ${this.formatFieldNames()}, or skip it with --ignore ${quote(nameToIgnore)}`;
+  ): FileProblem {
+    const advice = `rename it to one of ${this.formatFieldNames()}, or skip it with --ignore ${quoteExcerpt(nameToIgnore)}`;
     return {
       line,
       column: header,
-      message: `${quote(header)} is not a field of ${this.#space.name}: ${advice}`,
+      message: `${quoteExcerpt(header)} is not a field of ${this.#space.name}: ${advice}`,
       question: { option: 'ignore', choices: [allNamesToIgnore.join()] },
     };
   }
@@ -95,8 +95,12 @@ export class HeaderMatcher {
 /** Makes a header usable in `--ignore`, which takes a comma-separated list. */
 export const removeCommas = (header: string): string => header.replaceAll(',', ' ').trim();
 
-export const describeDuplicateHeader = (header: string, earlierHeader: string, line: number): Problem => ({
+export const describeDuplicateHeader = (
+  header: string,
+  earlierHeader: string,
+  line: number,
+): FileProblem => ({
   line,
   column: header,
-  message: `${quote(header)} is the same field as ${quote(earlierHeader)} before it: remove one of them`,
+  message: `${quoteExcerpt(header)} is the same field as ${quoteExcerpt(earlierHeader)} before it: remove one of them`,
 });

@@ -1,6 +1,6 @@
 import { countEdits } from '../../base/edit-distance.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
-import { quote, UnreadableFileError } from './row-file.js';
+import { quoteExcerpt, UnreadableFileError } from './row-file.js';
 
 /* Resolves the option `ignore` of an import, which lists the columns to skip by their headers or positions. */
 
@@ -43,16 +43,18 @@ export function findIgnoredColumns(
       indexes.add(index);
       const header = file.names[index] ?? '';
       if (header !== givenName && header !== '')
-        warnings.push(`The column ${quote(header)} is skipped for --ignore ${quote(givenName)}`);
+        warnings.push(
+          `The column ${quoteExcerpt(header)} is skipped for --ignore ${quoteExcerpt(givenName)}`,
+        );
     }
   }
 
   const writtenHeaders = file.names.filter((name, index) => !indexes.has(index) && headers.isWritten(name));
   for (const givenName of unmatchedNames) {
-    const message = `The file has no column ${quote(givenName)} to ignore`;
+    const message = `The file has no column ${quoteExcerpt(givenName)} to ignore`;
     const similarHeader = writtenHeaders.find((header) => isLikelyTypo(givenName, header));
     if (similarHeader !== undefined) {
-      const advice = `correct the name if it means ${quote(similarHeader)}, or leave it out`;
+      const advice = `correct the name if it means ${quoteExcerpt(similarHeader)}, or leave it out`;
       throw new UnreadableFileError([
         { line: file.headerLine, column: similarHeader, message: `${message}: ${advice}` },
       ]);

@@ -1,5 +1,5 @@
 import { asObject, isObject, parseJson } from '../../base/json.js';
-import { fieldTypeOf } from '../../records/values/field-types.js';
+import { getFieldType } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
 import { incompleteMarker } from '../markers.js';
 import {
@@ -18,7 +18,7 @@ import {
   createIncompleteExportError,
   maxProblemsPerLine,
   CellMistake,
-  quote,
+  quoteExcerpt,
   createUnreadableError,
   type FilePass,
 } from './row-file.js';
@@ -210,7 +210,7 @@ class JsonRowReader {
       target,
       read: columns.add(key, target),
       readNumber: columns.add(key, target, { decimal: 'point' }),
-      isJsonField: target !== 'id' && fieldTypeOf(target).scalar === jsonScalar,
+      isJsonField: target !== 'id' && getFieldType(target).scalar === jsonScalar,
     };
     this.#bindingsByTarget.set(target, binding);
     return binding;
@@ -233,7 +233,7 @@ function createWrongFormatError(line: number, json: string): Error {
   const fix = suggestConversion(json);
   return createUnreadableError(
     line,
-    `${quote(json)} is not JSON Lines, which has one complete object on each line: ${fix}`,
+    `${quoteExcerpt(json)} is not JSON Lines, which has one complete object on each line: ${fix}`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { parseLocalizedNumber } from '../../base/localized-numbers.js';
 import type { SpaceField } from '../../records/model/space.js';
-import { plainNumber } from '../../records/values/exact-number.js';
+import { toCanonicalNumber } from '../../records/values/exact-number.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import type { CellParser, CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
@@ -36,7 +36,7 @@ export function createFloatParser(settings: CellSettings, field: SpaceField): Ce
 }
 
 export function createDecimalParser(settings: CellSettings): CellParser {
-  return createNumberParser((number) => plainNumber(number) ?? number, 'a number', settings);
+  return createNumberParser((number) => toCanonicalNumber(number) ?? number, 'a number', settings);
 }
 
 /** `convert` gets the number in the notation of JavaScript, such as `1234.50`. `noun` names the expected value in messages. */
@@ -71,7 +71,7 @@ function toInteger(number: string): number | string | CellMistake {
       'can have lost digits in a spreadsheet: format the column as text, and enter them again',
     );
 
-  const withoutExponent = plainNumber(number) ?? '';
+  const withoutExponent = toCanonicalNumber(number) ?? '';
   const digits = wholeNumber.exec(withoutExponent)?.[1];
   if (digits === undefined) return new CellMistake('must be a whole number');
   return Number.isSafeInteger(Number(digits)) ? Number(digits) : digits;

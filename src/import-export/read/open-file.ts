@@ -1,6 +1,6 @@
-import { inputFieldsOf, type Space } from '../../records/model/space.js';
-import { offsetsOf } from '../../records/values/periods.js';
-import type { Format } from '../file-job.js';
+import { listInputFields, type Space } from '../../records/model/space.js';
+import { loadTimeZoneOffsets } from '../../records/values/periods.js';
+import type { FileFormat } from '../file-job.js';
 import { ColumnRegistry } from './columns.js';
 import type { Ambiguities } from './convention.js';
 import { findHeader } from './csv-header.js';
@@ -8,25 +8,25 @@ import { prepareCsvPass } from './csv.js';
 import { openText } from './encoding.js';
 import { HeaderMatcher } from './headers.js';
 import { prepareJsonLinesPass } from './json-lines.js';
-import type { FilePass, FileRow, ReadOptions, RowFile, Source } from './row-file.js';
+import type { FilePass, FileRow, FileReadOptions, RowFile, ByteSource } from './row-file.js';
 
-interface OpenOptions extends ReadOptions {
-  readonly format: Format;
+interface OpenOptions extends FileReadOptions {
+  readonly format: FileFormat;
   /** True to read the fields with `on_update`, which no client can set. */
   readonly readsUpdateTimes?: boolean;
 }
 
 /** Detects the encoding, delimiter and header of a file, so that it can be read as rows of a space. Rejects with UnreadableFileError. */
-export async function openFile(space: Space, source: Source, options: OpenOptions): Promise<RowFile> {
+export async function openFile(space: Space, source: ByteSource, options: OpenOptions): Promise<RowFile> {
   const text = await openText(source, options.encoding);
   const updateTimeFields = space.fields.filter(
     ({ isUpdateTime }) => isUpdateTime && options.readsUpdateTimes,
   );
-  const headers = new HeaderMatcher(space, [...inputFieldsOf(space), ...updateTimeFields]);
+  const headers = new HeaderMatcher(space, [...listInputFields(space), ...updateTimeFields]);
   const csvHeader = options.format === 'csv' ? await findHeader(text, headers, options) : null;
   const isJsonLines = csvHeader === null;
 
-  const zone = options.timezone === undefined ? null : await offsetsOf(options.timezone);
+  const zone = options.timezone === undefined ? null : await loadTimeZoneOffsets(options.timezone);
   // A file with a byte order mark and commas is our export, or comes from Excel in a locale with decimal points.
   const prefersDecimalPoint = isJsonLines || (text.hasUtf8Mark && csvHeader.delimiter === ',');
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };

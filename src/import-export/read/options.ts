@@ -1,6 +1,6 @@
 import { BadInputError } from '../../base/errors.js';
-import { offsetsOf } from '../../records/values/periods.js';
-import { readChoices, type ReadChoice, type ReadOptions } from './row-file.js';
+import { loadTimeZoneOffsets } from '../../records/values/periods.js';
+import { readChoices, type ReadChoice, type FileReadOptions } from './row-file.js';
 
 export const readOptionNames = [
   'encoding',
@@ -12,15 +12,15 @@ export const readOptionNames = [
   'century',
   'timezone',
   'ignore',
-] as const satisfies readonly (keyof ReadOptions)[];
+] as const satisfies readonly (keyof FileReadOptions)[];
 
 /**
  * Parses the options that say how an imported file is read. `getOption` returns the value of a flag or a query parameter.
  * @throws BadInputError
  */
 export function parseReadOptions(
-  getOption: (name: keyof ReadOptions) => string | null | undefined,
-): ReadOptions {
+  getOption: (name: keyof FileReadOptions) => string | null | undefined,
+): FileReadOptions {
   /** Returns undefined if the option is missing or empty. */
   function parseChoice<Name extends keyof typeof readChoices>(name: Name): ReadChoice<Name> | undefined {
     const text = getOption(name)?.toLowerCase();
@@ -31,7 +31,7 @@ export function parseReadOptions(
   }
 
   const timezone = getOption('timezone') || undefined;
-  const isUnknownZone = timezone !== undefined && offsetsOf(timezone) === null;
+  const isUnknownZone = timezone !== undefined && loadTimeZoneOffsets(timezone) === null;
   if (isUnknownZone)
     throw new BadInputError(
       'timezone',

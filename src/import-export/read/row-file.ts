@@ -7,7 +7,7 @@ import type { StoredValue } from '../../records/values/stored-value.js';
  */
 
 /** Streams the bytes of a file. Each call starts again at the beginning. */
-export type Source = () => AsyncIterable<Uint8Array>;
+export type ByteSource = () => AsyncIterable<Uint8Array>;
 
 /** The allowed values of each option that has a fixed set of them, by the name of its flag and query parameter. */
 export const readChoices = {
@@ -25,7 +25,7 @@ export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoi
 type OptionsWithChoices = { readonly [Name in keyof typeof readChoices]?: ReadChoice<Name> | undefined };
 
 /** How to read a file. What is undefined here is detected, or asked about. */
-export type ReadOptions = OptionsWithChoices & {
+export type FileReadOptions = OptionsWithChoices & {
   /** The time zone of times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
   readonly timezone?: string | undefined;
   /** The cell that stands for null. The empty string says that only an empty cell does. */
@@ -36,11 +36,11 @@ export type ReadOptions = OptionsWithChoices & {
 
 /** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`. */
 export interface OptionQuestion {
-  readonly option: keyof ReadOptions | 'reformatted' | 'repeated';
+  readonly option: keyof FileReadOptions | 'reformatted' | 'repeated';
   readonly choices: readonly string[];
 }
 
-export interface Problem {
+export interface FileProblem {
   /** The line number, from 1. Null if the problem concerns the whole file. */
   readonly line: number | null;
   /** The header as the file spells it, or the key in JSON Lines. Null if the problem concerns no single column. */
@@ -57,9 +57,9 @@ export const idAdvice = 'a reference takes the id of a row, not its label';
 
 /** The file cannot be read, or not any further. */
 export class UnreadableFileError extends Error {
-  readonly problems: readonly Problem[];
+  readonly problems: readonly FileProblem[];
 
-  constructor(problems: readonly Problem[]) {
+  constructor(problems: readonly FileProblem[]) {
     super(problems.map(({ message }) => message).join('; '));
     this.name = new.target.name;
     this.problems = problems;
@@ -71,7 +71,7 @@ export function createUnreadableError(
   message: string,
   question?: OptionQuestion,
 ): UnreadableFileError {
-  const problem: Problem = { line, column: null, message };
+  const problem: FileProblem = { line, column: null, message };
   return new UnreadableFileError([question ? { ...problem, question } : problem]);
 }
 
@@ -95,7 +95,7 @@ const maxQuotedLength = 50;
 const controlCharacters = /[\p{Cc}\p{Cf}]/gu;
 
 /** Quotes text of the file for a message. Shortens it, and replaces the characters that a terminal would interpret. */
-export function quote(text: string): string {
+export function quoteExcerpt(text: string): string {
   const excerpt = text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text;
   return JSON.stringify(excerpt).replace(controlCharacters, '\uFFFD');
 }
@@ -114,7 +114,7 @@ export interface FileRow {
    * Undefined if the file has no such column or key, or the value is hidden or invalid.
    */
   readonly values: readonly (StoredValue | undefined)[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly FileProblem[];
 }
 
 /**

@@ -1,11 +1,11 @@
 import type { RecordContext } from '../context.js';
-import { readOf } from '../model/permissions.js';
+import { toReadPermission } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
-import { filterCostOf } from '../query/filter-cost.js';
+import { computeFilterArgumentCost } from '../query/filter-cost.js';
 import { parseFilter } from '../query/parse-filter.js';
 import { decodeChangesCursor } from '../query/position.js';
 import type { RowChange } from '../store/changes/row-change.js';
-import type { FeatureContext, SpaceFeature, Member } from './feature.js';
+import type { FeatureContext, SpaceFeature, SchemaMember } from './feature.js';
 
 interface ChangesArgs {
   readonly after?: string | null;
@@ -18,9 +18,9 @@ interface ChangesArgs {
 export const changesFeature: SpaceFeature = (space, { spaces, names }) => {
   const { type, changed, changedRow } = space.names;
   const coordinate = `Subscription.${changed}`;
-  const permissionsAndCost: Member = {
-    requires: [readOf(space.name)],
-    cost: { filter: (filter) => filterCostOf(filter, space, spaces) },
+  const permissionsAndCost: SchemaMember = {
+    requires: [toReadPermission(space.name)],
+    cost: { filter: (filter) => computeFilterArgumentCost(filter, space, spaces) },
   };
   // If a custom resolver already serves a subscription with this name, only the permissions and the cost are added.
   if (names.has(coordinate)) return { typeDefs: '', members: { [coordinate]: permissionsAndCost } };

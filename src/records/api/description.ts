@@ -1,22 +1,22 @@
-import { labelOf } from '../model/label.js';
+import { chooseLabelFields } from '../model/label.js';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
 import {
-  changeableFieldsOf,
-  declaredOf,
+  listChangeableFields,
+  listDeclaredSpaces,
   findSpace,
-  orderNameOf,
-  relationNameOf,
+  getOrderName,
+  getRelationName,
   type Space,
   type SpaceField,
 } from '../model/space.js';
-import { filterKeysOf } from '../query/filter-keys.js';
-import { operatorsOf } from '../query/filter.js';
-import { conditionOf, ordersBy } from '../query/order.js';
-import { upsertKeysOf } from '../query/upserts.js';
-import { nameOfValue } from '../values/enum-type.js';
+import { listFilterKeys } from '../query/filter-keys.js';
+import { listFieldOperators } from '../query/filter.js';
+import { describeRequiredFilter, listOrdersByField } from '../query/order.js';
+import { listUpsertKeys } from '../query/upserts.js';
+import { toEnumMemberName } from '../values/enum-type.js';
 import type { FieldType } from '../values/field-type.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import { getFieldType } from '../values/field-types.js';
 import {
   createClientView,
   inspectMutation,
@@ -126,12 +126,12 @@ export interface ReferrerDescription {
 }
 
 const findFilterKeyName = (space: Space, kind: 'and' | 'or' | 'search'): string =>
-  filterKeysOf(space).find((key) => key.kind === kind)?.name ?? kind;
+  listFilterKeys(space).find((key) => key.kind === kind)?.name ?? kind;
 
 /** Describes the spaces that a client with these permissions may read. */
 export function describeSpaces(api: DescribedApi, permissions: Permissions): readonly SpaceDescription[] {
   const view = createClientView(api, permissions);
-  return declaredOf(api.spaces)
+  return listDeclaredSpaces(api.spaces)
     .filter(({ names }) => view.allows(`Query.${names.many}`))
     .map((space) => describeSpace(space, view));
 }
@@ -175,7 +175,7 @@ function describeSpace(space: Space, view: ClientView): SpaceDescription {
 }
 
 function listReadableUpsertKeys(space: Space, view: ClientView): SpaceDescription['upsertKeys'] {
-  return upsertKeysOf(space)
+  return listUpsertKeys(space)
     .map((key) => key.map(({ graphqlName }) => graphqlName))
     .filter((key) => key.every((name) => view.allows(`${space.names.type}.${name}`)));
 }
@@ -204,7 +204,7 @@ function describeFields(
     const name = field.graphqlName;
     const can = {
       add: add.accepts(name),
-      update: changeableFieldsOf(space).includes(field) && update.accepts(name),
+      update: listChangeableFields(space).includes(field) && update.accepts(name),
       expect: view.allows(`Expected${space.names.type}Input.${name}`),
     };
     return { ...describeField(space, field, view), isRequired: add.requiredFields.includes(name), can };
@@ -218,12 +218,12 @@ function describeField(
   view: ClientView,
 ): Omit<FieldDescription, 'isRequired' | 'can'> {
   const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
-  const { scalar, input, example = null } = fieldTypeOf(field);
-  const order = field === space.key[0] ? 'ID' : orderNameOf(field);
+  const { scalar, input, example = null } = getFieldType(field);
+  const order = field === space.key[0] ? 'ID' : getOrderName(field);
   const isReadable = view.allows(`${space.names.type}.${graphqlName}`);
-  const orderNeedsFilter = conditionOf(ordersBy(space, field)) !== null;
+  const orderNeedsFilter = describeRequiredFilter(listOrdersByField(space, field)) !== null;
   const canOrder = !orderNeedsFilter && view.allows(`${space.names.type}OrderField.${order}`);
-  const operators = canFilter(space, graphqlName, view) ? operatorsOf(field) : [];
+  const operators = canFilter(space, graphqlName, view) ? listFieldOperators(field) : [];
   const declaredDefault = field.defaultsToNow ? 'now' : field.default;
 
   return {
@@ -238,7 +238,7 @@ function describeField(
     isNullable,
     isMultiline,
     collation: field.collation,
-    values: field.values?.map(nameOfValue) ?? null,
+    values: field.values?.map(toEnumMemberName) ?? null,
     valueTexts: field.values,
     isReadable,
     hasReadRule: field.readRule !== null,
@@ -255,9 +255,11 @@ const canFilter = ({ names }: Space, key: string, { allows }: ClientView): boole
   allows(`${names.type}Filter.${key}`);
 
 function describeLabel(space: Space, view: ClientView): RowLabelDescription {
-  const fields = labelOf(space, ({ graphqlName }) => view.allows(`${space.names.type}.${graphqlName}`));
+  const fields = chooseLabelFields(space, ({ graphqlName }) =>
+    view.allows(`${space.names.type}.${graphqlName}`),
+  );
   const filterableField = fields.find(
-    (field) => fieldTypeOf(field).input === 'text' && canFilter(space, field.graphqlName, view),
+    (field) => getFieldType(field).input === 'text' && canFilter(space, field.graphqlName, view),
   );
   return {
     labelFields: fields.map(({ graphqlName }) => graphqlName),
@@ -267,7 +269,7 @@ function describeLabel(space: Space, view: ClientView): RowLabelDescription {
 
 function describeRelation(space: Space, field: SpaceField, view: ClientView): RelationDescription | null {
   const target = view.spaces.find(({ name }) => name === field.references);
-  const name = relationNameOf(field);
+  const name = getRelationName(field);
   if (target === undefined || !view.allows(`${space.names.type}.${name}`)) return null;
   return {
     name,

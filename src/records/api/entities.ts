@@ -23,7 +23,10 @@ interface SubgraphOptions {
 }
 
 /** Defines the queries `_entities` and `_service`. The store batches the reads of all representations. */
-export function entities(spaces: readonly Space[], { requires, printSdl }: SubgraphOptions): SchemaAddition {
+export function defineSubgraphQueries(
+  spaces: readonly Space[],
+  { requires, printSdl }: SubgraphOptions,
+): SchemaAddition {
   const readRow = createAnyRowReader(spaces, 'Query._entities');
 
   let sdl: string | undefined;

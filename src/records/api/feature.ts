@@ -9,12 +9,12 @@ import {
   type GraphQLNamedType,
   type GraphQLResolveInfo,
 } from 'graphql';
-import { Names } from '../model/names.js';
-import { formerOf } from '../model/former-names.js';
+import { NameRegistry } from '../model/names.js';
+import { toFormerField } from '../model/former-names.js';
 import type { Space, SpaceField } from '../model/space.js';
-import type { GivenRow } from '../query/children.js';
+import type { UnparsedRow } from '../query/children.js';
 import type { Input } from '../query/inputs.js';
-import type { Step } from '../query/write.js';
+import type { WriteStep } from '../query/write.js';
 import type { MaskedWritten } from '../store/masks.js';
 
 /*
@@ -24,7 +24,7 @@ import type { MaskedWritten } from '../store/masks.js';
  */
 
 /** How to estimate the size of a list, for the cost limit of an operation. */
-export interface Items {
+export interface ListSizeEstimate {
   /**
    * The arguments whose value or length is the size, such as `first`. If an operation omits them and its estimate is
    * above the cost limit, the list counts with its actual rows instead.
@@ -41,26 +41,26 @@ export interface FieldCost {
   /** Returns the additional cost for a value of the argument `filter`. */
   readonly filter?: (filter: unknown) => number;
   /** The size of the field, if the field is a list. */
-  readonly items?: Items;
+  readonly items?: ListSizeEstimate;
   /** The sizes of lists inside the returned object, by field name, such as `nodes` in a connection. */
-  readonly itemsOf?: Readonly<Record<string, Items>>;
+  readonly nestedListSizes?: Readonly<Record<string, ListSizeEstimate>>;
 }
 
 /** The cost of one database call, or of one transaction. Rows that are read by id share a call. */
 export const callCost = 10;
 
 /** Returns a list size that depends on no argument. */
-export const fixed = (count: number): Items => ({ max: count, otherwise: count });
+export const createFixedListSize = (count: number): ListSizeEstimate => ({ max: count, otherwise: count });
 
 /** A generated mutation that is bound to its arguments, but not yet validated or applied. */
 export interface PlannedMutation {
   readonly idempotencyKey: unknown;
   /** The input rows, followed by the child rows that are nested in them. */
-  readonly rows: readonly GivenRow[];
+  readonly rows: readonly UnparsedRow[];
   /**
    * Returns the write steps: one list for the top-level rows, then one for each list of children. @throws BadInputError
    */
-  readonly parse: () => readonly (readonly Step[])[];
+  readonly parse: () => readonly (readonly WriteStep[])[];
   /** Builds the GraphQL result. `firstRowIndex` is the position of this mutation's first row among all written rows. */
   readonly buildPayload: (written: MaskedWritten, firstRowIndex: number) => object;
 }
@@ -99,13 +99,13 @@ type Extensions = GraphQLFieldExtensions<unknown, unknown>;
 type Resolver = (source: never, args: never, context: never, info: GraphQLResolveInfo) => unknown;
 
 /** The resolvers and metadata of a member. A field without a resolver is a property or a method of its source. */
-export interface Member extends Extensions {
+export interface SchemaMember extends Extensions {
   readonly resolve?: Resolver;
   readonly subscribe?: Resolver;
 }
 
 /** Members by coordinate: `Type.field`, `Input.field`, `Enum.VALUE`. */
-export type Members = Readonly<Record<string, Member>>;
+export type SchemaMembers = Readonly<Record<string, SchemaMember>>;
 
 /** The definitions and members that a feature adds to a schema. */
 export interface SchemaAddition {
@@ -115,13 +115,13 @@ export interface SchemaAddition {
   readonly shared?: Readonly<Record<string, string>>;
   /** Scalars and enums that `typeDefs` refers to. */
   readonly types?: readonly GraphQLNamedType[];
-  readonly members: Members;
+  readonly members: SchemaMembers;
 }
 
 export interface FeatureContext {
   readonly spaces: readonly Space[];
   /** The allocator of GraphQL names, which knows all names that the schema has so far. */
-  readonly names: Names;
+  readonly names: NameRegistry;
 }
 
 /** Returns what a feature adds for one space: types, resolvers, permissions and costs. */
@@ -150,12 +150,12 @@ function deprecateRootFields({ members }: SchemaAddition, space: Space): SchemaA
   const rootFields = Object.keys(members).filter(isRootField);
   return {
     typeDefs: '',
-    members: membersOf(rootFields, (coordinate) => [coordinate, buildSpaceDeprecation(space)]),
+    members: buildSchemaMembers(rootFields, (coordinate) => [coordinate, buildSpaceDeprecation(space)]),
   };
 }
 
 /** Returns the metadata that deprecates a member which uses a space by its former name. Empty for a current space. */
-export const buildSpaceDeprecation = ({ renamedTo }: Space): Member =>
+export const buildSpaceDeprecation = ({ renamedTo }: Space): SchemaMember =>
   renamedTo === null ? {} : { deprecation: `The space is now named ${renamedTo}.` };
 
 /**
@@ -165,9 +165,9 @@ export const buildSpaceDeprecation = ({ renamedTo }: Space): Member =>
 export function buildFieldDeprecation(
   field: SpaceField,
   toMemberName = ({ graphqlName }: SpaceField) => graphqlName,
-): Member {
-  const member: Member = {};
-  if (field.renamedFrom !== null) member.formerName = toMemberName(formerOf(field));
+): SchemaMember {
+  const member: SchemaMember = {};
+  if (field.renamedFrom !== null) member.formerName = toMemberName(toFormerField(field));
   if (field.deprecation !== null) member.deprecation = field.deprecation;
   return member;
 }
@@ -178,10 +178,10 @@ export function addFeatures(
   spaces: readonly Space[],
   features: readonly SchemaFeature[],
 ): GraphQLSchema {
-  const names = new Names(listTakenNames(schema));
+  const names = new NameRegistry(listTakenNames(schema));
   const additions = spaces.length === 0 ? [] : features.flatMap((feature) => feature({ spaces, names }));
   // Generated definitions are always valid, and validation is slow with many spaces.
-  return extend(schema, additions, { assumeValidSDL: true });
+  return applySchemaAdditions(schema, additions, { assumeValidSDL: true });
 }
 
 /** Returns the names of all types, and the coordinates of all fields of object types. */
@@ -193,7 +193,7 @@ function listTakenNames(schema: GraphQLSchema): readonly string[] {
 }
 
 /** Returns a schema with the types, resolvers and metadata of the additions. @throws Error if a member is not in the schema */
-export function extend(
+export function applySchemaAdditions(
   schema: GraphQLSchema,
   additions: readonly SchemaAddition[],
   options: { readonly assumeValidSDL: boolean },
@@ -213,7 +213,7 @@ export function extend(
 }
 
 /** Sets the resolvers of the member at `coordinate`, and merges the metadata into its extensions. */
-function attachMember(schema: GraphQLSchema, coordinate: string, member: Member): void {
+function attachMember(schema: GraphQLSchema, coordinate: string, member: SchemaMember): void {
   const target = findMember(schema, coordinate);
   if (target === undefined) throw new Error(`${coordinate} is not in the schema`);
 
@@ -235,7 +235,7 @@ export function findMember(
 }
 
 /** Yields the coordinate and the extensions of every member of a schema. */
-export function* extensionsIn(
+export function* iterateMemberExtensions(
   schema: GraphQLSchema,
 ): Iterable<readonly [coordinate: string, extensions: Extensions]> {
   for (const type of Object.values(schema.getTypeMap())) {
@@ -250,7 +250,7 @@ function listTypeMembers(type: GraphQLNamedType): readonly { name: string; exten
 }
 
 /** Builds one member for each item. */
-export const membersOf = <T>(
+export const buildSchemaMembers = <T>(
   items: readonly T[],
-  toEntry: (item: T) => readonly [coordinate: string, member: Member],
-): Members => Object.fromEntries(items.map(toEntry));
+  toEntry: (item: T) => readonly [coordinate: string, member: SchemaMember],
+): SchemaMembers => Object.fromEntries(items.map(toEntry));

@@ -1,9 +1,14 @@
-import { privatePermissionsOf } from '../model/permissions.js';
+import { listPermissionsToReveal } from '../model/permissions.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
-import { graphqlFilterKeysOf, hasIdType, idFieldOf, type FilterKey } from '../query/filter-keys.js';
-import { namedOperators, operatorsOf } from '../query/filter.js';
-import { fieldTypeOf } from '../values/field-types.js';
-import { buildFieldDeprecation, membersOf, type SpaceFeature, type Member } from './feature.js';
+import { listGraphqlFilterKeys, hasIdType, getKeyAsIdField, type FilterKey } from '../query/filter-keys.js';
+import { namedOperators, listFieldOperators } from '../query/filter.js';
+import { getFieldType } from '../values/field-types.js';
+import {
+  buildFieldDeprecation,
+  buildSchemaMembers,
+  type SpaceFeature,
+  type SchemaMember,
+} from './feature.js';
 import { buildRelationDeprecation, listRelationPermissions } from './relations.js';
 import { printLines, printDescription } from './sdl.js';
 
@@ -15,40 +20,43 @@ const allMustMatch = 'All conditions must match. Null is ignored.';
  */
 export const filtersFeature: SpaceFeature = (space, { spaces }) => {
   const filterType = `${space.names.type}Filter`;
-  const keys = graphqlFilterKeysOf(space);
+  const keys = listGraphqlFilterKeys(space);
   const keyDefinitions = printLines(keys, (key) => printFilterKey(key, space, spaces));
 
   const fields = keys.filter((key) => key.kind === 'field').map((key) => key.field);
   const operatorInputs: Record<string, string> = {};
-  for (const field of [idFieldOf(space), ...fields])
+  for (const field of [getKeyAsIdField(space), ...fields])
     operatorInputs[nameOperatorInput(field)] = printOperatorInput(field);
 
   return {
     shared: operatorInputs,
     typeDefs: `${printDescription(allMustMatch)} input ${filterType} { ${keyDefinitions} }`,
-    members: membersOf(keys, (key) => [`${filterType}.${key.name}`, buildKeyMetadata(key, space, spaces)]),
+    members: buildSchemaMembers(keys, (key) => [
+      `${filterType}.${key.name}`,
+      buildKeyMetadata(key, space, spaces),
+    ]),
   };
 };
 
 /** Returns the permissions and the deprecation of a filter key. A filter reveals the values of the fields that it tests. */
-function buildKeyMetadata(key: FilterKey, space: Space, spaces: readonly Space[]): Member {
-  if (key.kind === 'search') return { requires: privatePermissionsOf(space.search) };
+function buildKeyMetadata(key: FilterKey, space: Space, spaces: readonly Space[]): SchemaMember {
+  if (key.kind === 'search') return { requires: listPermissionsToReveal(space.search) };
   if (key.kind === 'relation')
     return { requires: listRelationPermissions(key), ...buildRelationDeprecation(key, spaces) };
   if (key.kind === 'field')
-    return { requires: privatePermissionsOf([key.field]), ...buildFieldDeprecation(key.field) };
+    return { requires: listPermissionsToReveal([key.field]), ...buildFieldDeprecation(key.field) };
   return { requires: [] };
 }
 
 function nameOperatorInput(field: SpaceField): string {
   const prefix = field.isNullable ? 'Nullable' : '';
-  return `${prefix}${fieldTypeOf(field).scalar.name}Filter`;
+  return `${prefix}${getFieldType(field).scalar.name}Filter`;
 }
 
 /** Prints the input type that has the operators for a field, such as `eq` and `in`. */
 function printOperatorInput(field: SpaceField): string {
-  const { scalar, operators: operatorGroups } = fieldTypeOf(field);
-  const fieldOperators = operatorsOf(field);
+  const { scalar, operators: operatorGroups } = getFieldType(field);
+  const fieldOperators = listFieldOperators(field);
   // All ids share one input, so that input has the range operators even if this id does not support them.
   const isId = hasIdType(field);
   const operators = namedOperators.filter(

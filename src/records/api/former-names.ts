@@ -13,9 +13,9 @@ import {
   type GraphQLSchema,
 } from 'graphql';
 import { asObject } from '../../base/json.js';
-import { bothNamesError } from '../model/former-names.js';
+import { createBothNamesError } from '../model/former-names.js';
 import type { Input } from '../query/inputs.js';
-import { extend, type SchemaAddition } from './feature.js';
+import { applySchemaAdditions, type SchemaAddition } from './feature.js';
 
 /*
  * Keeps old clients working after a field is renamed in config.yaml. A member of the schema (a field, an input field or
@@ -57,7 +57,7 @@ const hasRenamedField = (fields: GraphQLInputFieldMap): boolean =>
 
 function addEnumAliases(schema: GraphQLSchema): GraphQLSchema {
   const additions = Object.values(schema.getTypeMap()).filter(isEnumType).flatMap(defineEnumAliases);
-  return additions.length === 0 ? schema : extend(schema, additions, { assumeValidSDL: true });
+  return additions.length === 0 ? schema : applySchemaAdditions(schema, additions, { assumeValidSDL: true });
 }
 
 function defineEnumAliases(type: GraphQLEnumType): readonly SchemaAddition[] {
@@ -148,7 +148,7 @@ function replaceAliases(value: unknown, inputType: GraphQLInputType, errorPath: 
     const presentName = typeof aliasTarget === 'string' ? aliasTarget : name;
 
     const hasBothNames = presentName !== name && input[presentName] !== undefined;
-    if (hasBothNames && fieldPath !== null) throw bothNamesError(fieldPath, presentName);
+    if (hasBothNames && fieldPath !== null) throw createBothNamesError(fieldPath, presentName);
     if (hasBothNames && input[presentName] !== null) continue;
 
     const converted = field === undefined ? fieldValue : replaceAliases(fieldValue, field.type, fieldPath);

@@ -1,5 +1,5 @@
-import { orderNameOf, type Space, type SpaceField } from '../model/space.js';
-import { groupKeysOf, totalFieldsOf } from '../query/grouping.js';
+import { getOrderName, type Space, type SpaceField } from '../model/space.js';
+import { listGroupKeys, listFieldsForTotal } from '../query/grouping.js';
 import type { Period } from '../values/periods.js';
 
 /**
@@ -29,11 +29,11 @@ export interface GroupsDescription {
 export function describeGroups(space: Space, allows: (coordinate: string) => boolean): GroupsDescription {
   const canFilterBy = ({ graphqlName }: SpaceField) => allows(`${space.names.type}Filter.${graphqlName}`);
   return {
-    keys: groupKeysOf(space)
+    keys: listGroupKeys(space)
       .filter(({ field }) => canFilterBy(field))
       .map((key) => ({ ...key, field: key.field.graphqlName })),
-    numbers: totalFieldsOf(space, 'sum')
+    numbers: listFieldsForTotal(space, 'sum')
       .filter(canFilterBy)
-      .map((field) => ({ field: field.graphqlName, name: orderNameOf(field) })),
+      .map((field) => ({ field: field.graphqlName, name: getOrderName(field) })),
   };
 }

@@ -9,28 +9,28 @@ import {
 import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
-import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import { outputOf, Row } from '../model/row.js';
-import { findSpace, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
+import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
+import { readOutputValue, Row } from '../model/row.js';
+import { findSpace, getOrderName, getRelationName, type Space, type SpaceField } from '../model/space.js';
 import {
-  nameKey,
-  totalFieldsOf,
+  nameGroupKey,
+  listFieldsForTotal,
   totalKinds,
-  type Group,
-  type Grouping,
-  type NamedKey,
+  type RowGroup,
+  type RowGrouping,
+  type NamedGroupKey,
   type TotalKind,
 } from '../query/grouping.js';
-import { rowById } from '../query/read.js';
-import { isFloat, fieldTypeOf } from '../values/field-types.js';
+import { createRowRead } from '../query/read.js';
+import { isFloat, getFieldType } from '../values/field-types.js';
 import { formatPeriod, type Period } from '../values/periods.js';
 import { bigIntScalar, decimalScalar } from '../values/scalars.js';
 import {
   buildFieldDeprecation,
-  membersOf,
+  buildSchemaMembers,
   type SchemaAddition,
   type FeatureContext,
-  type Member,
+  type SchemaMember,
 } from './feature.js';
 import { getRootReadMode } from './read-options.js';
 import { printLines, printDescription } from './sdl.js';
@@ -46,9 +46,9 @@ import { printLines, printDescription } from './sdl.js';
 /** The source object for the resolvers of one group. */
 export interface GroupSource {
   /** The computed keys and totals, as lists in the order of `grouping`. */
-  readonly group: Group;
+  readonly group: RowGroup;
   /** The keys and totals that were requested. */
-  readonly grouping: Grouping;
+  readonly grouping: RowGrouping;
 }
 
 /** The source object for the resolvers inside `sum`, `average`, `min` or `max`. */
@@ -57,7 +57,7 @@ interface TotalsSource extends GroupSource {
 }
 
 /** A field or an enum value, with its resolver and permissions. */
-interface MemberSpec extends Member {
+interface MemberSpec extends SchemaMember {
   readonly name: string;
   /** A scalar, or the name of a type. Absent for an enum value. */
   readonly type?: GraphQLLeafType | string;
@@ -79,7 +79,7 @@ type DefineType = (spec: TypeSpec) => string | null;
 type TypeNamesByKind = Readonly<Record<'by' | TotalKind, string | null>>;
 
 /** Returns the schema additions, and the type names that the field `groups` needs. `keyEnum` is null without any key. */
-export function defineGroupTypes(space: Space, keys: readonly NamedKey[], api: FeatureContext) {
+export function defineGroupTypes(space: Space, keys: readonly NamedGroupKey[], api: FeatureContext) {
   const additions: SchemaAddition[] = [];
   const defineType: DefineType = (spec) => {
     if (spec.members.length === 0) return null;
@@ -110,7 +110,7 @@ export function defineGroupTypes(space: Space, keys: readonly NamedKey[], api: F
 /** Defines the enums with which the arguments `by` and `orderBy` name keys and fields. */
 function defineArgumentEnums(
   space: Space,
-  keys: readonly NamedKey[],
+  keys: readonly NamedGroupKey[],
   defineType: DefineType,
 ): TypeNamesByKind {
   const keyEnum = defineType({
@@ -123,13 +123,13 @@ function defineArgumentEnums(
     keyword: 'enum',
     suffix: 'NumberField',
     description: 'A field that has a sum.',
-    members: totalFieldsOf(space, 'sum').map(buildFieldEnumValue),
+    members: listFieldsForTotal(space, 'sum').map(buildFieldEnumValue),
   });
   const orderedEnum = defineType({
     keyword: 'enum',
     suffix: 'OrderedField',
     description: 'A field that has a minimum.',
-    members: totalFieldsOf(space, 'min').map(buildFieldEnumValue),
+    members: listFieldsForTotal(space, 'min').map(buildFieldEnumValue),
   });
   return { by: keyEnum, sum: numberEnum, average: numberEnum, min: orderedEnum, max: orderedEnum };
 }
@@ -140,14 +140,16 @@ function defineResultTypes(
   keyFields: readonly MemberSpec[],
   defineType: DefineType,
 ): TypeNamesByKind {
-  const numberFields = totalFieldsOf(space, 'sum');
+  const numberFields = listFieldsForTotal(space, 'sum');
   const nullNote = 'Rows without a value are left out. Null if no row has one.';
 
   const extremes = defineType({
     keyword: 'type',
     suffix: 'Extremes',
     description: nullNote,
-    members: totalFieldsOf(space, 'min').map((field) => buildTotalField(field, fieldTypeOf(field).scalar)),
+    members: listFieldsForTotal(space, 'min').map((field) =>
+      buildTotalField(field, getFieldType(field).scalar),
+    ),
   });
   const by = defineType({
     keyword: 'type',
@@ -209,10 +211,10 @@ function buildAddition(
     // A project can already have its own scalar with the same name.
     types: scalars.filter((scalar) => !names.has(scalar.name)),
     typeDefs: `${printDescription(spec.description)} ${spec.keyword} ${typeName} { ${definitions} }`,
-    members: membersOf(spec.members, ({ name, type: _type, description: _description, ...member }) => [
-      `${typeName}.${name}`,
-      member,
-    ]),
+    members: buildSchemaMembers(
+      spec.members,
+      ({ name, type: _type, description: _description, ...member }) => [`${typeName}.${name}`, member],
+    ),
   };
 }
 
@@ -222,15 +224,15 @@ function printMember({ name, type, description }: MemberSpec): string {
 }
 
 const buildFieldEnumValue = (field: SpaceField): MemberSpec => ({
-  name: orderNameOf(field),
-  requires: privatePermissionsOf([field]),
-  ...buildFieldDeprecation(field, orderNameOf),
+  name: getOrderName(field),
+  requires: listPermissionsToReveal([field]),
+  ...buildFieldDeprecation(field, getOrderName),
 });
 
-const buildKeyEnumValue = ({ name, field, period }: NamedKey): MemberSpec => ({
+const buildKeyEnumValue = ({ name, field, period }: NamedGroupKey): MemberSpec => ({
   name,
-  requires: privatePermissionsOf([field]),
-  ...buildFieldDeprecation(field, (former) => nameKey({ field: former, period }).name),
+  requires: listPermissionsToReveal([field]),
+  ...buildFieldDeprecation(field, (former) => nameGroupKey({ field: former, period }).name),
 });
 
 /** Wraps a value in a row that has only this field, so that the conversions for rows can be reused. */
@@ -241,7 +243,7 @@ function wrapInRow(field: SpaceField, value: unknown): Row {
 }
 
 const toOutputValue = (field: SpaceField, value: unknown): unknown =>
-  value == null ? null : outputOf(wrapInRow(field, value), field);
+  value == null ? null : readOutputValue(wrapInRow(field, value), field);
 
 const periodTypes: Readonly<Record<Period, Pick<MemberSpec, 'type' | 'description'>>> = {
   day: { type: GraphQLString, description: 'Such as "2026-01-31".' },
@@ -250,7 +252,7 @@ const periodTypes: Readonly<Record<Period, Pick<MemberSpec, 'type' | 'descriptio
 };
 
 /** Returns the value that the rows of a group share for a key, or null for the group of the rows without a value. */
-function readKeyValue(key: NamedKey, { group, grouping }: GroupSource): unknown {
+function readKeyValue(key: NamedGroupKey, { group, grouping }: GroupSource): unknown {
   const position = grouping.by.indexOf(key);
   // Returning null here would look like the group of the rows without a value.
   if (position === -1)
@@ -263,12 +265,12 @@ function readKeyValue(key: NamedKey, { group, grouping }: GroupSource): unknown 
 }
 
 /** Builds the field for the value of a key. A reference gets a second field, for the row that it refers to. */
-function buildKeyFields(key: NamedKey, { spaces }: FeatureContext): readonly MemberSpec[] {
+function buildKeyFields(key: NamedGroupKey, { spaces }: FeatureContext): readonly MemberSpec[] {
   const { field, period } = key;
   const common = {
     name: key.graphqlName,
-    requires: privatePermissionsOf([field]),
-    ...buildFieldDeprecation(field, (former) => nameKey({ field: former, period }).graphqlName),
+    requires: listPermissionsToReveal([field]),
+    ...buildFieldDeprecation(field, (former) => nameGroupKey({ field: former, period }).graphqlName),
   };
 
   if (period !== null) {
@@ -281,7 +283,7 @@ function buildKeyFields(key: NamedKey, { spaces }: FeatureContext): readonly Mem
 
   const valueField: MemberSpec = {
     ...common,
-    type: fieldTypeOf(field).scalar,
+    type: getFieldType(field).scalar,
     resolve: (source: GroupSource) => toOutputValue(field, readKeyValue(key, source)),
   };
   if (field.references === null) return [valueField];
@@ -289,26 +291,26 @@ function buildKeyFields(key: NamedKey, { spaces }: FeatureContext): readonly Mem
 }
 
 /** Builds a field such as `department` for the key `departmentId`. */
-function buildRelatedRowField(key: NamedKey, target: Space): MemberSpec {
+function buildRelatedRowField(key: NamedGroupKey, target: Space): MemberSpec {
   const { field } = key;
   // A renamed field had a relation only if its former name ends in `Id`.
   const nameFormerRelation = (former: SpaceField) =>
-    relationNameOf(former.graphqlName.endsWith('Id') ? former : field);
+    getRelationName(former.graphqlName.endsWith('Id') ? former : field);
   return {
-    name: relationNameOf(field),
+    name: getRelationName(field),
     type: target.names.type,
-    requires: [readOf(target.name), ...privatePermissionsOf([field])],
+    requires: [toReadPermission(target.name), ...listPermissionsToReveal([field])],
     ...buildFieldDeprecation(field, nameFormerRelation),
     resolve(source: GroupSource, _args: unknown, context: RecordContext, info: GraphQLResolveInfo) {
       const value = readKeyValue(key, source);
       if (value === null) return null;
       const id = Row.idPart(wrapInRow(field, value), field);
-      return context.store.read(rowById(target, id, getRootReadMode(context, info)));
+      return context.store.read(createRowRead(target, id, getRootReadMode(context, info)));
     },
   };
 }
 
-const isInt = (field: SpaceField): boolean => fieldTypeOf(field).scalar === GraphQLInt;
+const isInt = (field: SpaceField): boolean => getFieldType(field).scalar === GraphQLInt;
 
 /** Returns a scalar that is wide enough for a sum, which can exceed the type of its field. */
 function chooseSumScalar(field: SpaceField): GraphQLLeafType {
@@ -330,7 +332,7 @@ function createSumOverflowError({ graphqlName }: SpaceField): GraphQLError {
 const buildTotalField = (field: SpaceField, scalar: GraphQLLeafType): MemberSpec => ({
   name: field.graphqlName,
   type: scalar,
-  requires: privatePermissionsOf([field]),
+  requires: listPermissionsToReveal([field]),
   ...buildFieldDeprecation(field),
   resolve({ group, grouping, kind }: TotalsSource) {
     // Averages are computed for the same fields as sums.

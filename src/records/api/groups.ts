@@ -1,23 +1,23 @@
 import { GraphQLError, type GraphQLResolveInfo } from 'graphql';
 import { BadInputError } from '../../base/errors.js';
-import { formerOf } from '../model/former-names.js';
+import { toFormerField } from '../model/former-names.js';
 import type { Space, SpaceField } from '../model/space.js';
 import {
-  firstGroups,
+  selectTopGroups,
   parseGroupOrder,
   type GroupOrderBy,
   type GroupOrderStep,
 } from '../query/group-order.js';
 import {
-  groupKeysOf,
+  listGroupKeys,
   maxGroupKeys,
   parseGroupKeys,
-  totalFieldsOf,
-  type Grouping,
-  type NamedKey,
+  listFieldsForTotal,
+  type RowGrouping,
+  type NamedGroupKey,
   type TotalKind,
 } from '../query/grouping.js';
-import { offsetsOf, utc } from '../values/periods.js';
+import { loadTimeZoneOffsets, utcOffsets } from '../values/periods.js';
 import type { FieldCost, SpaceFeature } from './feature.js';
 import { defineGroupTypes, type GroupSource } from './group-types.js';
 import { countCost } from './lists.js';
@@ -42,7 +42,7 @@ const maxReturnedGroups = 2_000;
 export const groupsFeature: SpaceFeature = (space, api) => {
   const connection = `${space.names.type}Connection`;
   const field = api.names.allocate('groups', { needs: (name) => [`${connection}.${name}`] });
-  const keys = groupKeysOf(space);
+  const keys = listGroupKeys(space);
   const { additions, groupType, keyEnum, orderInput } = defineGroupTypes(space, keys, api);
 
   const byArgument = `"Up to ${maxGroupKeys} values that the rows of a group have in common. Without any, there is one group of all rows." by: [${keyEnum}!]`;
@@ -76,7 +76,7 @@ extend type ${connection} {
 interface GroupsScope {
   readonly space: Space;
   /** All values by which the rows can be grouped: fields, and the days, months and years of time fields. */
-  readonly keys: readonly NamedKey[];
+  readonly keys: readonly NamedGroupKey[];
   readonly info: GraphQLResolveInfo;
 }
 
@@ -94,7 +94,7 @@ async function readGroups(
 
   const by = parseGroupKeys(args.by ?? [], scope.keys);
   const order = parseGroupOrder(scope.space, args.orderBy, by);
-  const zoneOffsets = await offsetsOf(args.timeZone?.trim() ?? 'UTC');
+  const zoneOffsets = await loadTimeZoneOffsets(args.timeZone?.trim() ?? 'UTC');
   if (zoneOffsets === null)
     throw new BadInputError(
       'timeZone',
@@ -102,19 +102,19 @@ async function readGroups(
     );
 
   const groupsByPeriod = by.some(({ period }) => period !== null);
-  const grouping: Grouping = {
+  const grouping: RowGrouping = {
     by,
     sum: listAggregatedFields(['sum', 'average'], order, scope),
     min: listAggregatedFields(['min'], order, scope),
     max: listAggregatedFields(['max'], order, scope),
-    offsets: groupsByPeriod ? zoneOffsets : utc,
+    offsets: groupsByPeriod ? zoneOffsets : utcOffsets,
   };
   const allGroups = await page.readGroups(grouping);
 
   // A client that gave no `first` would mistake a truncated list for all groups.
   if (args.first == null && allGroups.length > offset + limit)
     throw createTooManyGroupsError(limit, allGroups.length);
-  const leadingGroups = firstGroups(allGroups, { order, grouping, limit: offset + limit });
+  const leadingGroups = selectTopGroups(allGroups, { order, grouping, limit: offset + limit });
   return leadingGroups.slice(offset).map((group) => ({ group, grouping }));
 }
 
@@ -140,8 +140,8 @@ function listAggregatedFields(
 
   // A renamed field can also be selected by its former name.
   const isSelected = (field: SpaceField) =>
-    selectedNames.has(field.graphqlName) || selectedNames.has(formerOf(field).graphqlName);
+    selectedNames.has(field.graphqlName) || selectedNames.has(toFormerField(field).graphqlName);
   const isOrderedBy = (field: SpaceField) =>
     order.some((step) => isWantedKind(step.kind) && 'field' in step && step.field === field);
-  return totalFieldsOf(space, kinds[0]).filter((field) => isSelected(field) || isOrderedBy(field));
+  return listFieldsForTotal(space, kinds[0]).filter((field) => isSelected(field) || isOrderedBy(field));
 }

@@ -3,13 +3,13 @@ import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { isNameOfSpace } from '../model/former-names.js';
 import { parseId } from '../model/ids.js';
-import { historyPermission, readOf } from '../model/permissions.js';
+import { historyPermission, toReadPermission } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
 import { decodeList, encodeList } from '../query/cursor.js';
 import type { HistoryCursor } from '../query/history.js';
-import type { PastChange } from '../store/changes/history.js';
+import type { VisiblePastChange } from '../store/changes/history.js';
 import { defineChangeKind } from './changes.js';
-import type { Items, SpaceFeature } from './feature.js';
+import type { ListSizeEstimate, SpaceFeature } from './feature.js';
 import { countCost } from './lists.js';
 
 interface HistoryArgs {
@@ -33,7 +33,7 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
   const pageType = names.allocate(`${space.names.type}History`);
   const entryType = names.allocate(`${space.names.type}HistoryEntry`);
   const { kindType, shared } = defineChangeKind(names);
-  const pageSize: Items = { by: ['first'], otherwise: defaultPageSize, max: maxPageSize };
+  const pageSize: ListSizeEstimate = { by: ['first'], otherwise: defaultPageSize, max: maxPageSize };
 
   return {
     shared,
@@ -41,16 +41,16 @@ export const historyFeature: SpaceFeature = (space, { names }) => {
     members: {
       [`Query.${queryName}`]: {
         wantedName,
-        requires: [readOf(space.name), historyPermission],
-        cost: { work: countCost, itemsOf: { nodes: pageSize } },
+        requires: [toReadPermission(space.name), historyPermission],
+        cost: { work: countCost, nestedListSizes: { nodes: pageSize } },
         notLive: `subscribe to ${space.names.changed}`,
         resolve: (_source, args: HistoryArgs, context: RecordContext) =>
           readHistoryPage(space, args, context),
       },
-      [`${entryType}.before`]: { resolve: ({ previous }: PastChange) => previous },
-      [`${entryType}.after`]: { resolve: ({ row }: PastChange) => row },
-      [`${entryType}.subject`]: { resolve: ({ author }: PastChange) => author?.subject },
-      [`${entryType}.operation`]: { resolve: ({ author }: PastChange) => author?.operation },
+      [`${entryType}.before`]: { resolve: ({ previous }: VisiblePastChange) => previous },
+      [`${entryType}.after`]: { resolve: ({ row }: VisiblePastChange) => row },
+      [`${entryType}.subject`]: { resolve: ({ author }: VisiblePastChange) => author?.subject },
+      [`${entryType}.operation`]: { resolve: ({ author }: VisiblePastChange) => author?.operation },
     },
   };
 };

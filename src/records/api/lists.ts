@@ -1,9 +1,9 @@
 import type { RecordContext } from '../context.js';
-import { readOf } from '../model/permissions.js';
+import { toReadPermission } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
-import { filterCostOf } from '../query/filter-cost.js';
-import { callCost, type SpaceFeature, type FieldCost, type Items } from './feature.js';
-import { defaultPageSize, maxPageSize, parsePageRequest, readPage, type PageArgs } from './page.js';
+import { computeFilterArgumentCost } from '../query/filter-cost.js';
+import { callCost, type SpaceFeature, type FieldCost, type ListSizeEstimate } from './feature.js';
+import { defaultPageSize, maxPageSize, parsePageRequest, readConnection, type PageArgs } from './page.js';
 import { recordRootReadMode, type ReadArgs } from './read-options.js';
 import { printDescription, listReadCaveats } from './sdl.js';
 
@@ -55,12 +55,12 @@ extend type Query {
 }`,
     members: {
       [`Query.${many}`]: {
-        requires: [readOf(space.name)],
+        requires: [toReadPermission(space.name)],
         cost: buildListCost(space, spaces),
         resolve(_source, args: PageArgs & ReadArgs, context: RecordContext, info) {
           const request = parsePageRequest(space, args, context);
           const mode = recordRootReadMode(args, context, info);
-          return readPage(request, context.store, mode, info);
+          return readConnection(request, context.store, mode, info);
         },
       },
       [`${type}Connection.totalCount`]: { cost: { work: countCost } },
@@ -70,7 +70,7 @@ extend type Query {
   };
 };
 
-const pageSize: Items = { by: ['first', 'last'], max: maxPageSize, otherwise: defaultPageSize };
+const pageSize: ListSizeEstimate = { by: ['first', 'last'], max: maxPageSize, otherwise: defaultPageSize };
 
 /**
  * Returns the cost of a paginated field. The lists of a relation share database calls, but each list is charged as a
@@ -78,8 +78,8 @@ const pageSize: Items = { by: ['first', 'last'], max: maxPageSize, otherwise: de
  */
 export const buildListCost = (space: Space, spaces: readonly Space[]): FieldCost => ({
   work: callCost,
-  filter: (filter) => filterCostOf(filter, space, spaces),
-  itemsOf: { nodes: pageSize, edges: pageSize },
+  filter: (filter) => computeFilterArgumentCost(filter, space, spaces),
+  nestedListSizes: { nodes: pageSize, edges: pageSize },
 });
 
 /** Prints the argument definitions of a paginated field whose rows have this GraphQL type. */

@@ -2,13 +2,13 @@ import { GraphQLError } from 'graphql';
 import { BadInputError } from '../../base/errors.js';
 import type { RecordContext } from '../context.js';
 import { parseId } from '../model/ids.js';
-import { readOf } from '../model/permissions.js';
+import { toReadPermission } from '../model/permissions.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { leaderMode } from '../query/read-mode.js';
-import { rowById } from '../query/read.js';
+import { createRowRead } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
-import { membersOf, type SchemaFeature } from './feature.js';
+import { buildSchemaMembers, type SchemaFeature } from './feature.js';
 import { printLines } from './sdl.js';
 
 /** Splits a global id such as `Employee:42` into the type name and the id of the row. */
@@ -25,7 +25,7 @@ export const relayNodeFeature: SchemaFeature = ({ spaces, names }) => {
   const idField = names.allocate('nodeId', { needs: (name) => rowTypes.map((type) => `${type}.${name}`) });
 
   const idDefinition = `"Identifies the row among those of all types. Pass it to \`${queryName}\`." ${idField}: ID!`;
-  const idResolvers = membersOf(rowTypes, (type) => [
+  const idResolvers = buildSchemaMembers(rowTypes, (type) => [
     `${type}.${idField}`,
     { resolve: ({ id }: Row) => `${type}:${id}` },
   ]);
@@ -79,12 +79,12 @@ export function createAnyRowReader(
     const space = spacesByType.get(typeName);
     if (space === undefined || id === undefined) return null;
 
-    const permission = readOf(space.name);
+    const permission = toReadPermission(space.name);
     if (!identity.permissions.has(permission)) {
       const extensions = { code: 'FORBIDDEN', coordinate, permission };
       const message = `${coordinate} needs the permission ${permission} for the type ${space.names.type}`;
       throw new GraphQLError(message, { extensions });
     }
-    return store.read(rowById(space, parseId(space, id, path), leaderMode));
+    return store.read(createRowRead(space, parseId(space, id, path), leaderMode));
   };
 }

@@ -1,7 +1,12 @@
-import { privatePermissionsOf } from '../model/permissions.js';
-import { orderNameOf } from '../model/space.js';
-import { conditionOf, maxOrderFields, ordersOf, type Order } from '../query/order.js';
-import { buildFieldDeprecation, membersOf, type Member, type SpaceFeature } from './feature.js';
+import { listPermissionsToReveal } from '../model/permissions.js';
+import { getOrderName } from '../model/space.js';
+import { describeRequiredFilter, maxOrderFields, getOrdersByName, type Order } from '../query/order.js';
+import {
+  buildFieldDeprecation,
+  buildSchemaMembers,
+  type SchemaMember,
+  type SpaceFeature,
+} from './feature.js';
 import { printLines, printDescription } from './sdl.js';
 
 const direction = /* GraphQL */ `
@@ -19,7 +24,7 @@ const direction = /* GraphQL */ `
  */
 export const ordersFeature: SpaceFeature = (space) => {
   const { type } = space.names;
-  const variantsByName = [...ordersOf(space)];
+  const variantsByName = [...getOrdersByName(space)];
   return {
     shared: { direction },
     typeDefs: `
@@ -34,7 +39,7 @@ input ${type}Order {
 enum ${type}OrderField {
   ${printLines(variantsByName, ([name, variants]) => `${describeOrder(variants)} ${name}`)}
 }`,
-    members: membersOf(variantsByName, ([name, variants]) => [
+    members: buildSchemaMembers(variantsByName, ([name, variants]) => [
       `${type}OrderField.${name}`,
       buildOrderMetadata(name, variants),
     ]),
@@ -42,17 +47,17 @@ enum ${type}OrderField {
 };
 
 /** Returns the permissions and the deprecation of an enum value. */
-function buildOrderMetadata(name: string, variants: readonly Order[]): Member {
+function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMember {
   // Cursors contain the values of all fields of an order, so the client must be allowed to see all these fields.
-  const requires = privatePermissionsOf(variants.flatMap(({ parts }) => parts));
+  const requires = listPermissionsToReveal(variants.flatMap(({ parts }) => parts));
   const [firstVariant] = variants;
   if (name === 'ID' || firstVariant === undefined) return { requires };
-  return { requires, ...buildFieldDeprecation(firstVariant.field, orderNameOf) };
+  return { requires, ...buildFieldDeprecation(firstVariant.field, getOrderName) };
 }
 
 /** Prints the description of an enum value: the filter that its indexes need, and how they break ties. */
 function describeOrder(variants: readonly Order[]): string {
-  const requiredFilter = conditionOf(variants);
+  const requiredFilter = describeRequiredFilter(variants);
   const hasTieBreakers = variants.some(({ following }) => following !== null && following.length > 0);
   return printDescription(
     requiredFilter === null ? null : `Needs a filter with ${requiredFilter}.`,

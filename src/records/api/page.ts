@@ -3,14 +3,21 @@ import { BadInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { FilterTooExpensiveError } from '../model/errors.js';
 import type { Space, SpaceField } from '../model/space.js';
-import { decodeCursor, encodeCursor, fingerprintOf, type CursorScope } from '../query/cursor.js';
-import { withEqual, type RowFilter } from '../query/filter.js';
-import type { Grouping } from '../query/grouping.js';
-import { formatKey, keyOf, parseOrder, type Key, type Order, type OrderBy } from '../query/order.js';
+import { decodeCursor, encodeCursor, fingerprintFilter, type CursorScope } from '../query/cursor.js';
+import { withEqualCondition, type RowFilter } from '../query/filter.js';
+import type { RowGrouping } from '../query/grouping.js';
+import {
+  formatSortKey,
+  readSortKey,
+  parseOrder,
+  type RowSortKey,
+  type Order,
+  type OrderBy,
+} from '../query/order.js';
 import { parseFilter } from '../query/parse-filter.js';
 import { encodeChangesCursor } from '../query/position.js';
 import type { ReadMode } from '../query/read-mode.js';
-import type { Read, Readable, Results } from '../query/read.js';
+import type { Read, RowReadable, ReadResults } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
 import type { Store } from '../store/store.js';
 import type { StoredValue } from '../values/stored-value.js';
@@ -34,7 +41,7 @@ export interface PageArgs {
 }
 
 /** The validated arguments of a list. `after` and `before` refer to the order of the list. */
-export interface PageRequest {
+export interface ConnectionRequest {
   readonly space: Space;
   /** The order and the filter for which the cursors of this list are valid. */
   readonly scope: CursorScope;
@@ -44,8 +51,8 @@ export interface PageRequest {
   readonly from: 'start' | 'end';
   readonly size: number;
   readonly offset: number;
-  readonly after: Key | null;
-  readonly before: Key | null;
+  readonly after: RowSortKey | null;
+  readonly before: RowSortKey | null;
 }
 
 interface PageOptions {
@@ -61,7 +68,7 @@ interface PageOptions {
 }
 
 /** Validates the arguments of a list, and decodes its cursors. @throws BadInputError */
-export function parsePageRequest(space: Space, args: PageArgs, options: PageOptions = {}): PageRequest {
+export function parsePageRequest(space: Space, args: PageArgs, options: PageOptions = {}): ConnectionRequest {
   const { spaces, store, refersTo = null } = options;
   const { first, last, after, before, orderBy } = args;
   if (first != null && last != null) throw new BadInputError('last', 'must not be given together with first');
@@ -70,7 +77,7 @@ export function parsePageRequest(space: Space, args: PageArgs, options: PageOpti
   let filter = clientFilter;
   let cursorFilter = clientFilter;
   if (refersTo !== null) {
-    filter = withEqual(clientFilter, refersTo.field, refersTo.id);
+    filter = withEqualCondition(clientFilter, refersTo.field, refersTo.id);
     // The client's conditions on the reference match either all rows of a relation or no row, so cursors ignore them.
     cursorFilter = { ...clientFilter, [refersTo.field.name]: { eq: refersTo.id } };
   }
@@ -108,7 +115,7 @@ class LazyCursorScope implements CursorScope {
   }
 
   get filterFingerprint(): string {
-    this.#fingerprint ??= fingerprintOf(this.#filter);
+    this.#fingerprint ??= fingerprintFilter(this.#filter);
     return this.#fingerprint;
   }
 }
@@ -127,15 +134,15 @@ function parseOffset(args: PageArgs): number {
   return args.offset;
 }
 
-const skippedPage: Results<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
+const skippedPage: ReadResults<MaskedRow>['page'] = { rows: [], answeredBy: null, position: null };
 
 /**
  * Reads a page, plus one row that shows whether another page follows. Skips the read if `info` selects only counts and
  * aggregates. Rejects with the errors of `store.read`.
  */
-export async function readPage(
-  request: PageRequest,
-  store: Readable<MaskedRow>,
+export async function readConnection(
+  request: ConnectionRequest,
+  store: RowReadable<MaskedRow>,
   mode: ReadMode,
   info?: GraphQLResolveInfo,
 ): Promise<RowConnection> {
@@ -161,10 +168,10 @@ export async function readPage(
 }
 
 interface ConnectionParts {
-  readonly request: PageRequest;
-  readonly store: Readable<MaskedRow>;
+  readonly request: ConnectionRequest;
+  readonly store: RowReadable<MaskedRow>;
   readonly read: Read<'page'>;
-  readonly result: Results<MaskedRow>['page'];
+  readonly result: ReadResults<MaskedRow>['page'];
 }
 
 /** A GraphQL connection. Fields that can cost another read are functions, which run only if they are selected. */
@@ -218,15 +225,15 @@ export class RowConnection {
   }
 
   /** Aggregates all rows that match the filter, on all pages. */
-  readGroups(grouping: Grouping): Promise<Results['groups']> {
+  readGroups(grouping: RowGrouping): Promise<ReadResults['groups']> {
     const { space, filter, mode } = this.#parts.read;
     return this.#parts.store.read({ kind: 'groups', space, filter, mode, grouping });
   }
 
   #encodeRowCursor(row: MaskedRow): string {
     const { scope } = this.#parts.request;
-    const sortKey = keyOf(row, scope.order);
-    return encodeCursor(formatKey(sortKey), scope);
+    const sortKey = readSortKey(row, scope.order);
+    return encodeCursor(formatSortKey(sortKey), scope);
   }
 
   /**
@@ -240,7 +247,7 @@ export class RowConnection {
 
     // Looks for one row in the opposite direction. If the page is empty, the scan starts at the far end of its range.
     const [firstReadRow] = result.rows;
-    const after = firstReadRow === undefined ? read.before : keyOf(firstReadRow, read.order);
+    const after = firstReadRow === undefined ? read.before : readSortKey(firstReadRow, read.order);
     try {
       const { rows } = await store.read({
         ...read,

@@ -1,6 +1,6 @@
 import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
-import { leaderMode, parseReadMode, type ReadMode, type ReadOptions } from '../query/read-mode.js';
+import { leaderMode, parseReadMode, type ReadMode, type ReadModeArgument } from '../query/read-mode.js';
 
 /*
  * The argument `read` of a root query field selects the database node and the consistency of a read. The parsed value,
@@ -8,7 +8,7 @@ import { leaderMode, parseReadMode, type ReadMode, type ReadOptions } from '../q
  */
 
 export interface ReadArgs {
-  readonly read?: ReadOptions | null;
+  readonly read?: ReadModeArgument | null;
 }
 
 export const readOptionsTypeDefs = /* GraphQL */ `

@@ -1,19 +1,19 @@
 import type { RecordContext } from '../context.js';
-import { formerRelationName } from '../model/former-names.js';
-import { privatePermissionsOf, readOf, selectPermissionsOf } from '../model/permissions.js';
+import { getFormerRelationName } from '../model/former-names.js';
+import { listPermissionsToReveal, toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
 import { Row } from '../model/row.js';
 import { alwaysHasTarget, findSpace, type Space } from '../model/space.js';
-import { filterKeysOf, type RelationKey } from '../query/filter-keys.js';
-import { rowById } from '../query/read.js';
+import { listFilterKeys, type RelationKey } from '../query/filter-keys.js';
+import { createRowRead } from '../query/read.js';
 import {
   buildFieldDeprecation,
   buildSpaceDeprecation,
-  membersOf,
+  buildSchemaMembers,
   type SpaceFeature,
-  type Member,
+  type SchemaMember,
 } from './feature.js';
 import { buildListCost, printPageArguments } from './lists.js';
-import { parsePageRequest, readPage, type PageArgs } from './page.js';
+import { parsePageRequest, readConnection, type PageArgs } from './page.js';
 import { getRootReadMode } from './read-options.js';
 import { guardWithReadRule } from './rows.js';
 import { printLines } from './sdl.js';
@@ -24,12 +24,12 @@ import { printLines } from './sdl.js';
  */
 export const relationsFeature: SpaceFeature = (space, { spaces }) => {
   const { type } = space.names;
-  const relations = filterKeysOf(space).filter((key) => key.kind === 'relation');
+  const relations = listFilterKeys(space).filter((key) => key.kind === 'relation');
   const definitions = printLines(relations, (relation) => printRelation(space, relation, spaces));
 
   return {
     typeDefs: relations.length === 0 ? '' : `extend type ${type} { ${definitions} }`,
-    members: membersOf(relations, (relation) => {
+    members: buildSchemaMembers(relations, (relation) => {
       const member = relation.isList
         ? buildListMember(space, relation, spaces)
         : buildTargetMember(space, relation, spaces);
@@ -51,8 +51,8 @@ function printRelation(space: Space, relation: RelationKey, spaces: readonly Spa
 }
 
 /** Returns the former name and the deprecation that a relation inherits from its reference field, or a list from its space. */
-export function buildRelationDeprecation(relation: RelationKey, spaces: readonly Space[]): Member {
-  const fromField = buildFieldDeprecation(relation.field, () => formerRelationName(relation));
+export function buildRelationDeprecation(relation: RelationKey, spaces: readonly Space[]): SchemaMember {
+  const fromField = buildFieldDeprecation(relation.field, () => getFormerRelationName(relation));
   if (!relation.isList) return fromField;
   const fromSpace = buildSpaceDeprecation(findSpace(relation.space, spaces));
   return { ...fromField, ...fromSpace };
@@ -60,8 +60,8 @@ export function buildRelationDeprecation(relation: RelationKey, spaces: readonly
 
 /** Returns the permissions to list or filter by a relation: to read the related space, and the reference field in all rows. */
 export const listRelationPermissions = ({ space, field }: RelationKey): readonly string[] => [
-  readOf(space),
-  ...privatePermissionsOf([field]),
+  toReadPermission(space),
+  ...listPermissionsToReveal([field]),
 ];
 
 /** Builds the resolver and permissions of a field such as `Employee.department`. */
@@ -69,18 +69,18 @@ function buildTargetMember(
   space: Space,
   { space: targetName, field }: RelationKey,
   spaces: readonly Space[],
-): Member {
+): SchemaMember {
   const target = findSpace(targetName, spaces);
   const resolver = guardWithReadRule(space, field, (row, _args, context, info) => {
     const id = Row.idPart(row, field);
     if (id === null) return null;
-    return context.store.read(rowById(target, id, getRootReadMode(context, info)));
+    return context.store.read(createRowRead(target, id, getRootReadMode(context, info)));
   });
-  return { requires: [readOf(targetName), ...selectPermissionsOf(field)], ...resolver };
+  return { requires: [toReadPermission(targetName), ...listPermissionsToSelect(field)], ...resolver };
 }
 
 /** Builds the resolver, permissions and cost of a field such as `Department.employees`. */
-function buildListMember(space: Space, relation: RelationKey, spaces: readonly Space[]): Member {
+function buildListMember(space: Space, relation: RelationKey, spaces: readonly Space[]): SchemaMember {
   const referringSpace = findSpace(relation.space, spaces);
   const [idField] = space.key;
   return {
@@ -89,7 +89,7 @@ function buildListMember(space: Space, relation: RelationKey, spaces: readonly S
     resolve(row: Row, args: PageArgs, context: RecordContext, info) {
       const refersTo = { field: relation.field, id: Row.idPart(row, idField) };
       const request = parsePageRequest(referringSpace, args, { spaces, store: context.store, refersTo });
-      return readPage(request, context.store, getRootReadMode(context, info), info);
+      return readConnection(request, context.store, getRootReadMode(context, info), info);
     },
   };
 }

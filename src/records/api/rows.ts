@@ -3,14 +3,19 @@ import type { GraphQLResolveInfo } from 'graphql';
 import type { RecordContext } from '../context.js';
 import { InvalidStoredValueError } from '../model/errors.js';
 import { parseId } from '../model/ids.js';
-import { readOf, selectPermissionsOf } from '../model/permissions.js';
-import { isSentAsStored, outputOf, Row } from '../model/row.js';
-import { partsOf } from '../model/rule.js';
+import { toReadPermission, listPermissionsToSelect } from '../model/permissions.js';
+import { isSentAsStored, readOutputValue, Row } from '../model/row.js';
+import { flattenRule } from '../model/rule.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from '../model/space.js';
-import { rowById } from '../query/read.js';
+import { createRowRead } from '../query/read.js';
 import type { MaskedRow } from '../store/masks.js';
-import { fieldTypeOf } from '../values/field-types.js';
-import { buildFieldDeprecation, membersOf, type SpaceFeature, type Member } from './feature.js';
+import { getFieldType } from '../values/field-types.js';
+import {
+  buildFieldDeprecation,
+  buildSchemaMembers,
+  type SpaceFeature,
+  type SchemaMember,
+} from './feature.js';
 import { readOptionsTypeDefs, getRootReadMode, recordRootReadMode, type ReadArgs } from './read-options.js';
 import { printLines, printDescription, printNameAndType, listReadCaveats } from './sdl.js';
 
@@ -31,7 +36,7 @@ export const rowsFeature: SpaceFeature = (space) => {
 
   return {
     shared: needsDirective ? { readOptionsTypeDefs, semanticNonNull } : { readOptionsTypeDefs },
-    types: space.fields.map((field) => fieldTypeOf(field).scalar),
+    types: space.fields.map((field) => getFieldType(field).scalar),
     typeDefs: `
 extend type ${type} {
   ${printDescription(space.fields.find(isId)?.description ?? describeId(space))}
@@ -45,20 +50,20 @@ extend type Query {
 }`,
     members: {
       [`${type}.id`]: { resolve: ({ id }: Row) => id },
-      ...membersOf(space.fields, (field) => [
+      ...buildSchemaMembers(space.fields, (field) => [
         `${type}.${field.graphqlName}`,
         {
-          requires: selectPermissionsOf(field),
+          requires: listPermissionsToSelect(field),
           ...guardWithReadRule(space, field, createFieldResolver(field)),
           ...buildFieldDeprecation(field),
         },
       ]),
       [`Query.${one}`]: {
-        requires: [readOf(space.name)],
+        requires: [toReadPermission(space.name)],
         resolve(_source, args: ReadArgs & { id: string }, context: RecordContext, info) {
           const id = parseId(space, args.id, 'id');
           const mode = recordRootReadMode(args, context, info);
-          return context.store.read(rowById(space, id, mode));
+          return context.store.read(createRowRead(space, id, mode));
         },
       },
     },
@@ -76,7 +81,7 @@ type RowResolver = (
  * Wraps a resolver so that it returns null, without an error, for each row in which the field's row-level read rule
  * hides the value from the caller. Each relation that the rule follows adds to the cost.
  */
-export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowResolver): Member {
+export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowResolver): SchemaMember {
   const rule = field.readRule === null ? undefined : space.rules.get(field.readRule);
   if (rule === undefined) return { resolve };
 
@@ -92,7 +97,7 @@ export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowR
   };
   return {
     resolve: guardedResolve,
-    cost: { work: partsOf(rule).filter(({ kind }) => kind === 'relation').length },
+    cost: { work: flattenRule(rule).filter(({ kind }) => kind === 'relation').length },
   };
 }
 
@@ -101,8 +106,8 @@ export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowR
  * a fast path that the executor calls with only the row, and that returns errors instead of throwing them.
  */
 function createFieldResolver(field: SpaceField): (row: Row) => unknown {
-  if (!isSentAsStored(field)) return (row) => outputOf(row, field);
-  if (field.defaultsToNow) return (row) => Row.read(row, field) ?? outputOf(row, field);
+  if (!isSentAsStored(field)) return (row) => readOutputValue(row, field);
+  if (field.defaultsToNow) return (row) => Row.read(row, field) ?? readOutputValue(row, field);
 
   const readStored = Row.readerOf(field);
   const read = (row: Row): unknown => {

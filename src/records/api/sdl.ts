@@ -1,11 +1,11 @@
 import type { Space, SpaceField } from '../model/space.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import { getFieldType } from '../values/field-types.js';
 
 /* Prints pieces of the GraphQL schema definition language (SDL). */
 
 /** Prints a field with its nullable type, such as `salary: Int`. */
 export const printNameAndType = (field: SpaceField): string =>
-  `${field.graphqlName}: ${fieldTypeOf(field).scalar.name}`;
+  `${field.graphqlName}: ${getFieldType(field).scalar.name}`;
 
 /** Joins sentences into a quoted description, skipping nulls. Returns an empty string if no sentence remains. */
 export function printDescription(...sentences: readonly (string | null)[]): string {

@@ -1,6 +1,6 @@
 import { asObject } from '../../base/json.js';
-import { camelCase, graphqlNamesOf, namesOf, snakeCase } from '../model/names.js';
-import { formerSingularOf, hasDoubtfulSingular } from '../model/plurals.js';
+import { camelCase, listSpaceGraphqlNames, deriveSpaceNames, snakeCase } from '../model/names.js';
+import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
@@ -15,7 +15,7 @@ import { addReferrers } from './referrers.js';
  * read the same section (declaration/declaration.lua) and report the same problems; a test compares the two.
  */
 
-export interface Declaration {
+export interface ParsedDeclaration {
   readonly spaces: readonly Space[];
   /** The reasons why the declaration is invalid. Each message begins with a path, such as `spaces.employees.key`. */
   readonly problems: readonly string[];
@@ -27,7 +27,7 @@ export interface Declaration {
 const maxTotalFields = 5000;
 
 /** Parses the value of `spaces` in `roles_cfg["roles.records"]`, and collects all problems instead of throwing. */
-export function parseDeclaration(declaration: unknown): Declaration {
+export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   if (!isNonEmptyMap(declaration))
     return { spaces: [], problems: ['spaces: must be a map with at least one space'], warnings: [] };
 
@@ -72,7 +72,7 @@ function chooseSingulars(spaces: readonly Space[], declaration: DeclaredMap) {
       namedSpaces.push(space);
       if (isSingularGuessed(space, entry)) warnings.push(formatSingularWarning(space, snakeCase(space.name)));
     } else {
-      const withFallback = { ...space, names: namesOf({ plural: space.name, singular: fallback }) };
+      const withFallback = { ...space, names: deriveSpaceNames({ plural: space.name, singular: fallback }) };
       namedSpaces.push(withFallback);
       warnings.push(formatSingularWarning(withFallback, null));
     }
@@ -90,12 +90,12 @@ function findFallbackSingular(space: Space, entry: DeclaredMap, spaces: readonly
   const hasDefaultNaming = ['singular', 'plural', 'existing'].every((key) => entry[key] === undefined);
   if (!hasDefaultNaming || name !== snakeCase(name)) return null;
 
-  const naiveSingular = formerSingularOf(name);
+  const naiveSingular = singularizeLegacy(name);
   if (naiveSingular === name || camelCase(naiveSingular) === names.one) return null;
 
   const otherSpaces = spaces.filter((other) => other !== space);
-  const takenNames = new Set(otherSpaces.flatMap((other) => graphqlNamesOf(other.names)));
-  const hasConflict = graphqlNamesOf(names).some((graphqlName) => takenNames.has(graphqlName));
+  const takenNames = new Set(otherSpaces.flatMap((other) => listSpaceGraphqlNames(other.names)));
+  const hasConflict = listSpaceGraphqlNames(names).some((graphqlName) => takenNames.has(graphqlName));
   return hasConflict ? naiveSingular : null;
 }
 

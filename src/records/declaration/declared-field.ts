@@ -1,12 +1,12 @@
 import { asObject } from '../../base/json.js';
-import { avoiding, camelCase } from '../model/names.js';
+import { avoidTakenNames, camelCase } from '../model/names.js';
 import type { SpaceField } from '../model/space.js';
-import { toNormal } from '../model/values.js';
-import { problemWithChoice } from '../values/enum-type.js';
+import { normalizeFieldValue } from '../model/values.js';
+import { findEnumValueProblem } from '../values/enum-type.js';
 import { noLimits } from '../values/field-type.js';
-import { fieldTypes, isTypeName, storedTypeOf, typeNames } from '../values/field-types.js';
+import { fieldTypes, isTypeName, getStoredFieldType, typeNames } from '../values/field-types.js';
 import { idLimits } from '../values/number-types.js';
-import { isStoredValue, type Limits, type StoredValue } from '../values/stored-value.js';
+import { isStoredValue, type FieldLimits, type StoredValue } from '../values/stored-value.js';
 import {
   identifierRule,
   isIdentifier,
@@ -99,7 +99,7 @@ function buildBaseField(
     name,
     renamedFrom: keys.renamed_from ?? null,
     deprecation: parseDeprecationReason(keys),
-    graphqlName: isGeneratedId ? 'id' : avoiding(camelCase(name), reservedNames),
+    graphqlName: isGeneratedId ? 'id' : avoidTakenNames(camelCase(name), reservedNames),
     index,
     type,
     isKey,
@@ -179,7 +179,7 @@ function parseDefault(value: unknown, field: SpaceField, path: string, report: R
   if (field.isNullable || field.isUnique) report(path, 'is not for a nullable or unique field');
 
   if (problem !== null || field.defaultsToNow) return null;
-  return isStoredValue(value) ? toNormal(value, field) : null;
+  return isStoredValue(value) ? normalizeFieldValue(value, field) : null;
 }
 
 /** Returns the declared `min` and `max` of a field, or the defaults of its type. Null means unlimited. */
@@ -188,7 +188,7 @@ function parseLimits(
   field: SpaceField,
   path: string,
   report: ReportProblem,
-): Limits {
+): FieldLimits {
   const { limits: typeLimits, wide: bigIntegerType } = fieldTypes[field.type];
   const declaredLimits = [keys.min, keys.max].filter((limit) => limit !== undefined);
   if (typeLimits === undefined || field.isSerial || field.references !== null) {
@@ -222,13 +222,13 @@ export function findDeclaredValueProblem(value: unknown, field: SpaceField): str
     return `must not be null: add a value for ${field.name}, or give that field a default or is_nullable`;
   }
 
-  const type = storedTypeOf(field);
+  const type = getStoredFieldType(field);
   const accepts = type.acceptsDeclared ?? type.accepts;
   if (!isStoredValue(value) || !accepts(value)) {
     const example = type.example === undefined ? '' : `, such as "${type.example}"`;
     return `must be of type ${field.type}${example}`;
   }
-  if (field.values !== null) return problemWithChoice(value, field.values);
+  if (field.values !== null) return findEnumValueProblem(value, field.values);
 
   const problem = type.check?.(value, field) ?? null;
   const isNumeric = type.limits?.of === 'value';

@@ -2,11 +2,11 @@ import { asObject } from '../../base/json.js';
 import { camelCase, snakeCase } from '../model/names.js';
 import type { Rule } from '../model/rule.js';
 import { ruleKinds, type Space, type SpaceField } from '../model/space.js';
-import { filterKeysOf, type FilterKey, type RelationKey } from '../query/filter-keys.js';
-import { operatorsOf } from '../query/filter.js';
+import { listFilterKeys, type FilterKey, type RelationKey } from '../query/filter-keys.js';
+import { listFieldOperators } from '../query/filter.js';
 import { filterLimits } from '../query/parse-filter.js';
-import { operandOf } from '../query/rule-filter.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import { parseRuleOperand } from '../query/rule-filter.js';
+import { getFieldType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
 import { asDeclaredList, isNonEmptyMap, isPermission, type DeclaredMap } from './declared-entries.js';
 
@@ -34,7 +34,7 @@ interface RuleContext {
   readonly mistakes: string[];
 }
 
-type FieldOperator = ReturnType<typeof operatorsOf>[number];
+type FieldOperator = ReturnType<typeof listFieldOperators>[number];
 
 /** Returns the space with the rules of its YAML `entry`, and their mistakes. The references between `spaces` must be linked already. */
 export function addParsedRules(space: Space, entry: DeclaredMap, spaces: readonly Space[]): Space {
@@ -112,7 +112,7 @@ function parseRule(rule: unknown, context: RuleContext): Rule {
 
 /** Parses one key of a filter: `permission`, a field, a relation, `not`, `and` or `or`. */
 function parseKey(name: string, value: unknown, context: RuleContext): Rule {
-  const filterKeys = filterKeysOf(context.space);
+  const filterKeys = listFilterKeys(context.space);
   const field = context.space.fields.find((candidate) => candidate.name === name);
 
   // A field can also be named `permission`, but the conditions on a field are never a string.
@@ -170,8 +170,8 @@ function parseConditions(conditions: unknown, field: SpaceField, context: RuleCo
   if (!isNonEmptyMap(conditions))
     return recordMistake(context, 'must be a test, such as { eq: … } or { claim: sub }');
 
-  const operators = operatorsOf(field);
-  const allowsClaim = fieldTypeOf(field).operators.includes('equality');
+  const operators = listFieldOperators(field);
+  const allowsClaim = getFieldType(field).operators.includes('equality');
   const allowedNames: string[] = operators.map(({ name }) => name);
   if (allowsClaim) allowedNames.push('claim');
 
@@ -209,13 +209,13 @@ function parseComparison(
 
   const expected = field.values === null ? `of type ${field.type}` : `of ${field.values.join(', ')}`;
   if (operator.operand === 'value') {
-    const operand = operandOf(value, field);
+    const operand = parseRuleOperand(value, field);
     if (operand == null) return recordMistake(context, `must be a value ${expected}`);
     return { ...condition, operand };
   }
 
   const items = Array.isArray(value) ? value : [value];
-  const operands = items.map((item) => operandOf(item, field));
+  const operands = items.map((item) => parseRuleOperand(item, field));
   if (operands.includes(null) || items.length > maxListLength)
     return recordMistake(context, `must be a list of up to ${maxListLength} values ${expected}`);
   return { ...condition, operand: operands };

@@ -1,4 +1,4 @@
-import type { Fields, Space, SpaceField } from '../model/space.js';
+import type { NonEmptyFields, Space, SpaceField } from '../model/space.js';
 import { fieldTypes, typeNames } from '../values/field-types.js';
 import type { ReportProblem } from './declared-entries.js';
 
@@ -24,7 +24,7 @@ type PartialSpace = Pick<Space, 'name' | 'isExisting' | 'fields' | 'unique'>;
  */
 export function parseSharding(
   space: PartialSpace,
-  shardingKey: Fields | null,
+  shardingKey: NonEmptyFields | null,
   report: ReportProblem,
 ): Pick<Space, 'shardingKey' | 'bucketField'> {
   if (shardingKey === null) return { shardingKey, bucketField: null };
@@ -62,10 +62,10 @@ function findKeyPartProblem(field: SpaceField): string | null {
 /** Reports each unique key that does not contain the whole sharding key. */
 function checkUniqueKeys(
   { name, fields, unique }: PartialSpace,
-  shardingKey: Fields,
+  shardingKey: NonEmptyFields,
   report: ReportProblem,
 ): void {
-  const checkKey = (uniqueKey: Fields, path: string): void => {
+  const checkKey = (uniqueKey: NonEmptyFields, path: string): void => {
     if (shardingKey.every((field) => uniqueKey.includes(field))) return;
     report(
       `spaces.${name}.${path}`,

@@ -1,7 +1,7 @@
 import { asObject } from '../../base/json.js';
-import { avoiding, namesOf, snakeCase, type SpaceNames } from '../model/names.js';
-import { hasCertainSingular, pluralOf, singularOf } from '../model/plurals.js';
-import type { Fields, Space, SpaceField } from '../model/space.js';
+import { avoidTakenNames, deriveSpaceNames, snakeCase, type SpaceNames } from '../model/names.js';
+import { hasCertainSingular, pluralize, singularize } from '../model/plurals.js';
+import type { NonEmptyFields, Space, SpaceField } from '../model/space.js';
 import {
   asDeclaredList,
   checkDeclaredKeys,
@@ -71,11 +71,11 @@ interface SpaceContext {
   readonly keys: DeclaredMap;
   readonly path: string;
   /** The valid fields. Invalid fields have been reported and left out. */
-  readonly fields: Fields;
+  readonly fields: NonEmptyFields;
   readonly report: ReportProblem;
 }
 
-const hasFields = (fields: readonly SpaceField[]): fields is Fields => fields.length > 0;
+const hasFields = (fields: readonly SpaceField[]): fields is NonEmptyFields => fields.length > 0;
 
 /** Returns the fields at these declared positions, skipping the positions of invalid fields. */
 const pickFields = (positions: readonly number[], fields: readonly SpaceField[]): readonly SpaceField[] =>
@@ -133,7 +133,7 @@ export function parseSpace(
 
     renamedFrom: keys.renamed_from ?? null,
     hasMutations: !isReadOnly && keys.mutations !== false,
-    incrementName: avoiding('increment', fieldNames),
+    incrementName: avoidTakenNames('increment', fieldNames),
   };
   return { space, rows, removed: keys.removed ?? [] };
 }
@@ -161,9 +161,9 @@ function parseGraphqlNames(
   const word = snakeCase(name);
   // Another program may have named its space in the singular.
   const mayBeSingular = keys.existing && !hasCertainSingular(word);
-  const singular = keys.singular ?? (mayBeSingular ? word : singularOf(word));
+  const singular = keys.singular ?? (mayBeSingular ? word : singularize(word));
   const isNamedInSingular = snakeCase(singular) === word;
-  const plural = keys.plural ?? (isNamedInSingular ? pluralOf(word) : word);
+  const plural = keys.plural ?? (isNamedInSingular ? pluralize(word) : word);
 
   const singularProblem = findNameProblem(singular);
   const pluralProblem =
@@ -171,7 +171,7 @@ function parseGraphqlNames(
   report(`spaces.${name}.singular`, singularProblem);
   report(`spaces.${name}.plural`, pluralProblem);
   if (singularProblem !== null || pluralProblem !== null) return null;
-  return namesOf({ singular, plural });
+  return deriveSpaceNames({ singular, plural });
 }
 
 /** Returns the valid fields, and reports the others. */
@@ -223,8 +223,8 @@ function parseIndexes(context: SpaceContext): SpaceIndexes {
 function parseCompositeIndexes(
   key: 'indexes' | 'unique',
   { keys, path, fields, report }: SpaceContext,
-): readonly Fields[] {
-  const indexes: Fields[] = [];
+): readonly NonEmptyFields[] {
+  const indexes: NonEmptyFields[] = [];
   for (const [index, fieldNames] of asDeclaredList(keys[key]).entries()) {
     const indexPath = `${path}.${key}[${index}]`;
     const positions = findFieldPositions(fieldNames, keys) ?? [];
@@ -238,7 +238,7 @@ function parseCompositeIndexes(
 }
 
 /** Returns the number of Tarantool indexes that a space needs. A unique key needs both a regular and a unique index. */
-function countIndexes({ key, indexes, unique }: SpaceIndexes, fields: Fields): number {
+function countIndexes({ key, indexes, unique }: SpaceIndexes, fields: NonEmptyFields): number {
   const primaryCount = 1;
   // The primary index already covers the first field of the primary key.
   const otherFields = fields.filter((field) => field !== key[0]);
@@ -278,7 +278,7 @@ function parseSearch({
 function parseFieldList(
   key: 'label' | 'sharding_key',
   { keys, path, fields, report }: SpaceContext,
-): Fields | null {
+): NonEmptyFields | null {
   if (keys[key] === undefined) return null;
   const positions = findFieldPositions(keys[key], keys);
   if (positions === null) report(`${path}.${key}`, 'must be a list of different fields of the space');

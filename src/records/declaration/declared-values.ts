@@ -1,6 +1,6 @@
-import { fixedNamesOf, Names, namesOfScalar, pascalCase } from '../model/names.js';
-import { isId, type Fields, type Space, type SpaceField } from '../model/space.js';
-import { nameOfValue } from '../values/enum-type.js';
+import { listFixedNames, NameRegistry, listScalarTypeNames, pascalCase } from '../model/names.js';
+import { isId, type NonEmptyFields, type Space, type SpaceField } from '../model/space.js';
+import { toEnumMemberName } from '../values/enum-type.js';
 
 /*
  * A string field that lists its `values` in config.yaml becomes a GraphQL enum. This file checks the values and names
@@ -39,7 +39,7 @@ export function findEnumProblems(
       continue;
     }
 
-    const name = nameOfValue(String(value));
+    const name = toEnumMemberName(String(value));
     const earlierIndex = indexByGraphqlName.get(name);
     if (earlierIndex === undefined) indexByGraphqlName.set(name, index);
     else problems.push({ pathSuffix, message: `is ${name} in GraphQL, and so is values[${earlierIndex}]` });
@@ -72,8 +72,8 @@ function findValueProblem(value: unknown): string | null {
  * of the enum or of its filter inputs, the name gets a trailing underscore.
  */
 export function nameEnums(spaces: readonly Space[]): readonly Space[] {
-  const names = new Names([
-    ...fixedNamesOf(spaces),
+  const names = new NameRegistry([
+    ...listFixedNames(spaces),
     ...spaces.map((space) => `${space.names.type}Change`),
     'ChangeKind',
     'DeclarationProblem',
@@ -85,7 +85,7 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
     if (field.values === null) return field;
     // A GraphQL type cannot have two names, so the enum of a renamed field keeps its former name.
     const wantedName = space.names.type + pascalCase(field.renamedFrom ?? field.name);
-    const enumName = names.allocate(wantedName, { needs: (name) => namesOfScalar({ name }) });
+    const enumName = names.allocate(wantedName, { needs: (name) => listScalarTypeNames({ name }) });
     return { ...field, enumName };
   };
   return spaces.map((space) => mapFields(space, (field) => addEnumName(space, field)));
@@ -95,7 +95,7 @@ export function nameEnums(spaces: readonly Space[]): readonly Space[] {
 function mapFields(space: Space, transform: (field: SpaceField) => SpaceField): Space {
   const replacements = new Map(space.fields.map((field) => [field, transform(field)]));
   const replaceField = (field: SpaceField): SpaceField => replacements.get(field) ?? field;
-  const replaceFields = ([first, ...others]: Fields): Fields => [
+  const replaceFields = ([first, ...others]: NonEmptyFields): NonEmptyFields => [
     replaceField(first),
     ...others.map(replaceField),
   ];

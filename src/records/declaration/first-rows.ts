@@ -1,5 +1,5 @@
-import { uniqueKeysOf, type Fields, type Space } from '../model/space.js';
-import { keyMakerOf } from '../model/values.js';
+import { listSpaceUniqueKeys, type NonEmptyFields, type Space } from '../model/space.js';
+import { createRowKeyBuilder } from '../model/values.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { ReportProblem } from './declared-entries.js';
 
@@ -15,9 +15,9 @@ export type FirstRows = readonly (RowValues | null)[];
 
 /** Reports duplicate ids and unique values, which would keep the nodes from storing any of the rows. */
 export function checkFirstRows(space: Space, rows: FirstRows, report: ReportProblem): void {
-  const uniqueKeys = uniqueKeysOf(space).map((fields) => ({
+  const uniqueKeys = listSpaceUniqueKeys(space).map((fields) => ({
     fields,
-    encodeKey: keyMakerOf(fields),
+    encodeKey: createRowKeyBuilder(fields),
     rowIndexByKey: new Map<string, number>(),
   }));
 
@@ -50,7 +50,7 @@ function fillGeneratedIds(space: Space, rows: FirstRows): FirstRows {
   });
 }
 
-function describeDuplicate(space: Space, keyFields: Fields, row: RowValues): string {
+function describeDuplicate(space: Space, keyFields: NonEmptyFields, row: RowValues): string {
   if (keyFields.length > 1) return 'these values';
   const [field] = keyFields;
   const isPrimaryKey = field.isKey && space.key.length === 1;

@@ -1,5 +1,5 @@
 import { asObject } from '../../base/json.js';
-import { fixedNamesOf, graphqlNamesOf } from '../model/names.js';
+import { listFixedNames, listSpaceGraphqlNames } from '../model/names.js';
 import type { Space } from '../model/space.js';
 import { identifierRule, isIdentifier, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { parseSpace, type ParsedSpace } from './declared-space.js';
@@ -58,8 +58,9 @@ function checkFormerFieldNames({ space, removed }: ParsedSpace, report: ReportPr
  * kept its API by setting `singular` and `plural`.
  */
 export function addFormerSpaces(spaces: readonly Space[], declaration: DeclaredMap): readonly Space[] {
-  const takenNames = new Set(fixedNamesOf(spaces));
-  const hasNameConflict = ({ names }: Space) => graphqlNamesOf(names).some((name) => takenNames.has(name));
+  const takenNames = new Set(listFixedNames(spaces));
+  const hasNameConflict = ({ names }: Space) =>
+    listSpaceGraphqlNames(names).some((name) => takenNames.has(name));
 
   const currentSpaces: Space[] = [];
   const formerSpaces: Space[] = [];

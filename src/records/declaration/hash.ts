@@ -42,7 +42,7 @@ function clearUnhashedKeys(space: unknown): object {
 }
 
 /** Returns the hash for the value of `spaces` in config.yaml. */
-export function hashOfDeclaration(declaration: unknown): string {
+export function hashDeclaration(declaration: unknown): string {
   const spaces = listEntries(declaration).map(([name, space]) => [name, clearUnhashedKeys(space)]);
   const encoded = encode(Object.fromEntries(spaces));
   return hash('sha1', encoded).slice(0, hashLength);

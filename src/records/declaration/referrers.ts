@@ -1,13 +1,13 @@
 import {
-  avoiding,
-  builtInNamesWith,
+  avoidTakenNames,
+  listBuiltInNamesForFields,
   camelCase,
   capitalize,
-  graphqlNamesOf,
-  Names,
+  listSpaceGraphqlNames,
+  NameRegistry,
   snakeCase,
 } from '../model/names.js';
-import { relationNameOf, type Referrer, type Space, type SpaceField } from '../model/space.js';
+import { getRelationName, type Referrer, type Space, type SpaceField } from '../model/space.js';
 import type { ReportProblem } from './declared-entries.js';
 
 /*
@@ -35,7 +35,7 @@ interface LinkContext {
   /** The referrers found so far, by the name of the space that they refer to. */
   readonly referrersByTarget: ReadonlyMap<string, Referrer[]>;
   /** The GraphQL names in use. The field of a row type is recorded as `space.field`. */
-  readonly takenNames: Names;
+  readonly takenNames: NameRegistry;
   readonly report: ReportProblem;
 }
 
@@ -49,11 +49,11 @@ export function addReferrers(
   report: ReportProblem,
 ): readonly Space[] {
   const reservedNames = spaceNames.flatMap((name) => reservedFields.map((field) => `${name}.${field}`));
-  const builtInNames = builtInNamesWith(spaces.flatMap(({ fields }) => fields));
+  const builtInNames = listBuiltInNamesForFields(spaces.flatMap(({ fields }) => fields));
   const context: LinkContext = {
     spaces,
     referrersByTarget: new Map(spaceNames.map((name) => [name, []])),
-    takenNames: new Names([...builtInNames, ...reservedNames]),
+    takenNames: new NameRegistry([...builtInNames, ...reservedNames]),
     report: ignoreFormerSpaces(spaces, report),
   };
 
@@ -92,7 +92,7 @@ function claimName(name: string, path: string, { takenNames, report }: LinkConte
 
 /** Takes the names of the types and queries of a space, up to the first conflict. */
 function claimSpaceNames(space: Space, context: LinkContext): void {
-  for (const name of graphqlNamesOf(space.names)) {
+  for (const name of listSpaceGraphqlNames(space.names)) {
     const wasFree = claimName(name, `spaces.${space.name}`, context);
     if (!wasFree) return;
   }
@@ -100,7 +100,7 @@ function claimSpaceNames(space: Space, context: LinkContext): void {
 
 function claimFieldNames(space: Space, context: LinkContext): void {
   for (const field of space.fields) {
-    const name = avoiding(camelCase(field.name), ['id']);
+    const name = avoidTakenNames(camelCase(field.name), ['id']);
     claimName(`${space.name}.${name}`, formatFieldPath(space, field), context);
   }
 }
@@ -121,7 +121,7 @@ function registerReferences(space: Space, context: LinkContext): void {
     } else if (!snakeCase(field.name).endsWith('_id')) {
       context.report(`${path}.name`, 'must end in _id: it refers to a space');
     } else {
-      claimName(`${space.name}.${relationNameOf(field)}`, path, context);
+      claimName(`${space.name}.${getRelationName(field)}`, path, context);
 
       const listName = nameInverseList(space, field);
       const listPath = field.inverse === null ? path : `${path}.inverse`;
@@ -141,5 +141,5 @@ function nameInverseList(space: Space, field: SpaceField): string {
 
   const firstReference = space.fields.find(({ references }) => references === field.references);
   if (field === firstReference) return space.names.many;
-  return `${space.names.many}By${capitalize(relationNameOf(field))}`;
+  return `${space.names.many}By${capitalize(getRelationName(field))}`;
 }

@@ -51,7 +51,7 @@ export const recordErrorMessages = {
 } as const;
 
 /** Every code that `RecordError` has for a space. */
-export const recordErrorCodesOf = ({ names }: Space): readonly string[] =>
+export const listRecordErrorCodes = ({ names }: Space): readonly string[] =>
   Object.keys(recordErrorMessages).map((suffix) => names.code + suffix);
 
 /** The key was used with another operation or other arguments. Nothing was applied now. */
@@ -215,7 +215,7 @@ const searchAdvice = {
  * Returns what to add to config.yaml for a missing index: one composite index for an order, otherwise an index per
  * field.
  */
-export const declarationOfIndex = (index: { fields: readonly string[]; is_order: boolean }): string =>
+export const formatIndexDeclaration = (index: { fields: readonly string[]; is_order: boolean }): string =>
   index.is_order ? `indexes: [[${index.fields.join(', ')}]]` : `index: true for ${index.fields.join(', ')}`;
 
 /** The `too_expensive` reply of a node. The space and the fields have their names in config.yaml. */
@@ -232,7 +232,7 @@ interface TooExpensiveReply {
 
 function suggestCheaperRead(reply: TooExpensiveReply): string {
   if (reply.words) return searchAdvice[reply.words];
-  if (reply.can_index) return `declare ${declarationOfIndex(reply)} in config.yaml, or narrow the filter`;
+  if (reply.can_index) return `declare ${formatIndexDeclaration(reply)} in config.yaml, or narrow the filter`;
 
   const names = reply.fields.join(', ');
   const onFields = names === '' ? '' : ` on ${names}`;

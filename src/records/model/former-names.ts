@@ -1,6 +1,6 @@
 import { BadInputError } from '../../base/errors.js';
-import { avoiding, camelCase, capitalize } from './names.js';
-import { declaredOf, isId, relationNameOf, type Space, type SpaceField } from './space.js';
+import { avoidTakenNames, camelCase, capitalize } from './names.js';
+import { listDeclaredSpaces, isId, getRelationName, type Space, type SpaceField } from './space.js';
 
 /*
  * A renamed field or space (table) stays usable under its former name. This module translates between former and
@@ -12,9 +12,9 @@ import { declaredOf, isId, relationNameOf, type Space, type SpaceField } from '.
  * Returns a copy of a renamed field with its former names. Returns the field itself if it was not renamed, or is `id`
  * in GraphQL.
  */
-export function formerOf(field: SpaceField): SpaceField {
+export function toFormerField(field: SpaceField): SpaceField {
   if (field.renamedFrom === null || isId(field)) return field;
-  const graphqlName = avoiding(camelCase(field.renamedFrom), ['id']);
+  const graphqlName = avoidTakenNames(camelCase(field.renamedFrom), ['id']);
   return { ...field, name: field.renamedFrom, graphqlName };
 }
 
@@ -28,23 +28,23 @@ interface NamedRelation {
 }
 
 /** Returns the name that a relation had before its foreign key was renamed, or the present name if it had no other. */
-export function formerRelationName({ name, field, isList }: NamedRelation): string {
-  const formerField = formerOf(field);
+export function getFormerRelationName({ name, field, isList }: NamedRelation): string {
+  const formerField = toFormerField(field);
   // Relations are named after a foreign key without its `Id`.
   if (!formerField.graphqlName.endsWith('Id')) return name;
-  if (!isList) return relationNameOf(formerField);
+  if (!isList) return getRelationName(formerField);
 
   // The name of a list depends on the foreign key only if it has a suffix, as `tasksByAuthor` does.
-  const presentSuffix = `By${capitalize(relationNameOf(field))}`;
+  const presentSuffix = `By${capitalize(getRelationName(field))}`;
   if (!name.endsWith(presentSuffix)) return name;
-  const formerSuffix = `By${capitalize(relationNameOf(formerField))}`;
+  const formerSuffix = `By${capitalize(getRelationName(formerField))}`;
   return name.slice(0, -presentSuffix.length) + formerSuffix;
 }
 
 const formerNameCache = new WeakMap<Space, ReadonlyMap<string, string>>();
 
 /** Returns a map from former to present GraphQL names, for the fields and relations of a space. */
-export function formerNamesIn(space: Space): ReadonlyMap<string, string> {
+export function getFormerNameMap(space: Space): ReadonlyMap<string, string> {
   const names = formerNameCache.get(space) ?? collectFormerNames(space);
   formerNameCache.set(space, names);
   return names;
@@ -52,7 +52,7 @@ export function formerNamesIn(space: Space): ReadonlyMap<string, string> {
 
 function listRelations({ fields, referrers }: Space): readonly NamedRelation[] {
   const foreignKeys = fields.filter(({ references }) => references !== null);
-  const outgoing = foreignKeys.map((field) => ({ name: relationNameOf(field), field, isList: false }));
+  const outgoing = foreignKeys.map((field) => ({ name: getRelationName(field), field, isList: false }));
   const incoming = referrers.map(({ graphqlName, field }) => ({ name: graphqlName, field, isList: true }));
   return [...outgoing, ...incoming];
 }
@@ -60,11 +60,11 @@ function listRelations({ fields, referrers }: Space): readonly NamedRelation[] {
 function collectFormerNames(space: Space): ReadonlyMap<string, string> {
   const fieldNames = space.fields.map((field) => ({
     present: field.graphqlName,
-    former: formerOf(field).graphqlName,
+    former: toFormerField(field).graphqlName,
   }));
   const relationNames = listRelations(space).map((relation) => ({
     present: relation.name,
-    former: formerRelationName(relation),
+    former: getFormerRelationName(relation),
   }));
   const allNames = [...fieldNames, ...relationNames];
 
@@ -74,14 +74,15 @@ function collectFormerNames(space: Space): ReadonlyMap<string, string> {
 }
 
 /** Translates the former GraphQL name of a field or relation to its present name. Returns any other name unchanged. */
-export const presentName = (space: Space, name: string): string => formerNamesIn(space).get(name) ?? name;
+export const toPresentName = (space: Space, name: string): string =>
+  getFormerNameMap(space).get(name) ?? name;
 
 /** Finds a field by its name in GraphQL or in config.yaml, present or former. */
 export function findFieldByAnyName({ fields }: Space, name: string): SpaceField | undefined {
   return (
     fields.find((field) => field.graphqlName === name) ??
     fields.find((field) => field.name === name) ??
-    fields.find((field) => formerOf(field).graphqlName === name || field.renamedFrom === name)
+    fields.find((field) => toFormerField(field).graphqlName === name || field.renamedFrom === name)
   );
 }
 
@@ -94,22 +95,22 @@ type InputObject = Readonly<Record<string, unknown>>;
  */
 export function withPresentKeys(space: Space, given: InputObject, path: string | null): InputObject {
   let result = given;
-  for (const [former, present] of formerNamesIn(space)) {
+  for (const [former, present] of getFormerNameMap(space)) {
     if (!Object.hasOwn(given, former)) continue;
     const { [former]: value, ...others } = result;
     const hasBoth = value !== undefined && given[present] !== undefined;
-    if (hasBoth && path !== null) throw bothNamesError(`${path}.${former}`, present);
+    if (hasBoth && path !== null) throw createBothNamesError(`${path}.${former}`, present);
     result = given[present] === undefined ? { ...others, [present]: value } : others;
   }
   return result;
 }
 
-export const bothNamesError = (path: string, present: string): BadInputError =>
+export const createBothNamesError = (path: string, present: string): BadInputError =>
   new BadInputError(path, `must not be given together with ${present}, its new name`);
 
 /** Translates the former name of a space to its present name. Returns any other name unchanged. */
-export const presentSpaceName = (name: string, spaces: readonly Space[]): string =>
-  declaredOf(spaces).find(({ renamedFrom }) => renamedFrom === name)?.name ?? name;
+export const toPresentSpaceName = (name: string, spaces: readonly Space[]): string =>
+  listDeclaredSpaces(spaces).find(({ renamedFrom }) => renamedFrom === name)?.name ?? name;
 
 /** Returns the name of a space, and for a renamed space also its other name, former or present. */
 export const listSpaceNames = ({ name, renamedFrom, renamedTo }: Space): readonly string[] =>

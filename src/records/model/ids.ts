@@ -3,7 +3,7 @@ import { getIdFieldType } from '../values/field-types.js';
 import { checkSerialId } from '../values/number-types.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { Space, SpaceField } from './space.js';
-import { keyOfValue } from './values.js';
+import { toEqualityKey } from './values.js';
 
 /*
  * The GraphQL `id` of a row is its primary key as a string. The parts of a composite key are escaped, and joined with
@@ -71,9 +71,9 @@ export function parseSerialId(text: string, path: string): number {
 }
 
 /** Returns a Map key that is identical for all spellings of a row's id, such as the decimals `1.5` and `1.50`. */
-export function keyOfId({ key }: Space, id: Id): string | number {
+export function toCanonicalIdKey({ key }: Space, id: Id): string | number {
   if (typeof id === 'number') return id;
   const parts = [id].flat();
-  const canonicalParts = key.map((field, index) => keyOfValue(formatId(parts[index]), field));
+  const canonicalParts = key.map((field, index) => toEqualityKey(formatId(parts[index]), field));
   return formatId(canonicalParts);
 }

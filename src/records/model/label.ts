@@ -50,7 +50,10 @@ function guessLabelFields(candidates: readonly SpaceField[]): readonly SpaceFiel
  * Returns the label fields that a client can read: the declared ones, or else a guess. Empty if only the id can name a
  * row.
  */
-export function labelOf(space: Space, canRead: (field: SpaceField) => boolean): readonly SpaceField[] {
+export function chooseLabelFields(
+  space: Space,
+  canRead: (field: SpaceField) => boolean,
+): readonly SpaceField[] {
   if (space.label !== null) return space.label.filter(canRead);
   const candidates = space.fields.filter((field) => canBeLabel(field) && canRead(field));
   return guessLabelFields(candidates);

@@ -52,7 +52,7 @@ interface AllocationOptions extends NameOwner {
 }
 
 /** The taken names of a schema: types, and fields as `Type.field`. Every name is claimed or allocated here. */
-export class Names {
+export class NameRegistry {
   readonly #owners: Map<string, NameOwner>;
 
   /** @param taken the names that the gateway itself uses */
@@ -96,22 +96,23 @@ export class Names {
 }
 
 /** Returns the name, with `_` appended until it differs from all taken names. */
-export const avoiding = (name: string, taken: readonly string[]): string => new Names(taken).allocate(name);
+export const avoidTakenNames = (name: string, taken: readonly string[]): string =>
+  new NameRegistry(taken).allocate(name);
 
-export const namesOf = ({ plural, singular }: { plural: string; singular: string }): SpaceNames => ({
+export const deriveSpaceNames = ({ plural, singular }: { plural: string; singular: string }): SpaceNames => ({
   one: camelCase(singular),
   many: camelCase(plural),
   type: pascalCase(singular),
   types: pascalCase(plural),
   code: snakeCase(singular).toUpperCase(),
   // The gateway has a subscription of this name.
-  changed: avoiding(`${camelCase(singular)}Changed`, ['leadershipChanged']),
+  changed: avoidTakenNames(`${camelCase(singular)}Changed`, ['leadershipChanged']),
   // Every change event has fields of these names.
-  changedRow: avoiding(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
+  changedRow: avoidTakenNames(camelCase(singular), ['at', 'cursor', 'id', 'kind', 'previous']),
 });
 
 /** The names of the types and queries of a space. */
-export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly string[] {
+export function listSpaceGraphqlNames({ one, many, type, types }: SpaceNames): readonly string[] {
   return [
     type,
     ...['Connection', 'Edge', 'Filter', 'Order', 'OrderField'].map((suffix) => type + suffix),
@@ -124,7 +125,7 @@ export function graphqlNamesOf({ one, many, type, types }: SpaceNames): readonly
   ];
 }
 
-export const namesOfScalar = ({ name }: { readonly name: string }) => [
+export const listScalarTypeNames = ({ name }: { readonly name: string }) => [
   name,
   `${name}Filter`,
   `Nullable${name}Filter`,
@@ -152,13 +153,15 @@ export const builtInNames: readonly string[] = [
   'Topology',
   'Query.leadershipHistory',
   'Query.topology',
-  ...reservedScalars.flatMap(namesOfScalar),
+  ...reservedScalars.flatMap(listScalarTypeNames),
 ];
 
 /** Returns the built-in names, and the names of the scalars that these fields need. */
-export const builtInNamesWith = (fields: readonly { readonly type: TypeName }[]): readonly string[] => [
+export const listBuiltInNamesForFields = (
+  fields: readonly { readonly type: TypeName }[],
+): readonly string[] => [
   ...builtInNames,
-  ...fields.flatMap(({ type }) => namesOfScalar(fieldTypes[type].scalar)),
+  ...fields.flatMap(({ type }) => listScalarTypeNames(fieldTypes[type].scalar)),
 ];
 
 interface NamedSpace {
@@ -167,15 +170,15 @@ interface NamedSpace {
 }
 
 /** Returns the name of the built-in query for the topologies of all shards. A space with the same name takes precedence. */
-export function topologiesQueryOf(spaces: readonly NamedSpace[]): string {
+export function getTopologiesQueryName(spaces: readonly NamedSpace[]): string {
   const spaceQueries = spaces.flatMap(({ names }) => [names.one, names.many]);
-  return avoiding('topologies', spaceQueries);
+  return avoidTakenNames('topologies', spaceQueries);
 }
 
 /** Returns the names that are never changed to resolve a conflict. All other names come from `NameRegistry.allocate`. */
-export function fixedNamesOf(spaces: readonly NamedSpace[]): readonly string[] {
+export function listFixedNames(spaces: readonly NamedSpace[]): readonly string[] {
   const allFields = spaces.flatMap(({ fields }) => fields);
-  const gatewayNames = new Set(builtInNamesWith(allFields));
-  const spaceNames = spaces.flatMap(({ names }) => graphqlNamesOf(names));
+  const gatewayNames = new Set(listBuiltInNamesForFields(allFields));
+  const spaceNames = spaces.flatMap(({ names }) => listSpaceGraphqlNames(names));
   return [...gatewayNames, ...spaceNames];
 }

@@ -1,4 +1,4 @@
-import { decideRule, partsOf, type Permissions, type Rule } from './rule.js';
+import { decideRule, flattenRule, type Permissions, type Rule } from './rule.js';
 import type { Space, SpaceField } from './space.js';
 
 /*
@@ -9,53 +9,53 @@ import type { Space, SpaceField } from './space.js';
 
 export type { Permissions };
 
-export const readOf = (space: string): string => `${space}:read`;
-export const writeOf = (space: string): string => `${space}:write`;
+export const toReadPermission = (space: string): string => `${space}:read`;
+export const toWritePermission = (space: string): string => `${space}:write`;
 /** The permission to see the change history. `history:read` would conflict with a space named `history`. */
 export const historyPermission = 'history:view';
 
 /** Returns the pseudo-permission of callers for whom a rule matches every row. Empty if there is no rule. */
-export const inAllRows = (rulePath: string | null): readonly string[] =>
+export const toAllRowsPermissions = (rulePath: string | null): readonly string[] =>
   rulePath === null ? [] : [`all of ${rulePath}`];
 
 /** Returns the pseudo-permission of callers for whom a rule can match a row. Empty if there is no rule. */
-export const inSomeRows = (rulePath: string | null): readonly string[] =>
+export const toSomeRowsPermissions = (rulePath: string | null): readonly string[] =>
   rulePath === null ? [] : [`some of ${rulePath}`];
 
 /** Returns the permissions that these fields declare as `permission`. */
-export const fieldPermissionsOf = (fields: readonly SpaceField[]): readonly string[] =>
+export const listDeclaredFieldPermissions = (fields: readonly SpaceField[]): readonly string[] =>
   fields.flatMap(({ permission }) => permission ?? []);
 
 /**
  * Returns the permissions needed where a response can reveal the values of these fields in any row, as a filter or an
  * order can.
  */
-export const privatePermissionsOf = (fields: readonly SpaceField[]): readonly string[] => [
-  ...fieldPermissionsOf(fields),
-  ...fields.flatMap(({ readRule }) => inAllRows(readRule)),
+export const listPermissionsToReveal = (fields: readonly SpaceField[]): readonly string[] => [
+  ...listDeclaredFieldPermissions(fields),
+  ...fields.flatMap(({ readRule }) => toAllRowsPermissions(readRule)),
 ];
 
 /** Returns the permissions needed to select a field. The field's rule can still hide its value in some rows. */
-export const selectPermissionsOf = (field: SpaceField): readonly string[] => [
-  ...fieldPermissionsOf([field]),
-  ...inSomeRows(field.readRule),
+export const listPermissionsToSelect = (field: SpaceField): readonly string[] => [
+  ...listDeclaredFieldPermissions([field]),
+  ...toSomeRowsPermissions(field.readRule),
 ];
 
 const listPermissionsInRule = (rule: Rule): readonly string[] =>
-  partsOf(rule)
+  flattenRule(rule)
     .filter((part) => part.kind === 'permission')
     .map(({ permission }) => permission);
 
 /** Returns every permission that the declaration of these spaces names or implies. */
-export function permissionsOfSpaces(spaces: readonly Space[]): readonly string[] {
+export function listSpacePermissions(spaces: readonly Space[]): readonly string[] {
   const spaceNames = spaces.flatMap(({ name, renamedFrom }) =>
     renamedFrom === null ? [name] : [name, renamedFrom],
   );
-  const implied = spaceNames.flatMap((name) => [readOf(name), writeOf(name)]);
+  const implied = spaceNames.flatMap((name) => [toReadPermission(name), toWritePermission(name)]);
 
   const declared = spaces.flatMap(({ fields, rules }) => {
     const rulePermissions = [...rules.values()].flatMap(listPermissionsInRule);
-    return [...fieldPermissionsOf(fields), ...rulePermissions];
+    return [...listDeclaredFieldPermissions(fields), ...rulePermissions];
   });
   return [...new Set([...implied, ...declared])];
 }
@@ -68,7 +68,7 @@ export function createFormerPermissions(spaces: readonly Space[]): (given: Permi
   const aliases = new Map<string, string>();
   for (const { name, renamedFrom } of spaces) {
     if (renamedFrom === null) continue;
-    for (const toPermission of [readOf, writeOf]) {
+    for (const toPermission of [toReadPermission, toWritePermission]) {
       aliases.set(toPermission(name), toPermission(renamedFrom));
       aliases.set(toPermission(renamedFrom), toPermission(name));
     }
@@ -87,8 +87,8 @@ export function createRulePermissions(spaces: readonly Space[]): (given: Permiss
     // `decideRule` returns null if the result depends on the row.
     const matchesAllRows = (given: Permissions) => decideRule(rule, given) === true;
     const canMatchRow = (given: Permissions) => decideRule(rule, given) !== false;
-    for (const name of inAllRows(path)) pseudoPermissionTests.set(name, matchesAllRows);
-    for (const name of inSomeRows(path)) pseudoPermissionTests.set(name, canMatchRow);
+    for (const name of toAllRowsPermissions(path)) pseudoPermissionTests.set(name, matchesAllRows);
+    for (const name of toSomeRowsPermissions(path)) pseudoPermissionTests.set(name, canMatchRow);
   }
 
   return (given) => ({
@@ -102,7 +102,7 @@ export function createRulePermissions(spaces: readonly Space[]): (given: Permiss
 const pseudoPermissionPattern = /^(all|some) of (.*)/;
 
 /** Returns the message and the extensions of the error for a missing permission. `coordinate` is like `Employee.salary`. */
-export function refusalOf(coordinate: string, permission: string) {
+export function describeMissingPermission(coordinate: string, permission: string) {
   const [, quantifier, rule] = pseudoPermissionPattern.exec(permission) ?? [];
   if (rule === undefined) {
     const extensions = { code: 'FORBIDDEN', coordinate, permission };

@@ -46,20 +46,20 @@ const rules = endingPairs.map(([, plural = '', singular = '']) => ({
 }));
 
 /** `employees` -> `employee`, `companies` -> `company`. Returns a word without a plural ending, such as `staff`, as it is. */
-export function singularOf(name: string): string {
+export function singularize(name: string): string {
   const rule = rules.find(({ plural }) => plural.test(name)) ?? { plural: /s$/, singular: '' };
   return name.replace(rule.plural, rule.singular);
 }
 
 /** Returns the singular by the simpler rules of version 0.3.0: `boxes` -> `box`, but `movies` -> `movy`. */
-export function formerSingularOf(name: string): string {
+export function singularizeLegacy(name: string): string {
   if (/[^aeiou]ies$/.test(name)) return name.replace(/ies$/, 'y');
   if (/(ss|x|ch|sh)es$/.test(name)) return name.replace(/es$/, '');
   return name.replace(/s$/, '');
 }
 
 /** Returns the plural of a singular: `user` -> `users`, `category` -> `categories`, `box` -> `boxes`. */
-export function pluralOf(name: string): string {
+export function pluralize(name: string): string {
   if (/[^aeiou]y$/.test(name)) return name.replace(/y$/, 'ies');
   return /(s|x|z|ch|sh)$/.test(name) ? `${name}es` : `${name}s`;
 }

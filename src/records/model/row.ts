@@ -1,12 +1,12 @@
 import 'reflect-metadata';
 import { GraphQLID, GraphQLInt } from 'graphql';
 import { ObjectType } from 'type-graphql';
-import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
+import { getFieldType, fieldTypes } from '../values/field-types.js';
 import { jsonScalar, parseStoredJson } from '../values/json.js';
 import { isAcceptedBy } from '../values/scalars.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { InvalidStoredValueError } from './errors.js';
-import { formerNamesIn } from './former-names.js';
+import { getFormerNameMap } from './former-names.js';
 import { formatId, toIdPart, type Id } from './ids.js';
 import { hasSerialIds, isId, type Space, type SpaceField } from './space.js';
 import { hasType } from './values.js';
@@ -40,7 +40,7 @@ export class Row {
 
   /** Returns a copy of a row that adds the index of each field that is read to `used`. */
   static observed(space: Space, row: Row, used: Set<number>): Row {
-    const SpaceRow = rowClassOf(space);
+    const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(row.#values);
     copy.#usedIndexes = used;
     return copy;
@@ -50,7 +50,7 @@ export class Row {
   static without(space: Space, row: Row, hidden: readonly SpaceField[]): Row {
     const values = [...row.#values];
     for (const { index } of hidden) values[index] = null;
-    const SpaceRow = rowClassOf(space);
+    const SpaceRow = getRowClass(space);
     const copy = new SpaceRow(values);
     copy.#usedIndexes = row.#usedIndexes;
     copy.#hiddenFields = hidden;
@@ -104,13 +104,13 @@ export class Row {
     const isTrustedId = field.isSerial && !field.isExisting;
     if (isTrustedId && typeof value === 'number') return value;
 
-    if (!fits(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
+    if (!fitsDeclaredType(Row.readOrDefault(row, field), field)) throw new InvalidStoredValueError(field);
     return toIdPart(field, value);
   }
 }
 
 /** True if a value from `Row.read` has the declared type of its field. */
-export function fits(value: unknown, { type }: SpaceField): boolean {
+export function fitsDeclaredType(value: unknown, { type }: SpaceField): boolean {
   if (typeof value !== 'bigint') return hasType(value, type);
   const bigIntType = fieldTypes[type].wide;
   return bigIntType !== undefined && bigIntType.accepts(String(value));
@@ -118,7 +118,7 @@ export function fits(value: unknown, { type }: SpaceField): boolean {
 
 /** True if the stored values of a field can go to clients without a check or a conversion. */
 export function isSentAsStored(field: SpaceField): boolean {
-  const { scalar } = fieldTypeOf(field);
+  const { scalar } = getFieldType(field);
   // Another program can have stored anything in an existing space, and an enum can have lost a value.
   if (field.isExisting || field.values !== null) return false;
   if (scalar === GraphQLID) return field.isSerial;
@@ -126,7 +126,7 @@ export function isSentAsStored(field: SpaceField): boolean {
 }
 
 /** Returns the value of a field, checked and converted for its GraphQL scalar. @throws InvalidStoredValueError */
-export function outputOf(row: Row, field: SpaceField): unknown {
+export function readOutputValue(row: Row, field: SpaceField): unknown {
   if (Row.hides(row, field)) return null;
 
   const value = Row.readOrDefault(row, field);
@@ -136,11 +136,11 @@ export function outputOf(row: Row, field: SpaceField): unknown {
   }
   if (isSentAsStored(field)) return value;
 
-  const { scalar, accepts } = fieldTypeOf(field);
+  const { scalar, accepts } = getFieldType(field);
   const isEnum = field.values !== null;
   if (isEnum && !accepts(value))
     throw new InvalidStoredValueError(field, `is not among the values of ${scalar.name}`);
-  if (!fits(value, field)) throw new InvalidStoredValueError(field);
+  if (!fitsDeclaredType(value, field)) throw new InvalidStoredValueError(field);
   const overflowsInt = scalar === GraphQLInt && !isAcceptedBy(scalar, value);
   if (overflowsInt) throw new InvalidStoredValueError(field);
 
@@ -150,19 +150,19 @@ export function outputOf(row: Row, field: SpaceField): unknown {
 }
 
 /** Returns the primary key of a row: one value, or a list for a composite key. @throws InvalidStoredValueError */
-export const idOf = ({ key }: Space, row: Row): Id =>
+export const readRowId = ({ key }: Space, row: Row): Id =>
   key.length === 1 ? Row.idPart(row, key[0]) : key.map((field) => Row.idPart(row, field));
 
 /**
  * For each declared field, its position in the rows that a node sends: counted from 1, or 0 if the field is not stored.
  * Undefined if the stored order is the declared order.
  */
-export type Columns = readonly number[] | undefined;
+export type StoredColumnNumbers = readonly number[] | undefined;
 
 /** Turns the arrays of values in a node's reply into rows. @throws TypeError if the reply is malformed */
-export function parseRows(space: Space, rows: unknown, columns?: Columns): readonly Row[] {
+export function parseRows(space: Space, rows: unknown, columns?: StoredColumnNumbers): readonly Row[] {
   if (!Array.isArray(rows)) throw new TypeError(`A reply without rows of ${space.name}`);
-  const SpaceRow = rowClassOf(space);
+  const SpaceRow = getRowClass(space);
   if (columns === undefined) return rows.map((values) => new SpaceRow(values));
 
   return rows.map((values) => {
@@ -175,7 +175,7 @@ export function parseRows(space: Space, rows: unknown, columns?: Columns): reado
 const rowClasses = new WeakMap<Space, typeof Row>();
 
 /** Returns the subclass of `Row` for a space, which is created once. */
-export function rowClassOf(space: Space): typeof Row {
+export function getRowClass(space: Space): typeof Row {
   const cached = rowClasses.get(space);
   if (cached !== undefined) return cached;
   const created = createRowClass(space);
@@ -201,14 +201,14 @@ function createRowClass(space: Space): typeof Row {
   defineGetter('__typename', () => names.type);
 
   // The inherited getter only covers a generated id in the first field.
-  if (!hasSerialIds(space)) defineGetter('id', (row) => formatId(idOf(space, row)));
+  if (!hasSerialIds(space)) defineGetter('id', (row) => formatId(readRowId(space, row)));
   else if (space.key[0].index > 0) defineGetter('id', Row.readerOf(space.key[0]));
 
   for (const field of fields) {
-    if (!isId(field)) defineGetter(field.graphqlName, (row) => outputOf(row, field));
+    if (!isId(field)) defineGetter(field.graphqlName, (row) => readOutputValue(row, field));
   }
   // A renamed field stays readable under its former name.
-  for (const [former, present] of formerNamesIn(space))
+  for (const [former, present] of getFormerNameMap(space))
     defineGetter(former, (row) => Reflect.get(row, present));
   return SpaceRow;
 }

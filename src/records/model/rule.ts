@@ -33,10 +33,10 @@ export type Rule =
     };
 
 /** Returns a rule and all rules nested in it, except for the constants true and false. */
-export function partsOf(rule: Rule): readonly Exclude<Rule, boolean>[] {
+export function flattenRule(rule: Rule): readonly Exclude<Rule, boolean>[] {
   if (typeof rule === 'boolean') return [];
-  if ('rules' in rule) return [rule, ...rule.rules.flatMap(partsOf)];
-  if ('rule' in rule) return [rule, ...partsOf(rule.rule)];
+  if ('rules' in rule) return [rule, ...rule.rules.flatMap(flattenRule)];
+  if ('rule' in rule) return [rule, ...flattenRule(rule.rule)];
   return [rule];
 }
 

@@ -1,6 +1,6 @@
 import { isIntegerType, fieldTypes, type TypeName } from '../values/field-types.js';
-import type { Limits, StoredValue } from '../values/stored-value.js';
-import { avoiding, snakeCase, type SpaceNames } from './names.js';
+import type { FieldLimits, StoredValue } from '../values/stored-value.js';
+import { avoidTakenNames, snakeCase, type SpaceNames } from './names.js';
 import type { Rule } from './rule.js';
 
 /*
@@ -10,7 +10,7 @@ import type { Rule } from './rule.js';
  */
 
 /** A declared field. An option that is not declared is null. */
-export interface SpaceField extends Required<Limits> {
+export interface SpaceField extends Required<FieldLimits> {
   /** The name in config.yaml, and in calls to the Tarantool nodes. */
   readonly name: string;
   /** The former name of the field, which the API keeps as deprecated. */
@@ -65,7 +65,7 @@ export interface SpaceField extends Required<Limits> {
 
 export const hasDefault = (field: SpaceField): boolean => field.default !== null || field.defaultsToNow;
 
-export type Fields = readonly [SpaceField, ...SpaceField[]];
+export type NonEmptyFields = readonly [SpaceField, ...SpaceField[]];
 
 /** A declared space. */
 export interface Space {
@@ -104,13 +104,13 @@ export interface Space {
   readonly ruleMistakes: readonly string[];
   /** False if writes are acknowledged before a majority of the nodes has them. */
   readonly isSync: boolean;
-  readonly fields: Fields;
+  readonly fields: NonEmptyFields;
   /** The primary key. */
-  readonly key: Fields;
+  readonly key: NonEmptyFields;
   /** The indexes over several fields, without those of `unique`. */
-  readonly indexes: readonly Fields[];
+  readonly indexes: readonly NonEmptyFields[];
   /** The unique keys over several fields. */
-  readonly unique: readonly Fields[];
+  readonly unique: readonly NonEmptyFields[];
   /** The string fields that full-text search covers. Empty if the space cannot be searched. */
   readonly search: readonly SpaceField[];
   /**
@@ -119,9 +119,9 @@ export interface Space {
    */
   readonly isSearchDeclared: boolean;
   /** The fields that make up the display name of a row. Null if they are not declared: label.ts then guesses them. */
-  readonly label: Fields | null;
+  readonly label: NonEmptyFields | null;
   /** The fields that decide on the bucket of a row. Null if the space is not sharded. */
-  readonly shardingKey: Fields | null;
+  readonly shardingKey: NonEmptyFields | null;
   /** The field in which an existing sharded space stores the bucket of a row, otherwise null. The node fills it. */
   readonly bucketField: SpaceField | null;
   /** The fields that refer to this space. */
@@ -137,7 +137,7 @@ export interface Referrer {
 }
 
 /** Returns the spaces without the aliases of renamed spaces. */
-export const declaredOf = (spaces: readonly Space[]): readonly Space[] =>
+export const listDeclaredSpaces = (spaces: readonly Space[]): readonly Space[] =>
   spaces.filter(({ renamedTo }) => renamedTo === null);
 
 /** Finds a space by name. A former name finds the alias of a renamed space, or the space itself if it has no alias. */
@@ -162,7 +162,7 @@ export const ruleKinds = ['read', 'write', 'add', 'update', 'remove'] as const;
 export type RuleKind = (typeof ruleKinds)[number];
 
 /** Returns the path of a space's rule of this kind, or null if the space has no such rule. */
-export function rulePathOf({ name, rules }: Space, kind: RuleKind): string | null {
+export function findRulePath({ name, rules }: Space, kind: RuleKind): string | null {
   const path = `spaces.${name}.${kind}`;
   return rules.has(path) ? path : null;
 }
@@ -174,43 +174,43 @@ export const isId = ({ graphqlName }: SpaceField): boolean => graphqlName === 'i
 export const hasSerialIds = ({ key: [first] }: Space): boolean => first.isSerial && isId(first);
 
 /** True if the bucket of a row is encoded in a generated id. Otherwise the bucket is a hash of the sharding key. */
-export const isShardedById = (shardingKey: Fields | null): boolean =>
+export const isShardedById = (shardingKey: NonEmptyFields | null): boolean =>
   shardingKey?.length === 1 && shardingKey[0].isSerial && !shardingKey[0].isExisting;
 
 /** The fields that a client can give for a new row. */
-export const inputFieldsOf = ({ fields, bucketField }: Space): readonly SpaceField[] =>
+export const listInputFields = ({ fields, bucketField }: Space): readonly SpaceField[] =>
   fields.filter((field) => field !== bucketField && !field.isUpdateTime);
 
 /** The fields that an update can change: a row keeps its id and its bucket. */
-export const changeableFieldsOf = (space: Space): readonly SpaceField[] =>
-  inputFieldsOf(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
+export const listChangeableFields = (space: Space): readonly SpaceField[] =>
+  listInputFields(space).filter((field) => !field.isKey && !space.shardingKey?.includes(field));
 
 /** Returns the fields that a write can compare with `expected` values, for optimistic locking. */
-export const comparableFieldsOf = (space: Space): readonly SpaceField[] => {
-  const changeable = changeableFieldsOf(space);
+export const listComparableFields = (space: Space): readonly SpaceField[] => {
+  const changeable = listChangeableFields(space);
   return space.fields.filter((field) => field.isUpdateTime || changeable.includes(field));
 };
 
 const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
 
 /** Returns the numeric fields that an update can add an amount to. */
-export const incrementableFieldsOf = (space: Space): readonly SpaceField[] =>
-  changeableFieldsOf(space).filter((field) => isNumeric(field) && field.references === null);
+export const listIncrementableFields = (space: Space): readonly SpaceField[] =>
+  listChangeableFields(space).filter((field) => isNumeric(field) && field.references === null);
 
 /** Returns the names of the basic mutations of a space. There is no update if no field can change. */
-export function mutationNamesOf(space: Space): readonly string[] {
+export function listMutationNames(space: Space): readonly string[] {
   if (!space.hasMutations) return [];
 
   const { type, types } = space.names;
-  const update = changeableFieldsOf(space).length > 0 ? [`update${type}`] : [];
+  const update = listChangeableFields(space).length > 0 ? [`update${type}`] : [];
   return [`add${type}`, `add${types}`, ...update, `remove${type}`];
 }
 
 /** Returns every set of fields whose values only one row can have. */
-export function uniqueKeysOf({ fields, key, unique }: Space): readonly Fields[] {
+export function listSpaceUniqueKeys({ fields, key, unique }: Space): readonly NonEmptyFields[] {
   const compositePrimaryKeys = key.length > 1 ? [key] : [];
   // A primary key of one field is among these.
-  const singleFieldKeys = fields.filter(({ isUnique }) => isUnique).map((field): Fields => [field]);
+  const singleFieldKeys = fields.filter(({ isUnique }) => isUnique).map((field): NonEmptyFields => [field]);
   return [...compositePrimaryKeys, ...singleFieldKeys, ...unique];
 }
 
@@ -234,11 +234,11 @@ export function isRequired(space: Space, field: SpaceField): boolean {
 }
 
 /** Returns the enum value that names a field in `orderBy`, such as `HIRED_AT`. `ID` is reserved for the primary key. */
-export const orderNameOf = (field: SpaceField): string =>
-  isId(field) ? 'ID' : avoiding(snakeCase(field.name).toUpperCase(), ['ID']);
+export const getOrderName = (field: SpaceField): string =>
+  isId(field) ? 'ID' : avoidTakenNames(snakeCase(field.name).toUpperCase(), ['ID']);
 
 /** The name of the relation that a reference makes: `department` for `department_id`. */
-export const relationNameOf = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);
+export const getRelationName = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);
 
 /** False if a reference from or to this space can dangle: another program writes the space, or it is sharded. */
 const hasReferentialIntegrity = ({ isExisting, shardingKey }: Space): boolean =>
@@ -250,7 +250,7 @@ const hasReferentialIntegrity = ({ isExisting, shardingKey }: Space): boolean =>
  */
 export function alwaysHasTarget(space: Space, field: SpaceField, target: Space): boolean {
   const canHideField = field.permission !== null || field.readRule !== null;
-  const canHideTarget = rulePathOf(target, 'read') !== null;
+  const canHideTarget = findRulePath(target, 'read') !== null;
   if (field.isNullable || canHideField || canHideTarget) return false;
   return hasReferentialIntegrity(space) && hasReferentialIntegrity(target);
 }

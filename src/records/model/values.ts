@@ -1,6 +1,6 @@
-import { BadInputError, requiredInput } from '../../base/errors.js';
-import { firstSpellings } from '../values/collation.js';
-import { fieldTypeOf, fieldTypes, storedTypeOf, type TypeName } from '../values/field-types.js';
+import { BadInputError, createRequiredInputError } from '../../base/errors.js';
+import { createSpellingUnifier } from '../values/collation.js';
+import { getFieldType, fieldTypes, getStoredFieldType, type TypeName } from '../values/field-types.js';
 import { jsonScalar } from '../values/json.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import type { SpaceField } from './space.js';
@@ -15,16 +15,16 @@ const checkType = (value: StoredValue, { type }: SpaceField): string | null =>
   hasType(value, type) ? null : `must be of type ${type}`;
 
 /** Validates and converts a value that is to be stored. @throws BadInputError */
-export function parseValue(given: unknown, field: SpaceField, path: string): StoredValue {
-  const value = toStoredIn(field, given);
+export function parseValueToStore(given: unknown, field: SpaceField, path: string): StoredValue {
+  const value = toStoredFieldValue(field, given);
   if (value === null) {
     if (field.isNullable) return null;
     throw new BadInputError(path, 'must not be null: leave it out to keep what is there', [
-      requiredInput(path),
+      createRequiredInputError(path),
     ]);
   }
 
-  const { check = checkType, write } = fieldTypeOf(field);
+  const { check = checkType, write } = getFieldType(field);
   const problem = check(value, field);
   if (problem === null) return write?.(value) ?? value;
 
@@ -48,7 +48,7 @@ function suggestNullForBlank(value: StoredValue, field: SpaceField): string {
 export function parseOperand(given: unknown, field: SpaceField, path: string): StoredValue {
   const value = toStored(given);
   if (value === null) return null;
-  const { checkOperand = checkType, write } = fieldTypeOf(field);
+  const { checkOperand = checkType, write } = getFieldType(field);
   const problem = checkOperand(value, field);
   if (problem !== null) throw new BadInputError(path, problem);
   return write?.(value) ?? value;
@@ -63,23 +63,23 @@ export function toStored(value: unknown): StoredValue {
 }
 
 /** Like `toStored`, but serializes the value if the field holds JSON. */
-export const toStoredIn = (field: SpaceField, given: unknown): StoredValue =>
-  given !== null && fieldTypeOf(field).scalar === jsonScalar ? JSON.stringify(given) : toStored(given);
+export const toStoredFieldValue = (field: SpaceField, given: unknown): StoredValue =>
+  given !== null && getFieldType(field).scalar === jsonScalar ? JSON.stringify(given) : toStored(given);
 
 /** True if the value has this type. Limits are not checked. */
 export const hasType = (value: unknown, type: TypeName): value is StoredValue =>
   fieldTypes[type].accepts(value);
 
 /** Returns a value in the form in which the nodes store it, such as a trimmed string. */
-export const toNormal = (value: StoredValue, field: SpaceField): StoredValue =>
-  value === null ? null : (storedTypeOf(field).normalize?.(value) ?? value);
+export const normalizeFieldValue = (value: StoredValue, field: SpaceField): StoredValue =>
+  value === null ? null : (getStoredFieldType(field).normalize?.(value) ?? value);
 
 /**
  * Returns a string that is identical for equal values of a field, such as the decimals `1.5` and `1.50`. Ignores
  * collations.
  */
-export function keyOfValue(value: StoredValue, field: SpaceField): string {
-  const text = String(toNormal(value, field));
+export function toEqualityKey(value: StoredValue, field: SpaceField): string {
+  const text = String(normalizeFieldValue(value, field));
   return fieldTypes[field.type].key?.(text) ?? text;
 }
 
@@ -87,14 +87,16 @@ export function keyOfValue(value: StoredValue, field: SpaceField): string {
  * Creates a function for detecting duplicates: it returns the same string for rows that have equal values in these
  * fields. It returns null if any of the values is null, because such rows never violate a unique key.
  */
-export function keyMakerOf(fields: readonly SpaceField[]): (row: readonly StoredValue[]) => string | null {
+export function createRowKeyBuilder(
+  fields: readonly SpaceField[],
+): (row: readonly StoredValue[]) => string | null {
   // Maps strings that differ only in case and accents to one spelling.
-  const unifySpelling = firstSpellings();
+  const unifySpelling = createSpellingUnifier();
   return (row) => {
     const keys = fields.map((field) => {
       const value = row[field.index] ?? field.default;
       if (value === null) return null;
-      const key = keyOfValue(value, field);
+      const key = toEqualityKey(value, field);
       return field.collation === null ? key : unifySpelling(key);
     });
     return keys.includes(null) ? null : JSON.stringify(keys);

@@ -8,15 +8,15 @@ import {
   NotAvailableError,
   OverloadedError,
 } from '../../replicaset/errors.js';
-import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
+import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { parseRows, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import type { Conditions } from '../query/filter.js';
+import type { FieldConditions } from '../query/filter.js';
 import type { Author, HistoryFilter } from '../query/history.js';
-import { parsePosition, type Position } from '../query/position.js';
+import { parsePosition, type ChangeLogPosition } from '../query/position.js';
 import { buildCallArguments } from './declaration.js';
-import { buildRequestTarget, type Target } from './reads.js';
+import { buildRequestTarget, type RequestTarget } from './reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
 
 /*
@@ -29,7 +29,7 @@ import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
  * An entry of the change log. An entry without `previous`, `row` and `link` is a reset: the space has changed in a
  * way that is not recorded.
  */
-export interface Entry extends Position {
+export interface ChangeLogEntry extends ChangeLogPosition {
   /** The row before the change. Null for an added row. */
   readonly previous: Row | null;
   /** The row after the change. Null for a removed row. */
@@ -44,7 +44,7 @@ export interface Entry extends Position {
 }
 
 /** A log entry with its transaction and author, as a search of the history returns it. */
-export interface LoggedChange extends Entry {
+export interface AuthoredLogEntry extends ChangeLogEntry {
   readonly transaction: string;
   /** Ascends among the transactions that a leader has recorded with the same time. */
   readonly transactionNumber: number;
@@ -53,9 +53,9 @@ export interface LoggedChange extends Entry {
 }
 
 /** A part of a change log: all entries from after `start` up to the last one. */
-export interface Segment {
-  readonly start: Position;
-  readonly entries: readonly Entry[];
+export interface ChangeLogSegment {
+  readonly start: ChangeLogPosition;
+  readonly entries: readonly ChangeLogEntry[];
   /** Changes whenever rows are erased from the log. Set only on a segment that a node has sent. */
   readonly erasures?: number | undefined;
 }
@@ -69,16 +69,16 @@ export interface SegmentRequest {
 }
 
 /** Asks whether a string would match filter conditions as the value of a field. */
-export type TextTest = readonly [field: string, conditions: Conditions, text: string];
+export type TextTest = readonly [field: string, conditions: FieldConditions, text: string];
 
-export interface ChangesRequest extends Target {
+export interface ChangesRequest extends RequestTarget {
   readonly changes: SegmentRequest | { readonly tests: readonly TextTest[] } | { readonly history: object };
   /** Confirms that the gateway evaluates the row-level rules itself. */
   readonly access?: true;
 }
 
 /** The log of one space on one replica set. */
-export interface Log {
+export interface ChangeLogLocation {
   readonly space: Space;
   readonly replicaSet: Pick<ReplicaSet, 'read'>;
   readonly clock: Clock;
@@ -128,15 +128,17 @@ const matchFields = z.object({ matches: z.array(z.boolean()).optional() });
  * Reads a part of the log, and waits for as long as there is no leader. Rejects if the changes of the space are
  * not recorded.
  */
-export const getSegment = async (log: Log, request: SegmentRequest): Promise<Segment> =>
-  parseSegment(log.space, await readLogWithRetries(log, request));
+export const readLogSegment = async (
+  log: ChangeLogLocation,
+  request: SegmentRequest,
+): Promise<ChangeLogSegment> => parseSegment(log.space, await readLogWithRetries(log, request));
 
 /** Reads the newest position of a log. Rejects like `ReplicaSet.read`, or if the node rejects the call. */
-export async function getEnd(
+export async function readChangeLogEnd(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, buckets }: { readonly space: Space; readonly buckets?: string | true },
-  options: WriteOptions,
-): Promise<{ readonly position: Position; readonly buckets: string | undefined }> {
+  options: ReplicaSetRequestOptions,
+): Promise<{ readonly position: ChangeLogPosition; readonly buckets: string | undefined }> {
   const request: ChangesRequest = { ...buildRequestTarget(space), changes: {}, ...(buckets && { buckets }) };
   const reply = await readFromLeader(replicaSet, buildCallArguments(space, request), options);
   const segment = parseSegment(space, reply);
@@ -152,13 +154,13 @@ interface LogSearch {
   readonly before: number | undefined;
 }
 
-export interface SearchResult {
+export interface LogSearchResult {
   /** The matching changes, newest first. */
-  readonly changes: LoggedChange[];
+  readonly changes: AuthoredLogEntry[];
   /** The value of `before` that continues the search. 0 if the search has reached the beginning of the log. */
   readonly before: number;
   /** The oldest position of the log. */
-  readonly start: Position;
+  readonly start: ChangeLogPosition;
 }
 
 /**
@@ -168,8 +170,8 @@ export interface SearchResult {
 export async function searchLog(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, filter, isShard, ...range }: LogSearch,
-  options: WriteOptions,
-): Promise<SearchResult> {
+  options: ReplicaSetRequestOptions,
+): Promise<LogSearchResult> {
   const { since, until, ...conditions } = filter;
   const history = { ...conditions, ...range, from: since?.getTime(), to: until?.getTime() };
   const request: ChangesRequest = {
@@ -186,7 +188,7 @@ export async function searchLog(
 }
 
 /** Completes a parsed entry from its raw values. Entries that version 0.4 has written lack these values. */
-function addTransactionAndAuthor(entry: Entry, values: readonly unknown[]): LoggedChange {
+function addTransactionAndAuthor(entry: ChangeLogEntry, values: readonly unknown[]): AuthoredLogEntry {
   const transactionNumber = Number(values[entryColumns.transactionNumber] ?? 0);
   const transaction = `${entry.at.toString(transactionIdRadix)}-${transactionNumber.toString(transactionIdRadix)}`;
 
@@ -197,7 +199,7 @@ function addTransactionAndAuthor(entry: Entry, values: readonly unknown[]): Logg
 }
 
 /** Returns the time that is encoded in a transaction id, or null if the string is not a transaction id. */
-export function timeOfTransaction(id: string): Date | null {
+export function parseTransactionTime(id: string): Date | null {
   if (!transactionIdPattern.test(id)) return null;
   // parseInt stops at the hyphen.
   const microseconds = Number.parseInt(id, transactionIdRadix);
@@ -207,14 +209,17 @@ export function timeOfTransaction(id: string): Date | null {
 const readFromLeader = (
   replicaSet: Pick<ReplicaSet, 'read'>,
   args: readonly unknown[],
-  options: WriteOptions,
+  options: ReplicaSetRequestOptions,
 ) => replicaSet.read('records.get', args, { ...options, target: { kind: 'leader' } });
 
 /** The result of each string test. Undefined if the version of the node does not support such tests. */
-export type Matches = readonly boolean[] | undefined;
+export type TextTestResults = readonly boolean[] | undefined;
 
 /** Has the leader evaluate string conditions, and waits for as long as there is no leader. */
-export async function testTexts(log: Log, tests: readonly TextTest[]): Promise<Matches> {
+export async function testTexts(
+  log: ChangeLogLocation,
+  tests: readonly TextTest[],
+): Promise<TextTestResults> {
   try {
     const reply = await readLogWithRetries(log, { tests });
     return parseReplyFields(matchFields, reply, 'records.get').matches;
@@ -228,8 +233,8 @@ export async function testTexts(log: Log, tests: readonly TextTest[]): Promise<M
 export async function testTextsOnce(
   replicaSet: Pick<ReplicaSet, 'read'>,
   { space, tests }: { readonly space: Space; readonly tests: readonly TextTest[] },
-  options: WriteOptions,
-): Promise<Matches> {
+  options: ReplicaSetRequestOptions,
+): Promise<TextTestResults> {
   const request: ChangesRequest = {
     ...buildRequestTarget(space),
     changes: { tests },
@@ -244,7 +249,7 @@ export async function testTextsOnce(
  * `ReplicaSet.read`.
  */
 async function readLogWithRetries(
-  { space, replicaSet, clock, isShard, signal }: Log,
+  { space, replicaSet, clock, isShard, signal }: ChangeLogLocation,
   changes: ChangesRequest['changes'],
 ): Promise<Reply> {
   const request: ChangesRequest = {
@@ -268,7 +273,10 @@ async function readLogWithRetries(
   }
 }
 
-function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets: string | undefined } {
+function parseSegment(
+  space: Space,
+  reply: Reply,
+): ChangeLogSegment & { readonly buckets: string | undefined } {
   if (reply.status === 'rejected') {
     if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
     if (reply.code === 'NOT_RECORDED') throw createNotRecordedError(space);
@@ -293,7 +301,11 @@ function parseSegment(space: Space, reply: Reply): Segment & { readonly buckets:
   };
 }
 
-function parseEntry(rawEntry: unknown, parseRow: (values: unknown) => Row | null, bytes: number): Entry {
+function parseEntry(
+  rawEntry: unknown,
+  parseRow: (values: unknown) => Row | null,
+  bytes: number,
+): ChangeLogEntry {
   const values: readonly unknown[] = Array.isArray(rawEntry) ? rawEntry : [];
   const { number, at } = requirePosition([values[entryColumns.number], values[entryColumns.at]]);
 
@@ -308,7 +320,7 @@ function parseEntry(rawEntry: unknown, parseRow: (values: unknown) => Row | null
   return { number, at, previous, row, bytes };
 }
 
-function requirePosition(value: unknown): Position {
+function requirePosition(value: unknown): ChangeLogPosition {
   const position = parsePosition(value);
   if (position === null) throw new TypeError('A change without a position');
   return position;

@@ -1,5 +1,5 @@
 import { snakeCase } from '../model/names.js';
-import { declaredOf, type Space, type SpaceField } from '../model/space.js';
+import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 
 /*
  * Tells the nodes which declaration (the `spaces` of config.yaml) this gateway uses, so that they can serve
@@ -24,7 +24,7 @@ export function buildCallArguments(
  * Builds the arguments of a status poll. A node that does not know the hash asks for an outline of the
  * declaration: the names and references of its spaces and fields.
  */
-export function pollArgumentsOf(
+export function buildPollArguments(
   spaces: readonly Space[],
   { needsOutline }: { needsOutline: boolean },
 ): readonly unknown[] {
@@ -33,7 +33,7 @@ export function pollArgumentsOf(
   if (hash === undefined) return [];
   if (!needsOutline) return [{ hash }];
 
-  const outline = declaredOf(spaces).map(outlineSpace);
+  const outline = listDeclaredSpaces(spaces).map(outlineSpace);
   return [{ hash, outline }];
 }
 

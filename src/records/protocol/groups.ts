@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { fits, Row } from '../model/row.js';
+import { fitsDeclaredType, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
 import { toStored } from '../model/values.js';
-import type { Grouping } from '../query/grouping.js';
+import type { RowGrouping } from '../query/grouping.js';
 import { isFloat } from '../values/field-types.js';
-import { periodOf, type Offsets, type Period } from '../values/periods.js';
+import { computePeriodNumber, type TimeZoneOffsets, type Period } from '../values/periods.js';
 
 /*
  * The wire format of an aggregation (GROUP BY): the key `groups` in the request and the reply of `records.count`.
@@ -19,7 +19,7 @@ export interface GroupsRequest {
   readonly min: readonly string[];
   readonly max: readonly string[];
   /** The UTC offsets of the time zone in which periods begin. */
-  readonly offsets: Offsets;
+  readonly offsets: TimeZoneOffsets;
 }
 
 /**
@@ -48,7 +48,7 @@ export const partialGroupsSchema = z.custom<readonly PartialGroup[]>(
 
 const listNames = (fields: readonly SpaceField[]) => fields.map(({ name }) => name);
 
-export const buildGroupsRequest = ({ by, sum, min, max, offsets }: Grouping): GroupsRequest => ({
+export const buildGroupsRequest = ({ by, sum, min, max, offsets }: RowGrouping): GroupsRequest => ({
   by: by.map(({ field, period }) => ({ field: field.name, ...(period && { period }) })),
   sum: listNames(sum),
   min: listNames(min),
@@ -57,7 +57,7 @@ export const buildGroupsRequest = ({ by, sum, min, max, offsets }: Grouping): Gr
 });
 
 /** Creates a function that converts a row to the partial group which a node would return for that row alone. */
-export function partialGroupMakerOf(space: Space, request: GroupsRequest): (row: Row) => PartialGroup {
+export function createPartialGroupMapper(space: Space, request: GroupsRequest): (row: Row) => PartialGroup {
   const findFields = (names: readonly string[]) => names.map((name) => findField(name, space));
   const keyFields = request.by.map(({ field, period }) => ({ field: findField(field, space), period }));
   const sumFields = findFields(request.sum);
@@ -67,7 +67,9 @@ export function partialGroupMakerOf(space: Space, request: GroupsRequest): (row:
   return (row) => {
     const keys = keyFields.map(({ field, period }) => {
       const value = readCheckedValue(row, field);
-      return period && typeof value === 'string' ? periodOf(value, period, request.offsets) : value;
+      return period && typeof value === 'string'
+        ? computePeriodNumber(value, period, request.offsets)
+        : value;
     });
     const rowCount = 1;
     const sums = sumFields.map((field) => readAsPartialSum(row, field));
@@ -86,7 +88,7 @@ function readCheckedValue(row: Row, field: SpaceField): unknown {
   if (value === null) return null;
 
   const isInfiniteFloat = isFloat(field.type) && (value === Infinity || value === -Infinity);
-  return isInfiniteFloat || fits(value, field) ? value : invalidValue;
+  return isInfiniteFloat || fitsDeclaredType(value, field) ? value : invalidValue;
 }
 
 /** Returns null for an invalid value, so that aggregates ignore it. */

@@ -2,23 +2,23 @@ import { z } from 'zod';
 import { BadInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
-import type { ReplicaSet, WriteOptions } from '../../replicaset/replica-set.js';
-import { replyTooLarge } from '../../tarantool/connection.js';
+import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
+import { replyTooLargeCode } from '../../tarantool/connection.js';
 import { BytesExceededError, FilterTooExpensiveError, ScanTooLongError } from '../model/errors.js';
 import type { Id } from '../model/ids.js';
 import { parseRows, Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { everyRow, needsBudget, type RowFilter } from '../query/filter.js';
-import type { Key } from '../query/order.js';
-import { parsePosition, type Position } from '../query/position.js';
+import type { RowSortKey } from '../query/order.js';
+import { parsePosition, type ChangeLogPosition } from '../query/position.js';
 import type { Assurance, ReadMode } from '../query/read-mode.js';
 import {
-  asPage,
+  toPageRead,
   type Read,
   type RepeatableKind,
-  type Results,
+  type ReadResults,
   type SeenRead,
-  type Tally,
+  type ExaminedRowsTally,
 } from '../query/read.js';
 import { buildCallArguments } from './declaration.js';
 import { buildGroupsRequest, partialGroupsSchema, type GroupsRequest, type PartialGroup } from './groups.js';
@@ -40,19 +40,19 @@ export const maxPagesPerCall = 50;
  */
 const fullBudget = 12_000;
 
-export interface Target {
+export interface RequestTarget {
   readonly space: string;
   /** The buckets of a sharded space to read: ranges such as "1-1500,1502", or true for all buckets of the shard. */
   readonly buckets?: string | true;
 }
 
-export interface RowsRequest extends Target {
+export interface RowsRequest extends RequestTarget {
   readonly ids: readonly Id[];
   /** Confirms that the gateway evaluates the row-level rules itself. Required for a space with rules. */
   readonly access?: true;
 }
 
-export interface ListRequest<CursorKey = readonly unknown[]> extends Target {
+export interface NodeListRequest<CursorKey = readonly unknown[]> extends RequestTarget {
   readonly filter: RowFilter;
   /** The filter of the rows that row-level rules let the caller see. Nodes before version 0.5 refuse this key. */
   readonly access?: RowFilter;
@@ -68,12 +68,12 @@ export interface ListRequest<CursorKey = readonly unknown[]> extends Target {
   readonly budget?: number;
 }
 
-export interface CountRequest extends ListRequest {
+export interface CountRequest extends NodeListRequest {
   readonly groups?: GroupsRequest;
 }
 
 /** A request for a page. */
-export interface Scan<CursorKey = Key> extends ListRequest<CursorKey> {
+export interface ScanRequest<CursorKey = RowSortKey> extends NodeListRequest<CursorKey> {
   /** The name of the field to sort by. */
   readonly order: string;
   /** The fields that follow `order` in a composite index. */
@@ -81,7 +81,7 @@ export interface Scan<CursorKey = Key> extends ListRequest<CursorKey> {
   /** The fields that break ties of `order`. Never set together with `then`. */
   readonly then_by?: readonly { readonly field: string; readonly descending: boolean }[];
   readonly descending: boolean;
-  readonly before: Key | null;
+  readonly before: RowSortKey | null;
   readonly limit: number;
   /** The rows to skip, if the node can do that without reading them. */
   readonly offset?: number;
@@ -91,13 +91,13 @@ export interface Scan<CursorKey = Key> extends ListRequest<CursorKey> {
   readonly merge?: readonly (readonly CursorKey[])[];
 }
 
-export type NodePageRequest = Scan<readonly unknown[]>;
+export type NodePageRequest = ScanRequest<readonly unknown[]>;
 
 /**
  * The options of a read call: how current the node must be, and whether the reply needs row digests or a stamp of
  * change logs.
  */
-export interface Freshness {
+export interface ReadCallOptions {
   readonly consistency: Assurance;
   readonly bookmark?: { readonly request_id: string; readonly applied_at: number };
   readonly digests?: true;
@@ -161,7 +161,7 @@ const positions = z.unknown().optional().transform(asObject);
 const pagesFields = z.compile(z.object({ pages: z.array(pageFields).min(1), positions, stamp }));
 
 /** The wire format of the reply of each stored function. */
-export interface Replies {
+export interface ReadReplies {
   'records.get': z.input<typeof rowsFields>;
   'records.pages': z.input<typeof pagesFields>;
   'records.count': z.input<typeof countFields>;
@@ -174,18 +174,18 @@ type CountReply = ListReply & { readonly count: number };
 type GroupsReply = ListReply & { readonly groups: readonly PartialGroup[] };
 export type PageReply = ListReply &
   WithRows<z.output<typeof pageFields>> & {
-    readonly position: Position | null;
+    readonly position: ChangeLogPosition | null;
     readonly positions: Readonly<Record<string, unknown>>;
   };
 
 /** The request and the reply of each kind of read that can take several calls. */
 export interface ListCalls {
   page: { readonly request: NodePageRequest; readonly reply: PageReply };
-  count: { readonly request: ListRequest; readonly reply: CountReply };
+  count: { readonly request: NodeListRequest; readonly reply: CountReply };
   groups: { readonly request: CountRequest; readonly reply: GroupsReply };
 }
 
-export interface ReadCall extends WriteOptions {
+export interface ReadCall extends ReplicaSetRequestOptions {
   readonly mode: ReadMode;
 }
 
@@ -193,7 +193,7 @@ export interface ReadCall extends WriteOptions {
 export interface SpaceRequest<Request> {
   readonly space: Space;
   readonly request: Request;
-  readonly tally?: Tally | undefined;
+  readonly tally?: ExaminedRowsTally | undefined;
 }
 
 /** Names the space in a request for which the gateway evaluates the row-level rules itself. */
@@ -202,7 +202,7 @@ export const buildRequestTarget = ({
   hasRules,
 }: Space): Pick<RowsRequest, 'space' | 'access'> => (hasRules ? { space, access: true } : { space });
 
-export function pageRequestOf(read: Read<'page'>): NodePageRequest {
+export function buildPageRequest(read: Read<'page'>): NodePageRequest {
   const { space, filter, rule, order, descending, after, before, limit, offset, dependencies: logs } = read;
   const thenBy = order.thenBy?.map(({ field, isReversed }) => ({
     field: field.name,
@@ -226,7 +226,7 @@ export function pageRequestOf(read: Read<'page'>): NodePageRequest {
   };
 }
 
-export const countRequestOf = (read: Read<'count' | 'groups'>): CountRequest => ({
+export const buildCountRequest = (read: Read<'count' | 'groups'>): CountRequest => ({
   space: read.space.name,
   filter: read.filter,
   after: null,
@@ -236,16 +236,16 @@ export const countRequestOf = (read: Read<'count' | 'groups'>): CountRequest => 
 });
 
 /** Builds the request for the rest of a list that the node has stopped early. */
-export function buildContinuationRequest<T extends ListRequest>(request: T, reply: ListReply): T {
+export function buildContinuationRequest<T extends NodeListRequest>(request: T, reply: ListReply): T {
   const [{ budget }, after] = [request, reply.scanned_to];
   // Without progress, a scan would loop until the deadline.
-  if (textOf({ after }) === textOf({ after: request.after }))
+  if (serializeListRequest({ after }) === serializeListRequest({ after: request.after }))
     throw new TypeError('A scan that makes no progress');
   return { ...request, after, ...(budget !== undefined && { budget: Math.max(0, budget - reply.examined) }) };
 }
 
 /** Serializes a request for comparisons. `after` can contain bigints, which plain JSON.stringify refuses. */
-export const textOf = (request: Pick<ListRequest, 'after'>): string =>
+export const serializeListRequest = (request: Pick<NodeListRequest, 'after'>): string =>
   JSON.stringify(request, request.after === null ? undefined : replaceBigInt);
 
 const replaceBigInt = (_key: string, value: unknown): unknown =>
@@ -267,7 +267,7 @@ function parseRowsAndRecordDigests(
  * Returns the value by which a node detects that a result has changed: the count, or the joined digests of the
  * rows. The read must have used `repeatableMode`.
  */
-export function digestReadResult(result: Results[RepeatableKind]): SeenRead['result'] {
+export function digestReadResult(result: ReadResults[RepeatableKind]): SeenRead['result'] {
   if (typeof result === 'number') return result;
   const rows = result === null ? [] : result instanceof Row ? [result] : result.rows;
   return rows.map((row) => digestsByRow.get(row)).join('');
@@ -278,10 +278,10 @@ export function digestReadResult(result: Results[RepeatableKind]): SeenRead['res
  * write/repeated_reads.lua.
  */
 export function encodeRepeatedRead({ read, result }: SeenRead) {
-  if (read.kind === 'count') return { kind: read.kind, request: countRequestOf(read), result };
+  if (read.kind === 'count') return { kind: read.kind, request: buildCountRequest(read), result };
   if (read.kind === 'row' && (read.rule ?? everyRow) === everyRow)
     return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] }, result };
-  return { kind: 'page', request: pageRequestOf(read.kind === 'row' ? asPage(read) : read), result };
+  return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read), result };
 }
 
 export async function getRows(
@@ -345,11 +345,15 @@ export async function getCount(
   return { ...fields, count: fields.count ?? 0, groups: fields.groups ?? [], answeredBy };
 }
 
-function tallyExaminedRows(tally: Tally | undefined, space: Space, work: z.output<typeof workFields>): void {
+function tallyExaminedRows(
+  tally: ExaminedRowsTally | undefined,
+  space: Space,
+  work: z.output<typeof workFields>,
+): void {
   tally?.add(space, work.steps ?? (work.too_expensive ? fullBudget : work.examined), work.missing_index);
 }
 
-function encodeReadMode({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): Freshness {
+function encodeReadMode({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): ReadCallOptions {
   if (bookmark !== null)
     return { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };
   if (logs !== undefined) return { consistency, logs: logs.names };
@@ -363,8 +367,8 @@ function encodeReadMode({ assurance: consistency, bookmark, hasDigests, logs }: 
 async function callReadFunction<Fields>(
   replicaSet: ReplicaSet,
   [functionName, { space, request, tally }, fields]: readonly [
-    keyof Replies,
-    { space: Space | undefined; request: object; tally?: Tally | undefined },
+    keyof ReadReplies,
+    { space: Space | undefined; request: object; tally?: ExaminedRowsTally | undefined },
     z.ZodType<Fields>,
   ],
   { mode, deadlineAt, signal = null }: ReadCall,
@@ -387,6 +391,6 @@ async function callReadFunction<Fields>(
     throw new BadInputError('read.bookmark', 'must be a bookmark of this cluster');
   if (reply.code === 'NOT_AVAILABLE') throw new NotAvailableError(reply);
   if (reply.code === 'TOO_MANY_EXAMINED') throw new ScanTooLongError(Number(reply['max']));
-  if (reply.code === replyTooLarge) throw new BytesExceededError('replyBytes', Number(reply['max']));
+  if (reply.code === replyTooLargeCode) throw new BytesExceededError('replyBytes', Number(reply['max']));
   throw new Error(`${functionName} rejected a read: ${reply.code}`);
 }

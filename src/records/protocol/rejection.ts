@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { BadInputError, type InputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
-import { replyTooLarge } from '../../tarantool/connection.js';
+import { replyTooLargeCode } from '../../tarantool/connection.js';
 import type { Reply } from '../../tarantool/reply.js';
 import {
   BytesExceededError,
@@ -55,7 +55,7 @@ export const parseRejection = (reply: Reply): Rejection =>
 const limitErrorFactories: Readonly<Record<string, (max: number) => Error>> = {
   IDS_EXHAUSTED: () => new IdsExhaustedError(),
   ROW_TOO_LARGE: (max) => new BytesExceededError('rowBytes', max),
-  [replyTooLarge]: (max) => new BytesExceededError('mutationBytes', max),
+  [replyTooLargeCode]: (max) => new BytesExceededError('mutationBytes', max),
   TOO_MANY_EXAMINED: (max) => new RuleTooExpensiveError(max),
   TOO_MANY_DEPENDENTS: (max) => new TooManyDependentsError('dependentRows', max),
   DEPENDENTS_TOO_LARGE: (max) => new TooManyDependentsError('dependentBytes', max),

@@ -1,12 +1,18 @@
 import { z } from 'zod';
 import type { InputError } from '../../base/errors.js';
-import { RecordError, recordErrorCodesOf, recordErrorMessages } from '../model/errors.js';
+import { RecordError, listRecordErrorCodes, recordErrorMessages } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
-import { avoiding, camelCase, pascalCase } from '../model/names.js';
-import { privatePermissionsOf, readOf } from '../model/permissions.js';
-import { rulePathOf, type Space } from '../model/space.js';
-import { isComputed, newRowOf, writeRulesOf, type Step, type Write } from '../query/write.js';
-import type { Attempt } from './writes.js';
+import { avoidTakenNames, camelCase, pascalCase } from '../model/names.js';
+import { listPermissionsToReveal, toReadPermission } from '../model/permissions.js';
+import { findRulePath, type Space } from '../model/space.js';
+import {
+  isComputed,
+  getNewRowValues,
+  listWriteRulePaths,
+  type WriteStep,
+  type Write,
+} from '../query/write.js';
+import type { WriteAttempt } from './writes.js';
 
 /*
  * Describes one problem of a rejected write to the client, without revealing data that the caller may not read. A
@@ -32,7 +38,7 @@ export const writeProblemSchema = z.object({
 
 export type WriteProblem = z.output<typeof writeProblemSchema>;
 
-export type RejectedWrite = Write & Attempt;
+export type RejectedWrite = Write & WriteAttempt;
 
 /**
  * Returns the path of a field in the input of a step, such as `input.employees[3].name`. With null, returns the
@@ -62,28 +68,28 @@ function listPermissionsForDetails(problem: WriteProblem, { origin, spaces }: Wr
     const conflictingSpaces = spaces.filter((space) => code === `${space.names.code}_EXISTS`);
     return conflictingSpaces.flatMap((space) => {
       const keyFields = space.fields.filter(({ name }) => fieldNames.includes(name));
-      return [readOf(space.name), ...privatePermissionsOf(keyFields)];
+      return [toReadPermission(space.name), ...listPermissionsToReveal(keyFields)];
     });
   }
 
   // The message of a trigger can contain any value of the row. Other problems only repeat the client's input.
   if (!isComputed(origin))
-    return code === 'INVALID_WRITE' ? spaces.flatMap(({ fields }) => privatePermissionsOf(fields)) : [];
+    return code === 'INVALID_WRITE' ? spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)) : [];
 
-  if (code === 'INVALID_WRITE' && message == null) return spaces.map(({ name }) => readOf(name));
+  if (code === 'INVALID_WRITE' && message == null) return spaces.map(({ name }) => toReadPermission(name));
 
   // Custom code can have found the row by any field, so the id can reveal the value of any field.
   const affectedSpaces = spaces.filter((space) => canConcernSpace(problem, space));
   return affectedSpaces.flatMap(({ name, fields, referrers }) => {
     const referringFields = referrers.map(({ field }) => field);
-    return [readOf(name), ...privatePermissionsOf([...fields, ...referringFields])];
+    return [toReadPermission(name), ...listPermissionsToReveal([...fields, ...referringFields])];
   });
 }
 
 function canConcernSpace({ code, field: fieldNames }: WriteProblem, space: Space): boolean {
   // The code of a missing reference names the referenced space, so only the field tells the written space.
   if (fieldNames.length > 0) return space.fields.some(({ name }) => fieldNames.includes(name));
-  return code === 'INVALID_WRITE' || recordErrorCodesOf(space).includes(code);
+  return code === 'INVALID_WRITE' || listRecordErrorCodes(space).includes(code);
 }
 
 /** Explains that a format, constraint or trigger has refused a row. The result follows an input path in a message. */
@@ -105,7 +111,7 @@ const conflicts = [
 
 /** Converts the field names of a problem to their names in GraphQL, where `id` is reserved for the primary key. */
 const listGraphqlFieldNames = ({ field }: WriteProblem): readonly string[] =>
-  field.map((name) => avoiding(camelCase(name), ['id']));
+  field.map((name) => avoidTakenNames(camelCase(name), ['id']));
 
 /** Converts a problem to an error that points at the part of the input which has caused it. */
 export function problemToInputError(problem: WriteProblem, write: RejectedWrite): InputError {
@@ -130,18 +136,18 @@ export function problemToInputError(problem: WriteProblem, write: RejectedWrite)
 }
 
 /** True for the field by which a child row refers to its parent. The input of a child lacks that field. */
-const isParentReference = (name: string, step: Step | undefined): boolean =>
+const isParentReference = (name: string, step: WriteStep | undefined): boolean =>
   name === step?.parent?.field.graphqlName;
 
 /** Returns the input field that identifies the row of a step: the first key field of a new row, otherwise `id`. */
-function findKeyInputName(step: Step | undefined): string {
-  if (step === undefined || newRowOf(step) === null) return 'id';
+function findKeyInputName(step: WriteStep | undefined): string {
+  if (step === undefined || getNewRowValues(step) === null) return 'id';
   const keyNames = step.space.key.map((field) => field.graphqlName);
   return keyNames.find((name) => !isParentReference(name, step)) ?? 'id';
 }
 
 /** Lists the input fields of a problem. Fields that are preset from the token come last, because clients omit them. */
-function listInputNames(problem: WriteProblem, step: Step | undefined): readonly string[] {
+function listInputNames(problem: WriteProblem, step: WriteStep | undefined): readonly string[] {
   const fields = step?.space.fields ?? [];
   const hasPreset = (name: string) =>
     fields.some((field) => field.graphqlName === name && field.preset !== null);
@@ -190,16 +196,16 @@ function describeDetails(suffix: string, problem: WriteProblem, write: RejectedW
 }
 
 /** Names all row-level rules of a step, because the node does not tell which rule the row has failed. */
-function describeRules({ id }: WriteProblem, step: Step): string {
+function describeRules({ id }: WriteProblem, step: WriteStep): string {
   // Only an upsert has two lists of rules. A problem without an id is about a new row.
-  const [mainPaths = [], newRowPaths = mainPaths] = writeRulesOf(step);
+  const [mainPaths = [], newRowPaths = mainPaths] = listWriteRulePaths(step);
   const writePaths = id == null ? newRowPaths : mainPaths;
-  const readPath = rulePathOf(step.space, 'read');
+  const readPath = findRulePath(step.space, 'read');
   const paths = readPath === null ? writePaths : [readPath, ...writePaths];
   return `: it must match ${paths.join(' and ')}`;
 }
 
-function describeLimits(problem: WriteProblem, step: Step): string {
+function describeLimits(problem: WriteProblem, step: WriteStep): string {
   const field = step.space.fields.find(({ name }) => name === problem.field[0]);
   if (field === undefined) return '';
 
@@ -215,6 +221,6 @@ function describeReferrer({ space, referrer }: WriteProblem, write: RejectedWrit
   const isCascade = space !== '';
   const cascadeNote = isCascade ? ', or to a row that would be removed with it' : '';
   const referringSpace = isCascade ? space : referrer;
-  const mayNameSpace = referringSpace !== '' && write.permissions.has(readOf(referringSpace));
+  const mayNameSpace = referringSpace !== '' && write.permissions.has(toReadPermission(referringSpace));
   return mayNameSpace ? `${cascadeNote}: see ${referringSpace}` : cascadeNote;
 }

@@ -1,4 +1,4 @@
-import { isComputed, newRowOf, type Step, type StepKind, type Write } from '../query/write.js';
+import { isComputed, getNewRowValues, type WriteStep, type StepKind, type Write } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 
 /*
@@ -52,7 +52,7 @@ export function encodeWrite(write: Write): EncodedWrite {
  * A stored reply names no spaces, and a retry can have other steps. But a reply is nested like its request, so the
  * slot of a returned row tells its space.
  */
-function encodeStepsInSlots(steps: readonly Step[], spaceNames: readonly string[]): EncodedOperation[] {
+function encodeStepsInSlots(steps: readonly WriteStep[], spaceNames: readonly string[]): EncodedOperation[] {
   return steps.map((step, stepIndex) => {
     const operation = withParent(encodeStep(step), step, stepIndex);
     const slots = spaceNames.map((name) => (name === step.space.name ? operation : encodeBatch([])));
@@ -67,7 +67,7 @@ function encodeClientWrite(write: Write): EncodedWrite {
   return encoded;
 }
 
-const withoutPresets = (step: Step): Step =>
+const withoutPresets = (step: WriteStep): WriteStep =>
   'values' in step ? { ...step, values: step.given ?? step.values } : step;
 
 /** Encodes steps that come directly from a client's input: one row, a list of rows, or a sequence of lists. */
@@ -85,14 +85,14 @@ function encodeClientSteps({ origin, steps }: Write): EncodedOperation {
 }
 
 /** Encodes steps that have the same kind, space and parent as one operation. */
-function encodeList(steps: readonly Step[], firstStepIndex: number): EncodedOperation {
+function encodeList(steps: readonly WriteStep[], firstStepIndex: number): EncodedOperation {
   const [first] = steps;
   if (first === undefined) throw new TypeError('A write without steps');
   const buildOperation = (operation: string, args: object) =>
     withParent({ space: first.space.name, operation, arguments: args }, first, firstStepIndex);
 
   if (first.kind === 'add') {
-    const rows = steps.map((step) => withoutTrailingNulls(newRowOf(step) ?? []));
+    const rows = steps.map((step) => withoutTrailingNulls(getNewRowValues(step) ?? []));
     return buildOperation('add', { rows });
   }
   if (first.kind === 'upsert') {
@@ -103,7 +103,7 @@ function encodeList(steps: readonly Step[], firstStepIndex: number): EncodedOper
   return buildOperation(`${first.kind}_many`, { items });
 }
 
-const argumentEncoders: { readonly [Kind in StepKind]: (step: Step<Kind>) => object } = {
+const argumentEncoders: { readonly [Kind in StepKind]: (step: WriteStep<Kind>) => object } = {
   add: ({ values }) => ({ rows: [withoutTrailingNulls(values)] }),
   update: ({ id, changes, increment, expected }) =>
     increment ? { id, changes, increment, expected } : { id, changes, expected },
@@ -112,7 +112,7 @@ const argumentEncoders: { readonly [Kind in StepKind]: (step: Step<Kind>) => obj
   upsert: (step) => encodeUpserts([step]),
 };
 
-const encodeStep = <Kind extends StepKind>(step: Step<Kind>): EncodedOperation => ({
+const encodeStep = <Kind extends StepKind>(step: WriteStep<Kind>): EncodedOperation => ({
   space: step.space.name,
   operation: step.kind,
   arguments: argumentEncoders[step.kind](step),
@@ -126,7 +126,7 @@ interface UpsertRun {
 }
 
 /** Encodes the rows of upserts, and run-length encodes what they change in existing rows. */
-function encodeUpserts(steps: readonly Step<'upsert'>[]): object {
+function encodeUpserts(steps: readonly WriteStep<'upsert'>[]): object {
   const runs: UpsertRun[] = [];
   for (const step of steps) {
     const lastRun = runs.at(-1);
@@ -141,12 +141,12 @@ function encodeUpserts(steps: readonly Step<'upsert'>[]): object {
   };
 }
 
-function createRun({ changes }: Step<'upsert'>): UpsertRun {
+function createRun({ changes }: WriteStep<'upsert'>): UpsertRun {
   const flags = Object.keys(changes).map((name) => [name, changes[name] !== null] as const);
   return { count: 1, changes: Object.fromEntries(flags) };
 }
 
-function continuesRun({ changes }: Step<'upsert'>, run: UpsertRun): boolean {
+function continuesRun({ changes }: WriteStep<'upsert'>, run: UpsertRun): boolean {
   const names = Object.keys(changes);
   if (names.length !== Object.keys(run.changes).length) return false;
   return names.every((name) => {
@@ -165,7 +165,7 @@ const encodeBatch = (writes: readonly EncodedOperation[]): EncodedOperation => (
 });
 
 /** Returns the operation with a reference to the parent of the step, if the step has a parent. */
-function withParent(operation: EncodedOperation, { parent }: Step, stepIndex: number): EncodedOperation {
+function withParent(operation: EncodedOperation, { parent }: WriteStep, stepIndex: number): EncodedOperation {
   if (parent === undefined) return operation;
   return { ...operation, parent: { place: stepIndex - parent.distance, field: parent.field.name } };
 }

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { Reply } from '../../tarantool/reply.js';
 import type { Permissions } from '../model/permissions.js';
-import { parseRows, type Columns, type Row } from '../model/row.js';
+import { parseRows, type StoredColumnNumbers, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
-import { collectPresets, type Write, type Written } from '../query/write.js';
+import { collectPresets, type Write, type CommittedWrite } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { encodeRepeatedRead } from './reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
@@ -33,7 +33,7 @@ export interface StepFinding {
 }
 
 /** The sender and the idempotency key of a write. */
-export interface Attempt {
+export interface WriteAttempt {
   readonly idempotencyKey: string;
   /** The only subject that may retry the write; others get IDEMPOTENCY_KEY_REUSED. Null allows all subjects. */
   readonly repeatableBy: string | null;
@@ -64,7 +64,7 @@ export interface WriteRequest extends EncodedWrite {
   readonly findings?: readonly StepFinding[] | null;
 }
 
-export function buildWriteRequest(write: Write, attempt: Attempt, deadline: number): WriteRequest {
+export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline: number): WriteRequest {
   const reads = write.reads?.map(encodeRepeatedRead);
   const request: WriteRequest = Object.assign(encodeWrite(write), {
     repeatable_by: attempt.repeatableBy,
@@ -167,7 +167,7 @@ const writeReplySchema = z.compile(
 );
 
 /** Parses a reply with the status `ok`. @throws TypeError for a malformed reply */
-export function parseWriteReply(reply: Reply, write: Write, requestId: string): Written {
+export function parseWriteReply(reply: Reply, write: Write, requestId: string): CommittedWrite {
   const fields = parseReplyFields(writeReplySchema, reply, 'records.write');
   const isImportBatch = write.digest !== undefined;
   return {
@@ -184,7 +184,7 @@ export function parseWriteReply(reply: Reply, write: Write, requestId: string): 
 function parseWrittenRows(
   results: readonly unknown[],
   { origin, spaces, steps }: Write,
-  columnsBySpace?: Readonly<Record<string, Columns>>,
+  columnsBySpace?: Readonly<Record<string, StoredColumnNumbers>>,
 ): readonly Row[] | null {
   const parse = (space: Space, rows: unknown) => parseRows(space, rows, columnsBySpace?.[space.name]);
 

@@ -2,16 +2,16 @@ import { BadInputError, parseBoth, parseEach } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseItems, parseNewRows, parseRemoval, parseUpdate, type Input } from './inputs.js';
-import { asChild, maxSequenceSteps, type Step, type StepKind } from './write.js';
+import { linkToParent, maxSequenceSteps, type WriteStep, type StepKind } from './write.js';
 
 /*
  * Parses nested mutations. The children of a row are the rows that refer to it, such as the employees of a department.
- * The input of a row can contain inputs for its children, to any depth. Each row becomes one `Step` of a single
+ * The input of a row can contain inputs for its children, to any depth. Each row becomes one `WriteStep` of a single
  * transaction.
  */
 
 /** The input of one row, before it is checked. */
-export interface GivenRow {
+export interface UnparsedRow {
   readonly kind: StepKind;
   readonly space: Space;
   readonly input: Input;
@@ -20,7 +20,7 @@ export interface GivenRow {
 }
 
 /** A relation from a parent to its children. */
-export interface Children {
+export interface ChildRelation {
   /** The GraphQL name of the parent's list of children, such as `employees`. */
   readonly name: string;
   /** The space (table) of the children. */
@@ -30,8 +30,8 @@ export interface Children {
 }
 
 /** Returns the relations whose children can be written together with a row of `parent`. */
-export function childrenOf(parent: Space, spaces: readonly Space[]): readonly Children[] {
-  const relations: Children[] = [];
+export function listChildRelations(parent: Space, spaces: readonly Space[]): readonly ChildRelation[] {
+  const relations: ChildRelation[] = [];
   for (const referrer of parent.referrers) {
     const name = referrer.graphqlName;
     const space = findSpace(referrer.space, spaces);
@@ -57,7 +57,7 @@ interface ChildList {
 /** The nested input of a mutation, flattened. */
 interface InputTree {
   /** The top-level rows, followed by the rows of each of the `lists`. */
-  readonly rows: readonly GivenRow[];
+  readonly rows: readonly UnparsedRow[];
   readonly lists: readonly ChildList[];
 }
 
@@ -65,12 +65,12 @@ interface InputTree {
 export const childKinds = ['remove', 'update', 'add'] as const;
 
 /** Returns the non-empty lists of direct children in the input of a row. */
-function findChildLists(parent: GivenRow, parentIndex: number, spaces: readonly Space[]): ChildList[] {
+function findChildLists(parent: UnparsedRow, parentIndex: number, spaces: readonly Space[]): ChildList[] {
   const hasChildren = parent.space.referrers.some(({ graphqlName }) => parent.input[graphqlName] != null);
   if (!hasChildren) return [];
 
   const lists: ChildList[] = [];
-  for (const { name, space, field } of childrenOf(parent.space, spaces)) {
+  for (const { name, space, field } of listChildRelations(parent.space, spaces)) {
     const addList = (kind: StepKind, inputs: unknown, path: string): void => {
       if (Array.isArray(inputs) && inputs.length > 0)
         lists.push({ kind, space, field, inputs, path, parentIndex });
@@ -88,14 +88,14 @@ function findChildLists(parent: GivenRow, parentIndex: number, spaces: readonly 
 }
 
 /** Returns the rows of a list. An oversized list is cut one row beyond the limit, which is enough to reject it later. */
-function listChildRows({ kind, space, inputs, path }: ChildList): readonly GivenRow[] {
+function listChildRows({ kind, space, inputs, path }: ChildList): readonly UnparsedRow[] {
   return inputs
     .slice(0, maxSequenceSteps + 1)
     .map((input, index) => ({ kind, space, input: asObject(input), path: `${path}[${index}]` }));
 }
 
 /** Collects the top-level rows of a mutation and their descendants, breadth-first. Stops once there are too many rows. */
-export function treeOf(roots: readonly GivenRow[], spaces: readonly Space[]): InputTree {
+export function collectInputTree(roots: readonly UnparsedRow[], spaces: readonly Space[]): InputTree {
   const lists: ChildList[] = [];
   if (roots.every(({ space }) => space.referrers.length === 0)) return { rows: roots, lists };
 
@@ -111,10 +111,10 @@ export function treeOf(roots: readonly GivenRow[], spaces: readonly Space[]): In
   return { rows, lists };
 }
 
-export const tooManyRows = (): BadInputError =>
+export const createTooManyRowsError = (): BadInputError =>
   new BadInputError('input', `would change more than ${maxSequenceSteps} rows`);
 
-function parseChildList({ kind, space, field, inputs, path }: ChildList): readonly Step[] {
+function parseChildList({ kind, space, field, inputs, path }: ChildList): readonly WriteStep[] {
   if (kind === 'add') return parseNewRows(space, inputs, path, field);
   const parseItem = kind === 'update' ? parseUpdate : parseRemoval;
   return parseItems(space, inputs, path, parseItem);
@@ -125,15 +125,15 @@ function parseChildList({ kind, space, field, inputs, path }: ChildList): readon
  * parents.
  * @throws BadInputError with the errors of all rows
  */
-export function parseTree(
+export function parseInputTree(
   { rows, lists }: InputTree,
-  parseRoots: () => readonly Step[],
-): readonly (readonly Step[])[] {
+  parseRoots: () => readonly WriteStep[],
+): readonly (readonly WriteStep[])[] {
   if (lists.length === 0) return [parseRoots()];
 
   const parseChildren = () => parseEach(lists, (list) => ({ list, steps: parseChildList(list) }));
   const [rootSteps, parsedLists] = parseBoth(parseRoots, parseChildren);
-  if (rows.length > maxSequenceSteps) throw tooManyRows();
+  if (rows.length > maxSequenceSteps) throw createTooManyRowsError();
 
   const stepLists = [rootSteps];
   // The steps are in the order of `rows`, so a `parentIndex` is valid here too.
@@ -141,7 +141,7 @@ export function parseTree(
   for (const { list, steps } of parsedLists) {
     const parent = { place: list.parentIndex, field: list.field };
     const listStart = allSteps.length;
-    for (const step of steps) allSteps.push(asChild(step, parent, allSteps));
+    for (const step of steps) allSteps.push(linkToParent(step, parent, allSteps));
     stepLists.push(allSteps.slice(listStart));
   }
   return stepLists;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { BadInputError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import type { SpaceField } from '../model/space.js';
-import { parseSortKey, type Key, type Order } from './order.js';
+import { parseSortKey, type RowSortKey, type Order } from './order.js';
 
 /*
  * A pagination cursor encodes a label of the list's order, a fingerprint of its filter, and the sort key of a row.
@@ -16,7 +16,7 @@ export interface CursorScope {
 }
 
 /** Hashes a filter. Eight characters are enough: the hash only detects mistakes, and a forged cursor reveals nothing. */
-export function fingerprintOf(filter: object): string {
+export function fingerprintFilter(filter: object): string {
   return createHash('sha256').update(JSON.stringify(filter)).digest('base64url').slice(0, 8);
 }
 
@@ -36,7 +36,7 @@ function formatOrderLabel(order: Order, getName: (field: SpaceField) => string):
 const isLabelForOrder = (label: string, order: Order): boolean =>
   label === formatOrderLabel(order, getStableName) || label === formatOrderLabel(order, getPresentName);
 
-export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope): string {
+export function encodeCursor(key: RowSortKey, { order, filterFingerprint }: CursorScope): string {
   return encodeList([formatOrderLabel(order, getStableName), filterFingerprint, ...key]);
 }
 
@@ -44,7 +44,7 @@ export function encodeCursor(key: Key, { order, filterFingerprint }: CursorScope
  * Returns the sort key in a cursor. `field` names the argument in errors.
  * @throws BadInputError for anything that `encodeCursor` did not make for this list
  */
-export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' | 'before'): Key {
+export function decodeCursor(cursor: string, scope: CursorScope, field: 'after' | 'before'): RowSortKey {
   const [orderLabel, filterFingerprint, ...keyValues] = decodeList(cursor);
   if (typeof orderLabel !== 'string' || typeof filterFingerprint !== 'string') {
     throw new BadInputError(field, 'must be a cursor from edges or pageInfo');

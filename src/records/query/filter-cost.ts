@@ -1,7 +1,7 @@
 import { asObject } from '../../base/json.js';
 import { withPresentKeys } from '../model/former-names.js';
 import { findSpace, type Space } from '../model/space.js';
-import { filterKeysOf, type FilterKey } from './filter-keys.js';
+import { listFilterKeys, type FilterKey } from './filter-keys.js';
 import { filterLimits } from './parse-filter.js';
 
 /** A filter by related rows reads a second space (table) for the rows of the first: twice the cost of a list. */
@@ -17,14 +17,18 @@ const valuesPerUnit = 10;
  * top level; searches, relations and nested filters are not. The argument is not validated yet, so it can have any
  * shape.
  */
-export function filterCostOf(rootFilter: unknown, rootSpace: Space, spaces: readonly Space[]): number {
+export function computeFilterArgumentCost(
+  rootFilter: unknown,
+  rootSpace: Space,
+  spaces: readonly Space[],
+): number {
   // Nested filters beyond this limit are not counted, because the resolver will reject the argument.
   let remainingFilters: number = filterLimits.filters;
 
   function estimateFilter(filter: unknown, space: Space): number {
     const input = withPresentKeys(space, asObject(filter), null);
     let cost = 0;
-    for (const key of filterKeysOf(space)) {
+    for (const key of listFilterKeys(space)) {
       const value = input[key.name];
       const isFree = filter === rootFilter && isConditionKey(key);
       if (value != null && !isFree) cost += estimateKey(key, value, space);

@@ -1,8 +1,8 @@
 import { GraphQLID } from 'graphql';
-import { avoiding } from '../model/names.js';
-import { formerOf } from '../model/former-names.js';
-import { isId, relationNameOf, type Space, type SpaceField } from '../model/space.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import { avoidTakenNames } from '../model/names.js';
+import { toFormerField } from '../model/former-names.js';
+import { isId, getRelationName, type Space, type SpaceField } from '../model/space.js';
+import { getFieldType } from '../values/field-types.js';
 
 /*
  * The keys that a filter object can have for a space (table): its fields, its relations, `id`, `and`, `or`, `not` and
@@ -32,7 +32,7 @@ const keysBySpace = new WeakMap<Space, readonly FilterKey[]>();
  * Returns the filter keys of a space. Their order must not change: cursors contain a hash of their filter, which
  * depends on it.
  */
-export function filterKeysOf(space: Space): readonly FilterKey[] {
+export function listFilterKeys(space: Space): readonly FilterKey[] {
   const cached = keysBySpace.get(space);
   if (cached !== undefined) return cached;
 
@@ -48,11 +48,12 @@ function buildFilterKeys(space: Space): readonly FilterKey[] {
 
   // If a field or relation has the name of a built-in key, the built-in key gets a suffix.
   const takenNames = keys.map(({ name }) => name);
-  for (const kind of ['and', 'or', 'not'] as const) keys.push({ kind, name: avoiding(kind, takenNames) });
+  for (const kind of ['and', 'or', 'not'] as const)
+    keys.push({ kind, name: avoidTakenNames(kind, takenNames) });
 
   if (space.search.length > 0) {
-    const formerNames = space.fields.map((field) => formerOf(field).graphqlName);
-    keys.push({ kind: 'search', name: avoiding('search', [...takenNames, ...formerNames]) });
+    const formerNames = space.fields.map((field) => toFormerField(field).graphqlName);
+    keys.push({ kind: 'search', name: avoidTakenNames('search', [...takenNames, ...formerNames]) });
   }
   return keys;
 }
@@ -61,17 +62,17 @@ function buildFilterKeys(space: Space): readonly FilterKey[] {
 function* listRelationKeys({ fields, referrers }: Space): Iterable<RelationKey> {
   for (const field of fields) {
     if (field.references !== null)
-      yield { kind: 'relation', name: relationNameOf(field), space: field.references, field, isList: false };
+      yield { kind: 'relation', name: getRelationName(field), space: field.references, field, isList: false };
   }
   for (const { space, field, graphqlName } of referrers)
     yield { kind: 'relation', name: graphqlName, space, field, isList: true };
 }
 
 /** Returns the keys that the GraphQL schema offers: all but the JSON fields, which have no operators. */
-export const graphqlFilterKeysOf = (space: Space): readonly FilterKey[] =>
-  filterKeysOf(space).filter((key) => key.kind !== 'field' || fieldTypeOf(key.field).operators.length > 0);
+export const listGraphqlFilterKeys = (space: Space): readonly FilterKey[] =>
+  listFilterKeys(space).filter((key) => key.kind !== 'field' || getFieldType(key.field).operators.length > 0);
 
 /** Returns a copy of the first primary key field that is named `id`, which gives it the GraphQL type `ID`. */
-export const idFieldOf = ({ key }: Space): SpaceField => ({ ...key[0], graphqlName: 'id' });
+export const getKeyAsIdField = ({ key }: Space): SpaceField => ({ ...key[0], graphqlName: 'id' });
 
-export const hasIdType = (field: SpaceField): boolean => fieldTypeOf(field).scalar === GraphQLID;
+export const hasIdType = (field: SpaceField): boolean => getFieldType(field).scalar === GraphQLID;

@@ -1,11 +1,11 @@
 import type { Id } from '../model/ids.js';
 import { camelCase } from '../model/names.js';
-import { fits, Row } from '../model/row.js';
+import { fitsDeclaredType, Row } from '../model/row.js';
 import { findField, type Space, type SpaceField } from '../model/space.js';
-import { isFloat, fieldTypeOf, fieldTypes } from '../values/field-types.js';
-import { operators, sameSymbolsOperator, type FilterOperator } from '../values/filter-operators.js';
+import { isFloat, getFieldType, fieldTypes } from '../values/field-types.js';
+import { filterOperators, sameSymbolsOperator, type FilterOperator } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { searchableOf, searchFor } from '../values/words.js';
+import { toSearchableText, createWordSearch } from '../values/words.js';
 import { hasIdType } from './filter-keys.js';
 
 /*
@@ -14,10 +14,10 @@ import { hasIdType } from './filter-keys.js';
  */
 
 /** The conditions on one field: operands by the name of their operator, such as `{ gt: 1, lt: 5 }`. */
-export type Conditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
+export type FieldConditions = Readonly<Record<string, StoredValue | readonly StoredValue[]>>;
 
 /** Matches a row if a related row of `space` matches `filter`. */
-export interface Related {
+export interface RelationFilter {
   readonly space: string;
   /** The foreign key: a field of the related row if `is_list`, otherwise of the filtered row. */
   readonly by: string;
@@ -40,38 +40,40 @@ interface Combinations {
   readonly $and?: readonly RowFilter[];
   readonly $or?: readonly RowFilter[];
   readonly $not?: RowFilter;
-  readonly $related?: readonly Related[];
+  readonly $related?: readonly RelationFilter[];
   readonly $search?: Search;
 }
 
 /** A filter as it is sent to the nodes: conditions by field name, and other filters. All keys must match. */
-export type RowFilter = Readonly<Record<string, Conditions>> & Combinations;
+export type RowFilter = Readonly<Record<string, FieldConditions>> & Combinations;
 
 /** The filter that matches every row. Like `noRow`, it is recognized by identity. */
 export const everyRow: RowFilter = {};
 
 /** Builds a filter from `$` keys, which the type `RowFilter` does not allow in a literal. Adds them to `fields` in place. */
-export const combined = (others: Combinations, fields: Record<string, Conditions> = {}): RowFilter =>
-  Object.assign(fields, others);
+export const createCompoundFilter = (
+  others: Combinations,
+  fields: Record<string, FieldConditions> = {},
+): RowFilter => Object.assign(fields, others);
 
-export const noRow: RowFilter = combined({ $or: [] });
+export const noRow: RowFilter = createCompoundFilter({ $or: [] });
 
 /** Combines filters with OR. Simplifies the result to `everyRow` or `noRow` where it can. */
-export function anyOf(filters: readonly RowFilter[]): RowFilter {
+export function uniteFilters(filters: readonly RowFilter[]): RowFilter {
   const alternatives = filters.filter((filter) => filter !== noRow);
   if (alternatives.includes(everyRow)) return everyRow;
-  if (alternatives.length > 1) return combined({ $or: alternatives });
+  if (alternatives.length > 1) return createCompoundFilter({ $or: alternatives });
   return alternatives[0] ?? noRow;
 }
 
-export function notOf(filter: RowFilter): RowFilter {
+export function negateFilter(filter: RowFilter): RowFilter {
   if (filter === everyRow) return noRow;
   if (filter === noRow) return everyRow;
-  return combined({ $not: filter });
+  return createCompoundFilter({ $not: filter });
 }
 
 /** Returns the filter that matches the row with this id. */
-export function withId({ key }: Space, id: Id): RowFilter {
+export function createIdFilter({ key }: Space, id: Id): RowFilter {
   const parts = [id].flat();
   return Object.fromEntries(key.map(({ name }, index) => [name, { eq: parts[index] ?? null }]));
 }
@@ -80,40 +82,48 @@ export function withId({ key }: Space, id: Id): RowFilter {
  * Returns the relations of a filter, including those under `$and`, `$or` and `$not`, but not those inside other
  * relations.
  */
-export function relationsIn({ $and = [], $or = [], $not, $related = [] }: RowFilter): readonly Related[] {
+export function listRelationFilters({
+  $and = [],
+  $or = [],
+  $not,
+  $related = [],
+}: RowFilter): readonly RelationFilter[] {
   const nestedFilters = [...$and, ...$or];
   if ($not) nestedFilters.push($not);
-  return [...$related, ...nestedFilters.flatMap(relationsIn)];
+  return [...$related, ...nestedFilters.flatMap(listRelationFilters)];
 }
 
 /** Returns a filter in which each relation that `listRelationFilters` finds is replaced by the result of `replace`. */
-export function replaceRelations(filter: RowFilter, replace: (related: Related) => RowFilter): RowFilter {
-  if (relationsIn(filter).length === 0) return filter;
+export function replaceRelations(
+  filter: RowFilter,
+  replace: (related: RelationFilter) => RowFilter,
+): RowFilter {
+  if (listRelationFilters(filter).length === 0) return filter;
 
   const { $and = [], $or, $not, $related = [], ...unchanged } = filter;
   const replaceNested = (nested: RowFilter) => replaceRelations(nested, replace);
-  const orFilter = $or ? combined({ $or: $or.map(replaceNested) }) : everyRow;
-  const notFilter = $not ? combined({ $not: replaceNested($not) }) : everyRow;
+  const orFilter = $or ? createCompoundFilter({ $or: $or.map(replaceNested) }) : everyRow;
+  const notFilter = $not ? createCompoundFilter({ $not: replaceNested($not) }) : everyRow;
   const andFilters = $and.map(replaceNested);
   const replacements = $related.map(replace);
-  return allOf([unchanged, ...andFilters, orFilter, notFilter, ...replacements]);
+  return intersectFilters([unchanged, ...andFilters, orFilter, notFilter, ...replacements]);
 }
 
 /** Returns the two fields that are equal in related rows: `near` is the field of `space`, and `far` the field of `other`. */
-export function endsOf(
+export function getJoinFields(
   space: Space,
-  { by, is_list: isList }: Related,
+  { by, is_list: isList }: RelationFilter,
   other: Space,
 ): readonly [near: SpaceField, far: SpaceField] {
   return isList ? [space.key[0], findField(by, other)] : [findField(by, space), other.key[0]];
 }
 
 /** Returns the fields that a filter tests or searches at its top level, ignoring nested filters. */
-export const testedFieldsOf = ({ fields }: Space, filter: RowFilter): readonly SpaceField[] =>
+export const listTestedFields = ({ fields }: Space, filter: RowFilter): readonly SpaceField[] =>
   fields.filter(({ name }) => name in filter || filter.$search?.fields.includes(name));
 
 /** The filter operators, each with its name in GraphQL. */
-export const namedOperators = operators.map((operator) => ({
+export const namedOperators = filterOperators.map((operator) => ({
   ...operator,
   graphqlName: camelCase(operator.name),
 }));
@@ -121,30 +131,31 @@ export const namedOperators = operators.map((operator) => ({
 /** True if a field supports `gt`, `gte`, `lt` and `lte`. */
 export function hasRanges(field: SpaceField): boolean {
   // All ids have the GraphQL type `ID`, so their declared type decides whether they have an order.
-  const type = hasIdType(field) ? fieldTypes[field.type] : fieldTypeOf(field);
+  const type = hasIdType(field) ? fieldTypes[field.type] : getFieldType(field);
   return type.operators.includes('range');
 }
 
 /** The operators that a field supports. */
-export const operatorsOf = (field: SpaceField): typeof namedOperators =>
+export const listFieldOperators = (field: SpaceField): typeof namedOperators =>
   namedOperators.filter(({ group }) => {
     if (group === 'range') return hasRanges(field);
-    return group === 'null' ? field.isNullable : fieldTypeOf(field).operators.includes(group);
+    return group === 'null' ? field.isNullable : getFieldType(field).operators.includes(group);
   });
 
 const isCompoundKey = (key: string): boolean => key.startsWith('$');
 
-const shareOperator = (a: Conditions, b: Conditions): boolean => Object.keys(a).some((name) => name in b);
+const shareOperator = (a: FieldConditions, b: FieldConditions): boolean =>
+  Object.keys(a).some((name) => name in b);
 
 /**
  * Combines filters with AND. Conditions stay at the top level where they can, because the choice of an index looks only
  * there. Keys that would overwrite each other go into `$and`.
  */
-export function allOf(filters: readonly RowFilter[]): RowFilter {
-  const merged: Record<string, Conditions> = {};
+export function intersectFilters(filters: readonly RowFilter[]): RowFilter {
+  const merged: Record<string, FieldConditions> = {};
   const $and: RowFilter[] = [];
   for (const filter of filters) {
-    for (const [key, value] of Object.entries<Conditions>(filter)) {
+    for (const [key, value] of Object.entries<FieldConditions>(filter)) {
       const existing = merged[key];
       if (key === '$and') {
         $and.push(...(filter.$and ?? []));
@@ -157,13 +168,15 @@ export function allOf(filters: readonly RowFilter[]): RowFilter {
       }
     }
   }
-  return $and.length === 0 ? merged : combined({ $and }, merged);
+  return $and.length === 0 ? merged : createCompoundFilter({ $and }, merged);
 }
 
 /** True if the filter has an empty `in` or `or`: no node needs to be asked. */
 export function matchesNothing(filter: RowFilter): boolean {
   if (filter.$or?.length === 0) return true;
-  return Object.values<Conditions>(filter).some(({ in: list }) => Array.isArray(list) && list.length === 0);
+  return Object.values<FieldConditions>(filter).some(
+    ({ in: list }) => Array.isArray(list) && list.length === 0,
+  );
 }
 
 /**
@@ -171,7 +184,7 @@ export function matchesNothing(filter: RowFilter): boolean {
  * a string or an id. All other filters may scan a whole space, because clients of version 0.3.0 rely on that.
  */
 export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
-  return Object.entries<Conditions>(filter).some(([key, { ne, gt, gte, lt, lte }]) => {
+  return Object.entries<FieldConditions>(filter).some(([key, { ne, gt, gte, lt, lte }]) => {
     if (isCompoundKey(key) || ne !== undefined) return true;
 
     const rangeBound = gt ?? gte ?? lt ?? lte;
@@ -185,21 +198,21 @@ export function needsBudget({ fields }: Space, filter: RowFilter): boolean {
  * the row satisfies.
  * @throws TypeError if it must evaluate a relation without `satisfiedRelations`
  */
-type Matcher = (row: Row, satisfiedRelations?: ReadonlySet<Related>) => boolean;
+type Matcher = (row: Row, satisfiedRelations?: ReadonlySet<RelationFilter>) => boolean;
 
 /** Compiles a filter into a function that tests a row, with the same result as read/filter.lua on the nodes. */
-export function matcherOf(space: Space, filter: RowFilter): Matcher {
+export function createRowMatcher(space: Space, filter: RowFilter): Matcher {
   const { $and = [], $or, $not, $related, $search } = filter;
   const matchesFields = createFieldsMatcher(space, filter);
 
-  const matchers = $and.map((nested) => matcherOf(space, nested));
+  const matchers = $and.map((nested) => createRowMatcher(space, nested));
   if ($search !== undefined) matchers.push(createSearchMatcher(space, $search));
   if ($or !== undefined) {
-    const alternatives = $or.map((nested) => matcherOf(space, nested));
+    const alternatives = $or.map((nested) => createRowMatcher(space, nested));
     matchers.push((row, relations) => alternatives.some((matches) => matches(row, relations)));
   }
   if ($not !== undefined) {
-    const isExcluded = matcherOf(space, $not);
+    const isExcluded = createRowMatcher(space, $not);
     matchers.push((row, relations) => !isExcluded(row, relations));
   }
   if ($related !== undefined) matchers.push(createRelationsMatcher($related));
@@ -208,7 +221,7 @@ export function matcherOf(space: Space, filter: RowFilter): Matcher {
   return (row, relations) => matchesFields(row) && matchers.every((matches) => matches(row, relations));
 }
 
-function createRelationsMatcher(required: readonly Related[]): Matcher {
+function createRelationsMatcher(required: readonly RelationFilter[]): Matcher {
   return (_row, satisfiedRelations) => {
     if (satisfiedRelations === undefined) throw new TypeError('A filter that needs other rows');
     return required.every((relation) => satisfiedRelations.has(relation));
@@ -224,17 +237,17 @@ function getSearchableText(space: Space, row: Row): string {
 
   const values = space.search.map((field) => Row.readOrDefault(row, field));
   const strings = values.filter((value) => typeof value === 'string');
-  const searchable = searchableOf(strings.join(' '));
+  const searchable = toSearchableText(strings.join(' '));
   searchableTexts.set(row, searchable);
   return searchable;
 }
 
 function createSearchMatcher(space: Space, { text }: Search): Matcher {
-  const hasWords = searchFor(text);
+  const hasWords = createWordSearch(text);
   return (row) => hasWords(getSearchableText(space, row));
 }
 
-const publicAndInternalOperators = [...operators, sameSymbolsOperator];
+const publicAndInternalOperators = [...filterOperators, sameSymbolsOperator];
 
 /** Compiles the conditions on fields at the top level of a filter. */
 function createFieldsMatcher({ fields }: Space, filter: RowFilter): (row: Row) => boolean {
@@ -254,7 +267,7 @@ function createConditionMatcher(
   operand: unknown,
 ): (row: Row) => boolean {
   const { group, isNegation = false } = operator;
-  const matchesValue = operator.test(operand, fieldTypeOf(field));
+  const matchesValue = operator.test(operand, getFieldType(field));
   return (row) => {
     const value = Row.readOrDefault(row, field);
     if (group === 'null' || isComparable(value, field)) return matchesValue(value);
@@ -267,14 +280,14 @@ function createConditionMatcher(
 function isComparable(value: unknown, field: SpaceField): boolean {
   // Infinity can be compared, although clients cannot read it.
   if (typeof value === 'number' && isFloat(field.type)) return !Number.isNaN(value);
-  return field.isExisting ? fits(value, field) : value !== null;
+  return field.isExisting ? fitsDeclaredType(value, field) : value !== null;
 }
 
 /** Returns a copy of a filter with the further condition that a field equals a value. */
-export function withEqual(filter: RowFilter, { name }: SpaceField, value: StoredValue): RowFilter {
+export function withEqualCondition(filter: RowFilter, { name }: SpaceField, value: StoredValue): RowFilter {
   const conditions = filter[name] ?? {};
   const requiresOtherValue = (conditions['eq'] ?? value) !== value;
   // A field cannot equal two values, and an empty `in` matches no row.
-  const added: Conditions = requiresOtherValue ? { in: [] } : { eq: value };
+  const added: FieldConditions = requiresOtherValue ? { in: [] } : { eq: value };
   return { ...filter, [name]: { ...conditions, ...added } };
 }

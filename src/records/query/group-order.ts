@@ -1,9 +1,15 @@
 import { BadInputError } from '../../base/errors.js';
-import { orderNameOf, type Space, type SpaceField } from '../model/space.js';
+import { getOrderName, type Space, type SpaceField } from '../model/space.js';
 import { compareBytes } from '../values/collation.js';
 import { compareExactly } from '../values/exact-number.js';
-import { storedTypeOf } from '../values/field-types.js';
-import { totalKinds, type Group, type Grouping, type NamedKey, type TotalKind } from './grouping.js';
+import { getStoredFieldType } from '../values/field-types.js';
+import {
+  totalKinds,
+  type RowGroup,
+  type RowGrouping,
+  type NamedGroupKey,
+  type TotalKind,
+} from './grouping.js';
 import { maxOrderFields } from './order.js';
 
 /*
@@ -18,7 +24,7 @@ export type GroupOrderBy = { readonly [Kind in TotalKind | 'by']?: string | null
   readonly thenBy?: GroupOrderBy | null;
 };
 
-/** One sort criterion. `sign` is 1 for ascending and -1 for descending. `keyIndex` is an index into `Grouping.by`. */
+/** One sort criterion. `sign` is 1 for ascending and -1 for descending. `keyIndex` is an index into `RowGrouping.by`. */
 export type GroupOrderStep = { readonly sign: number } & (
   | { readonly kind: 'count' }
   | { readonly kind: 'by'; readonly keyIndex: number }
@@ -32,7 +38,7 @@ export type GroupOrderStep = { readonly sign: number } & (
 export function parseGroupOrder(
   space: Space,
   given: GroupOrderBy | null | undefined,
-  by: readonly NamedKey[],
+  by: readonly NamedGroupKey[],
 ): readonly GroupOrderStep[] {
   const steps: GroupOrderStep[] = [];
   for (let step = given; step != null; step = step.thenBy) {
@@ -50,7 +56,7 @@ const stepKinds = ['by', 'count', ...totalKinds] as const;
 
 function parseStep(
   given: GroupOrderBy,
-  { space, by, path }: { space: Space; by: readonly NamedKey[]; path: string },
+  { space, by, path }: { space: Space; by: readonly NamedGroupKey[]; path: string },
 ): GroupOrderStep {
   const sign = given.direction === 'DESC' ? -1 : 1;
   const givenKinds = stepKinds.filter((candidate) => given[candidate]);
@@ -60,7 +66,7 @@ function parseStep(
   if (kind === 'count') return { kind, sign };
 
   if (kind !== 'by') {
-    const field = space.fields.find((candidate) => orderNameOf(candidate) === given[kind]);
+    const field = space.fields.find((candidate) => getOrderName(candidate) === given[kind]);
     if (field !== undefined) return { kind, field, sign };
   }
 
@@ -75,8 +81,8 @@ type Compare<T = unknown> = (a: T, b: T) => number;
  * Returns the comparator for the non-null values of a field. Types without an order of their own are compared as
  * strings.
  */
-export function comparisonOf(field: SpaceField): Compare {
-  const { compare, operators } = storedTypeOf(field);
+export function getValueComparator(field: SpaceField): Compare {
+  const { compare, operators } = getStoredFieldType(field);
   return operators.includes('range') ? compare : (a, b) => compareBytes(String(a), String(b));
 }
 
@@ -90,7 +96,7 @@ function rankValue(value: unknown): number {
 }
 
 /** Creates a comparator of groups by one of their values. `compare` only gets valid values. */
-function compareGroupsBy(getValue: (group: Group) => unknown, compare: Compare): Compare<Group> {
+function compareGroupsBy(getValue: (group: RowGroup) => unknown, compare: Compare): Compare<RowGroup> {
   return (groupA, groupB) => {
     const a = getValue(groupA);
     const b = getValue(groupB);
@@ -102,13 +108,13 @@ function compareGroupsBy(getValue: (group: Group) => unknown, compare: Compare):
 }
 
 /** Creates the ascending comparator for one sort criterion. */
-function createStepComparator(step: GroupOrderStep, grouping: Grouping): Compare<Group> {
+function createStepComparator(step: GroupOrderStep, grouping: RowGrouping): Compare<RowGroup> {
   if (step.kind === 'count') return (a, b) => a.count - b.count;
 
   if (step.kind === 'by') {
     const key = grouping.by[step.keyIndex];
     // A key with a period (day, month or year) has numbers such as 202601 in place of the field's values.
-    const compareKeys = key?.period === null ? comparisonOf(key.field) : compareExactly;
+    const compareKeys = key?.period === null ? getValueComparator(key.field) : compareExactly;
     return compareGroupsBy((group) => group.by[step.keyIndex], compareKeys);
   }
 
@@ -116,12 +122,12 @@ function createStepComparator(step: GroupOrderStep, grouping: Grouping): Compare
   // A group has an average for each of its sums.
   const totaledFields = kind === 'average' ? grouping.sum : grouping[kind];
   const totalIndex = totaledFields.indexOf(field);
-  const compareTotals = kind === 'min' || kind === 'max' ? comparisonOf(field) : compareExactly;
+  const compareTotals = kind === 'min' || kind === 'max' ? getValueComparator(field) : compareExactly;
   return compareGroupsBy((group) => group[kind][totalIndex], compareTotals);
 }
 
 /** Creates a comparator in which the first criterion that tells two groups apart decides. */
-function createOrderComparator(order: readonly GroupOrderStep[], grouping: Grouping): Compare<Group> {
+function createOrderComparator(order: readonly GroupOrderStep[], grouping: RowGrouping): Compare<RowGroup> {
   const steps = order.map((step) => ({ sign: step.sign, compare: createStepComparator(step, grouping) }));
   return (a, b) => {
     let difference = 0;
@@ -137,13 +143,13 @@ function createOrderComparator(order: readonly GroupOrderStep[], grouping: Group
  * Returns the first `limit` groups in an order, without sorting all groups. Whenever the candidates reach twice the
  * limit, the better half is kept. Most later groups are then ruled out by one comparison with the last of that half.
  */
-export function firstGroups(
-  groups: readonly Group[],
-  { order, grouping, limit }: { order: readonly GroupOrderStep[]; grouping: Grouping; limit: number },
-): readonly Group[] {
+export function selectTopGroups(
+  groups: readonly RowGroup[],
+  { order, grouping, limit }: { order: readonly GroupOrderStep[]; grouping: RowGrouping; limit: number },
+): readonly RowGroup[] {
   const compare = createOrderComparator(order, grouping);
-  let candidates: Group[] = [];
-  let cutoff: Group | undefined;
+  let candidates: RowGroup[] = [];
+  let cutoff: RowGroup | undefined;
 
   for (const group of groups) {
     if (cutoff !== undefined && compare(group, cutoff) >= 0) continue;

@@ -1,8 +1,8 @@
 import { BadInputError } from '../../base/errors.js';
-import { capitalize, Names } from '../model/names.js';
-import { isId, orderNameOf, relationNameOf, type Space, type SpaceField } from '../model/space.js';
-import { fieldTypeOf, fieldTypes } from '../values/field-types.js';
-import type { Offsets, Period } from '../values/periods.js';
+import { capitalize, NameRegistry } from '../model/names.js';
+import { isId, getOrderName, getRelationName, type Space, type SpaceField } from '../model/space.js';
+import { getFieldType, fieldTypes } from '../values/field-types.js';
+import type { TimeZoneOffsets, Period } from '../values/periods.js';
 
 /*
  * Describes an aggregation, like GROUP BY in SQL. The rows of a space (table) are grouped by keys. Each group has a
@@ -10,7 +10,7 @@ import type { Offsets, Period } from '../values/periods.js';
  */
 
 /** What the rows of a group have in common: the value of a field, or its period. */
-export interface GroupKey {
+export interface RowGroupKey {
   readonly field: SpaceField;
   /** The day, month or year by which a date or time is grouped. Null to group by the value itself. */
   readonly period: Period | null;
@@ -20,20 +20,20 @@ export const totalKinds = ['sum', 'average', 'min', 'max'] as const;
 export type TotalKind = (typeof totalKinds)[number];
 
 /** What is computed for each group, besides its count. A sum also gives the average. */
-export interface Grouping {
-  readonly by: readonly GroupKey[];
+export interface RowGrouping {
+  readonly by: readonly RowGroupKey[];
   readonly sum: readonly SpaceField[];
   readonly min: readonly SpaceField[];
   readonly max: readonly SpaceField[];
   /** The time zone of the periods. */
-  readonly offsets: Offsets;
+  readonly offsets: TimeZoneOffsets;
 }
 
 /**
  * The result for one group. Each list parallels the list of the same name in the `RowGrouping`, and `average` parallels
  * `sum`. Values have the same form as in a `Row`. A total is null if no row has a value.
  */
-export interface Group {
+export interface RowGroup {
   readonly by: readonly unknown[];
   readonly count: number;
   /** The sums as exact decimal strings, or as numbers for a float field. */
@@ -45,7 +45,7 @@ export interface Group {
 
 export const maxGroupKeys = 3;
 
-export const fieldsOfGrouping = ({ by, sum, min, max }: Grouping): readonly SpaceField[] => [
+export const listGroupingFields = ({ by, sum, min, max }: RowGrouping): readonly SpaceField[] => [
   ...by.map(({ field }) => field),
   ...sum,
   ...min,
@@ -53,7 +53,7 @@ export const fieldsOfGrouping = ({ by, sum, min, max }: Grouping): readonly Spac
 ];
 
 /** A group key with its names in GraphQL. */
-export interface NamedKey extends GroupKey {
+export interface NamedGroupKey extends RowGroupKey {
   /** The enum value in the argument `by`, such as `HIRED_AT_MONTH`. */
   readonly name: string;
   /** The field in the result, such as `hiredAtMonth`. */
@@ -68,26 +68,26 @@ function canAggregate(field: SpaceField): boolean {
   return !isBinary && !isJson;
 }
 
-export const nameKey = ({ field, period }: GroupKey): NamedKey => ({
+export const nameGroupKey = ({ field, period }: RowGroupKey): NamedGroupKey => ({
   field,
   period,
-  name: orderNameOf(field) + (period === null ? '' : `_${period.toUpperCase()}`),
+  name: getOrderName(field) + (period === null ? '' : `_${period.toUpperCase()}`),
   graphqlName: field.graphqlName + capitalize(period ?? ''),
 });
 
 /** Returns all keys by which a space can be grouped: its fields, and then the periods of its dates and times. */
-export function groupKeysOf(space: Space): readonly NamedKey[] {
+export function listGroupKeys(space: Space): readonly NamedGroupKey[] {
   const fields = space.fields.filter(canAggregate);
-  const keys = fields.map((field) => nameKey({ field, period: null }));
+  const keys = fields.map((field) => nameGroupKey({ field, period: null }));
 
   // If a field or relation already has the name of a period's key, that key gets a suffix.
   const fieldNames = keys.flatMap(({ name, graphqlName }) => [name, graphqlName]);
-  const relationNames = fields.filter(({ references }) => references !== null).map(relationNameOf);
-  const names = new Names([...fieldNames, ...relationNames]);
+  const relationNames = fields.filter(({ references }) => references !== null).map(getRelationName);
+  const names = new NameRegistry([...fieldNames, ...relationNames]);
 
   for (const field of fields) {
     for (const period of fieldTypes[field.type].periods ?? []) {
-      const { name, graphqlName } = nameKey({ field, period });
+      const { name, graphqlName } = nameGroupKey({ field, period });
       keys.push({ field, period, name: names.allocate(name), graphqlName: names.allocate(graphqlName) });
     }
   }
@@ -95,11 +95,11 @@ export function groupKeysOf(space: Space): readonly NamedKey[] {
 }
 
 /** True if the GraphQL type of a field has an order. False for ids and foreign keys. */
-const isOrdered = (field: SpaceField): boolean => fieldTypeOf(field).operators.includes('range');
+const isOrdered = (field: SpaceField): boolean => getFieldType(field).operators.includes('range');
 const isNumeric = ({ type }: SpaceField): boolean => fieldTypes[type].limits?.of === 'value';
 
 /** Returns the fields for which this kind of total can be computed. */
-export function totalFieldsOf({ fields }: Space, kind: TotalKind): readonly SpaceField[] {
+export function listFieldsForTotal({ fields }: Space, kind: TotalKind): readonly SpaceField[] {
   const orderedFields = fields.filter((field) => canAggregate(field) && isOrdered(field));
   if (kind === 'min' || kind === 'max') return orderedFields;
   return orderedFields.filter(isNumeric);
@@ -109,7 +109,10 @@ export function totalFieldsOf({ fields }: Space, kind: TotalKind): readonly Spac
  * Looks up the names of the argument `by` among the available `keys`.
  * @throws BadInputError if there are too many names, or a name is repeated
  */
-export function parseGroupKeys(names: readonly string[], keys: readonly NamedKey[]): readonly NamedKey[] {
+export function parseGroupKeys(
+  names: readonly string[],
+  keys: readonly NamedGroupKey[],
+): readonly NamedGroupKey[] {
   if (names.length > maxGroupKeys) throw new BadInputError('by', `must have ${maxGroupKeys} fields at most`);
   const repeated = names.find((name, index) => names.indexOf(name) < index);
   if (repeated !== undefined) throw new BadInputError('by', `must not repeat ${repeated}`);

@@ -33,9 +33,9 @@ export interface HistoryRead {
 }
 
 /** How far back a log goes. */
-export interface Reach {
+export interface LogCoverage {
   /** The log has all changes after this time. */
   readonly at: Date;
   /** True if the recording began at `at`, so that no older entry has been discarded. */
-  readonly isWhole: boolean;
+  readonly hasAllEntries: boolean;
 }

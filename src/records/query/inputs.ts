@@ -1,19 +1,25 @@
 import { GraphQLID } from 'graphql';
-import { BadInputError, parseBoth, parseEach, requiredInput } from '../../base/errors.js';
+import { BadInputError, parseBoth, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
-import { keyOfId, parseId } from '../model/ids.js';
+import { toCanonicalIdKey, parseId } from '../model/ids.js';
 import {
-  changeableFieldsOf,
+  listChangeableFields,
   isRequired,
-  uniqueKeysOf,
-  type Fields,
+  listSpaceUniqueKeys,
+  type NonEmptyFields,
   type Space,
   type SpaceField,
 } from '../model/space.js';
-import { keyMakerOf, parseOperand, parseValue, toStored, toStoredIn } from '../model/values.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import {
+  createRowKeyBuilder,
+  parseOperand,
+  parseValueToStore,
+  toStored,
+  toStoredFieldValue,
+} from '../model/values.js';
+import { getFieldType } from '../values/field-types.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { maxSteps, type FieldValues, type Step } from './write.js';
+import { maxSteps, type FieldValues, type WriteStep } from './write.js';
 
 /*
  * Parses the inputs of mutations into steps, each of which adds, updates or removes one row of a space (table). `path`
@@ -38,10 +44,10 @@ export const parseNewRow = (
   input: Input,
   path: string,
   parentReference?: SpaceField,
-): Step<'add'> => fillRow(space, input, { values: [], path, parentReference });
+): WriteStep<'add'> => fillRow(space, input, { values: [], path, parentReference });
 
 /** Parses the input into the array `values`, and returns the step that adds the row. */
-function fillRow(space: Space, input: Input, { values, path, parentReference }: NewRow): Step<'add'> {
+function fillRow(space: Space, input: Input, { values, path, parentReference }: NewRow): WriteStep<'add'> {
   parseEach(space.fields, (field, index) => {
     const isSetByDatabase = field === space.bucketField || field.isUpdateTime;
     const value = isSetByDatabase ? null : (input[field.graphqlName] ?? null);
@@ -55,8 +61,8 @@ function fillRow(space: Space, input: Input, { values, path, parentReference }: 
     const fieldPath = `${path}.${field.graphqlName}`;
     // A renamed field can be given under either name, so the GraphQL schema cannot require it.
     if (value === null && field.renamedFrom !== null)
-      throw new BadInputError(fieldPath, 'is required', [requiredInput(fieldPath)]);
-    values[index] = parseValue(value, field, fieldPath);
+      throw new BadInputError(fieldPath, 'is required', [createRequiredInputError(fieldPath)]);
+    values[index] = parseValueToStore(value, field, fieldPath);
   });
   return { kind: 'add', space, path, values };
 }
@@ -67,9 +73,9 @@ export function parseNewRows(
   inputs: unknown,
   path: string,
   parentReference?: SpaceField,
-): readonly Step<'add'>[] {
+): readonly WriteStep<'add'>[] {
   const rows = readListItems(space, inputs, path).map((item) => ({ ...item, values: [], parentReference }));
-  const assertUniqueKey = (key: Fields): void => {
+  const assertUniqueKey = (key: NonEmptyFields): void => {
     // All rows of the list have the same parent, so only the other fields can tell them apart.
     const [first, ...others] = key.filter((field) => field !== parentReference);
     if (first !== undefined) assertNoDuplicates(rows, [first, ...others]);
@@ -78,7 +84,7 @@ export function parseNewRows(
   // The check for duplicates reads the values that `fillRow` has left in `rows`, even if some rows are invalid.
   const [steps] = parseBoth(
     () => parseEach(rows, (row) => fillRow(space, row.input, row)),
-    () => parseEach(uniqueKeysOf(space), assertUniqueKey),
+    () => parseEach(listSpaceUniqueKeys(space), assertUniqueKey),
   );
   return steps;
 }
@@ -99,11 +105,11 @@ function readListItems(
  * Rejects rows of one request that are equal in these fields. The database's own error would name a row that was rolled
  * back.
  */
-function assertNoDuplicates(rows: readonly NewRow[], fields: Fields): void {
+function assertNoDuplicates(rows: readonly NewRow[], fields: NonEmptyFields): void {
   const [firstField, ...otherFields] = fields;
   // Ends a message such as "input[1].room must differ from input[0].room, or floor must".
   const messageSuffix = otherFields.map(({ graphqlName }) => `, or ${graphqlName} must`).join('');
-  const buildKey = keyMakerOf(fields);
+  const buildKey = createRowKeyBuilder(fields);
   const pathsByKey = new Map<string, string>();
 
   parseEach(rows, ({ values, path }) => {
@@ -134,12 +140,12 @@ function parseTargetRow(space: Space, input: Input, path: string) {
   return { id, expected };
 }
 
-export function parseRemoval(space: Space, input: Input, path: string): Step<'remove'> {
+export function parseRemoval(space: Space, input: Input, path: string): WriteStep<'remove'> {
   const { id, expected } = parseTargetRow(space, input, path);
   return { kind: 'remove', space, path, id, expected };
 }
 
-export function parseUpdate(space: Space, input: Input, path: string): Step<'update'> {
+export function parseUpdate(space: Space, input: Input, path: string): WriteStep<'update'> {
   const [{ id, expected }, { changes, increment }] = parseBoth(
     () => parseTargetRow(space, input, path),
     () => parseChangesAndIncrement(space, input, path),
@@ -169,7 +175,7 @@ export function parseIncrement(
   path: string,
 ): FieldValues | undefined {
   if (Object.keys(amounts).length === 0) return undefined;
-  const increment = valuesIn(space, amounts, (amount, { graphqlName }) => {
+  const increment = parseGivenFields(space, amounts, (amount, { graphqlName }) => {
     if (amount === null) return undefined;
     if (changes[graphqlName] === undefined) return toStored(amount);
     throw new BadInputError(`${path}.${graphqlName}`, 'cannot be both set and incremented');
@@ -177,7 +183,7 @@ export function parseIncrement(
   return Object.keys(increment).length > 0 ? increment : undefined;
 }
 
-export type ParseStep = (space: Space, input: Input, path: string) => Step;
+export type ParseStep = (space: Space, input: Input, path: string) => WriteStep;
 
 /** Parses the items of a mutation that updates or removes several rows. Rejects an id that occurs twice. */
 export function parseItems(
@@ -185,10 +191,10 @@ export function parseItems(
   inputs: unknown,
   listPath: string,
   parse: ParseStep,
-): readonly Step[] {
+): readonly WriteStep[] {
   const pathsById = new Map<string | number, string>();
   const registerUniqueId = (input: Input, path: string): void => {
-    const idKey = keyOfId(space, parseInputId(space, input, path));
+    const idKey = toCanonicalIdKey(space, parseInputId(space, input, path));
     const earlierPath = pathsById.get(idKey);
     if (earlierPath !== undefined) throw createDuplicateError(`${path}.id`, `${earlierPath}.id`);
     pathsById.set(idKey, path);
@@ -205,9 +211,9 @@ export function parseItems(
 
 /** Parses the values that an update sets. The result can be empty. */
 export const parseNewValues = (space: Space, input: Input, path: string): FieldValues =>
-  valuesIn(space, input, (value, field) =>
+  parseGivenFields(space, input, (value, field) =>
     // The automatic update time is ignored and not rejected, because the input can be a copy of a row.
-    field.isUpdateTime ? undefined : parseValue(value, field, `${path}.${field.graphqlName}`),
+    field.isUpdateTime ? undefined : parseValueToStore(value, field, `${path}.${field.graphqlName}`),
   );
 
 /** Like `parseNewValues`, but requires at least one value. */
@@ -215,7 +221,7 @@ export function parseChanges(space: Space, input: Input, path = 'input'): FieldV
   const changes = parseNewValues(space, input, path);
   if (Object.keys(changes).length > 0) return changes;
 
-  const names = changeableFieldsOf(space).map(({ graphqlName }) => graphqlName);
+  const names = listChangeableFields(space).map(({ graphqlName }) => graphqlName);
   // Created only here: the first ListFormat takes 20 ms. British English has no comma before "and".
   const list = new Intl.ListFormat('en-GB').format(names);
   const amount = input[space.incrementName] == null ? '' : `, or an amount in ${space.incrementName}`;
@@ -227,15 +233,15 @@ export function parseChanges(space: Space, input: Input, path = 'input'): FieldV
  * checked, because a stored value can be older than its limit.
  */
 export function parseExpected(space: Space, given: unknown, path = 'input'): FieldValues {
-  return valuesIn(space, asObject(given), (value, field) => {
+  return parseGivenFields(space, asObject(given), (value, field) => {
     // Null is ignored for a field that is not nullable.
     if (value === null) return field.isNullable ? null : undefined;
 
     // Times, and ids other than generated numbers, must be converted to their stored form.
-    const isIdText = !field.isSerial && fieldTypeOf(field).scalar === GraphQLID;
+    const isIdText = !field.isSerial && getFieldType(field).scalar === GraphQLID;
     return isIdText || field.type === 'datetime'
       ? parseOperand(value, field, `${path}.expected.${field.graphqlName}`)
-      : toStoredIn(field, value);
+      : toStoredFieldValue(field, value);
   });
 }
 
@@ -243,7 +249,7 @@ export function parseExpected(space: Space, given: unknown, path = 'input'): Fie
  * Parses each field that an input gives, except for the primary key, and returns the values by their declared names.
  * Omits a field for which `parse` returns undefined.
  */
-export function valuesIn(
+export function parseGivenFields(
   { fields }: Space,
   input: Input,
   parse: (value: unknown, field: SpaceField) => StoredValue | undefined,

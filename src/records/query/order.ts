@@ -1,7 +1,7 @@
 import { BadInputError } from '../../base/errors.js';
 import { formatId, toIdPart } from '../model/ids.js';
 import { Row } from '../model/row.js';
-import { hasDefault, orderNameOf, type Space, type SpaceField } from '../model/space.js';
+import { hasDefault, getOrderName, type Space, type SpaceField } from '../model/space.js';
 import { hasType, toStored } from '../model/values.js';
 import { isFloat, getIdFieldType } from '../values/field-types.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
@@ -37,9 +37,9 @@ export interface Order {
 }
 
 /** The position of a row in an order: the values of the ordered fields, then the primary key. */
-export type Key = readonly StoredValue[];
+export type RowSortKey = readonly StoredValue[];
 
-export const keyOrderOf = ({ key }: Space): Order => ({
+export const getPrimaryKeyOrder = ({ key }: Space): Order => ({
   name: 'ID',
   field: key[0],
   fixed: [],
@@ -51,10 +51,10 @@ export const keyOrderOf = ({ key }: Space): Order => ({
  * Returns the orders by a field, one for each index that can serve it. A list uses the first order that its filter
  * allows.
  */
-export function ordersBy(space: Space, field: SpaceField): readonly Order[] {
+export function listOrdersByField(space: Space, field: SpaceField): readonly Order[] {
   const { key, indexes, unique } = space;
-  const name = orderNameOf(field);
-  if (field === key[0]) return [{ ...keyOrderOf(space), name }];
+  const name = getOrderName(field);
+  if (field === key[0]) return [{ ...getPrimaryKeyOrder(space), name }];
   if (field.isIndexed) return [{ name, field, fixed: [], following: null, parts: [field, ...key] }];
 
   const compositeIndexes = [...indexes, ...unique].filter((index) => index.includes(field));
@@ -69,13 +69,13 @@ export function ordersBy(space: Space, field: SpaceField): readonly Order[] {
 const ordersBySpace = new WeakMap<Space, ReadonlyMap<string, readonly Order[]>>();
 
 /** Returns all orders of a space, grouped by name. */
-export function ordersOf(space: Space): ReadonlyMap<string, readonly Order[]> {
+export function getOrdersByName(space: Space): ReadonlyMap<string, readonly Order[]> {
   const cached = ordersBySpace.get(space);
   if (cached !== undefined) return cached;
 
-  const fieldOrders = space.fields.flatMap((field) => ordersBy(space, field));
+  const fieldOrders = space.fields.flatMap((field) => listOrdersByField(space, field));
   const ordersByName = new Map<string, readonly Order[]>();
-  for (const order of [keyOrderOf(space), ...fieldOrders]) {
+  for (const order of [getPrimaryKeyOrder(space), ...fieldOrders]) {
     const earlierOrders = ordersByName.get(order.name) ?? [];
     ordersByName.set(order.name, [...earlierOrders, order]);
   }
@@ -84,7 +84,7 @@ export function ordersOf(space: Space): ReadonlyMap<string, readonly Order[]> {
 }
 
 /** Describes what a filter needs to allow one of these orders, such as `eq on status`. Null if any filter will do. */
-export function conditionOf(orders: readonly Order[]): string | null {
+export function describeRequiredFilter(orders: readonly Order[]): string | null {
   if (orders.some(({ fixed }) => fixed.length === 0)) return null;
   const alternatives = orders.map(({ fixed }) => fixed.map(({ graphqlName }) => graphqlName).join(' and '));
   return `eq on ${alternatives.join(', or on ')}`;
@@ -124,7 +124,7 @@ export function parseOrder(
 function resolveSortFields(space: Space, given: OrderBy): readonly SortField[] {
   const sortFields = new Map<SpaceField, SortField>();
   for (const { field: name, direction } of flattenOrderBy(given)) {
-    const fields = name === 'ID' ? space.key : space.fields.filter((field) => orderNameOf(field) === name);
+    const fields = name === 'ID' ? space.key : space.fields.filter((field) => getOrderName(field) === name);
     const isReversed = direction !== given.direction;
     for (const field of fields) {
       if (!sortFields.has(field)) sortFields.set(field, { field, isReversed });
@@ -165,7 +165,7 @@ function findOrder(
   name: string,
   { filter, rule }: { filter: RowFilter; rule: RowFilter },
 ): Order {
-  const orders = ordersOf(space).get(name);
+  const orders = getOrdersByName(space).get(name);
   if (orders === undefined) throw new Error(`There is no order ${name}`);
 
   const isFixed = (field: SpaceField): boolean => {
@@ -177,11 +177,14 @@ function findOrder(
   };
   const found = orders.find(({ fixed }) => fixed.every(isFixed));
   if (found !== undefined) return found;
-  throw new BadInputError('orderBy.field', `can be ${name} only if the filter has ${conditionOf(orders)}`);
+  throw new BadInputError(
+    'orderBy.field',
+    `can be ${name} only if the filter has ${describeRequiredFilter(orders)}`,
+  );
 }
 
 /** Returns the sort key of a row in an order. */
-export const keyOf = (row: Row, { parts, thenBy }: Order): Key =>
+export const readSortKey = (row: Row, { parts, thenBy }: Order): RowSortKey =>
   parts.map((field, position) => {
     if (field.isKey) return Row.idPart(row, field);
 
@@ -210,11 +213,11 @@ function isValidPrimaryKeyValue(value: StoredValue, field: SpaceField): boolean 
 const nonFiniteStrings: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 
 /** Prepares a sort key for JSON: NaN and infinity become strings, because JSON would turn them into null. */
-export const formatKey = (key: Key): Key =>
+export const formatSortKey = (key: RowSortKey): RowSortKey =>
   key.map((value) => (typeof value === 'number' && !Number.isFinite(value) ? String(value) : value));
 
 /** The inverse of `formatSortKey`. Returns null if the values are not a sort key of this order. */
-export function parseSortKey(given: readonly unknown[], { parts }: Order): Key | null {
+export function parseSortKey(given: readonly unknown[], { parts }: Order): RowSortKey | null {
   if (given.length !== parts.length) return null;
 
   const key: StoredValue[] = [];

@@ -5,18 +5,18 @@ import { withPresentKeys } from '../model/former-names.js';
 import { formatId, splitId } from '../model/ids.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import { parseOperand } from '../model/values.js';
-import { fieldTypeOf } from '../values/field-types.js';
+import { getFieldType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { countCodePoints, normalText, findSearchTextProblem } from '../values/texts.js';
-import { filterKeysOf, idFieldOf, type FilterKey, type RelationKey } from './filter-keys.js';
+import { countCodePoints, normalizeText, findSearchTextProblem } from '../values/texts.js';
+import { listFilterKeys, getKeyAsIdField, type FilterKey, type RelationKey } from './filter-keys.js';
 import {
-  allOf,
-  combined,
+  intersectFilters,
+  createCompoundFilter,
   everyRow,
   hasRanges,
   namedOperators,
-  type Conditions,
+  type FieldConditions,
   type RowFilter,
 } from './filter.js';
 import type { Input } from './inputs.js';
@@ -84,11 +84,11 @@ const hasOperand = (conditions: unknown): boolean =>
  */
 function parseFilterObject(input: Input, context: ParseContext): RowFilter | null {
   const given = withPresentKeys(context.space, input, context.path);
-  const keys = filterKeysOf(context.space);
+  const keys = listFilterKeys(context.space);
   const keyNames = keys.map(({ name }) => name);
   assertKnownKeys(given, keyNames, context);
 
-  const conditionsByField: Record<string, Conditions> = {};
+  const conditionsByField: Record<string, FieldConditions> = {};
   const otherFilters: RowFilter[] = [];
   for (const key of keys) {
     const value = given[key.name];
@@ -102,7 +102,7 @@ function parseFilterObject(input: Input, context: ParseContext): RowFilter | nul
       if (filter !== null) otherFilters.push(filter);
     }
   }
-  if (otherFilters.length > 0) return allOf([conditionsByField, ...otherFilters]);
+  if (otherFilters.length > 0) return intersectFilters([conditionsByField, ...otherFilters]);
 
   if (context.depth === 0 || Object.keys(given).length === 0) return conditionsByField;
   const hasConditions = Object.values(conditionsByField).some(hasOperand);
@@ -126,7 +126,7 @@ function parseNonFieldKey(
   if (key.kind === 'id') return hasOperand(given) ? parseIdConditions(asObject(given), context) : null;
   if (key.kind === 'not') {
     const negated = parseNested(given, context);
-    return negated === null ? null : combined({ $not: negated });
+    return negated === null ? null : createCompoundFilter({ $not: negated });
   }
   return parseAndOr(given, key.kind, context);
 }
@@ -139,13 +139,13 @@ function parseAndOr(given: unknown, kind: 'and' | 'or', context: ParseContext): 
     .filter((filter) => filter !== null);
 
   if (items.length > 0 && filters.length === 0) return null;
-  if (kind === 'and' || filters.length === 1) return allOf(filters);
-  return combined({ $or: filters });
+  if (kind === 'and' || filters.length === 1) return intersectFilters(filters);
+  return createCompoundFilter({ $or: filters });
 }
 
 /** Parses a full-text search. A blank text is ignored like null, because an empty search box sends it. */
 function parseSearch(given: string, context: ParseContext): RowFilter | null {
-  const text = normalText(given);
+  const text = normalizeText(given);
   const length = countCodePoints(text);
   if (length > maxSearchLength)
     throw new BadInputError(context.path, `must be ${maxSearchLength} characters long at most`);
@@ -157,7 +157,7 @@ function parseSearch(given: string, context: ParseContext): RowFilter | null {
   if (text === '') return null;
 
   const fields = context.space.search.map(({ name }) => name);
-  return combined({ $search: { fields, text } });
+  return createCompoundFilter({ $search: { fields, text } });
 }
 
 function parseNested(given: unknown, context: ParseContext): RowFilter | null {
@@ -196,7 +196,7 @@ function parseRelation(
   const relatedContext = { ...context, space: findSpace(space, spaces), relations: relations + 1 };
   const filter = parseNested(given, relatedContext);
   if (filter === null) return null;
-  return combined({ $related: [{ space, by: field.name, is_list: isList, filter }] });
+  return createCompoundFilter({ $related: [{ space, by: field.name, is_list: isList, filter }] });
 }
 
 /** Turns conditions on the id into conditions on the fields of the primary key. */
@@ -204,7 +204,7 @@ function parseIdConditions(given: Input, context: ParseContext): RowFilter {
   const { space } = context;
   const [firstKeyField] = space.key;
   if (space.key.length === 1)
-    return { [firstKeyField.name]: parseConditions(given, idFieldOf(space), context) };
+    return { [firstKeyField.name]: parseConditions(given, getKeyAsIdField(space), context) };
 
   const parseId = (id: unknown, path: string) => parseCompositeId(id, { ...context, path });
   const filters = namedOperators.map(({ graphqlName: operator }) => {
@@ -214,14 +214,14 @@ function parseIdConditions(given: Input, context: ParseContext): RowFilter {
 
     const path = `${context.path}.${operator}`;
     if (operator === 'eq') return parseId(operand, path);
-    if (operator === 'ne') return combined({ $not: parseId(operand, path) });
-    if (operator === 'in') return combined({ $or: parseList(operand, path, parseId) });
+    if (operator === 'ne') return createCompoundFilter({ $not: parseId(operand, path) });
+    if (operator === 'in') return createCompoundFilter({ $or: parseList(operand, path, parseId) });
     throw new BadInputError(
       path,
       `cannot compare ids of several parts: filter by ${firstKeyField.graphqlName}`,
     );
   });
-  return allOf(filters);
+  return intersectFilters(filters);
 }
 
 /** Returns the filter in which each field of a composite primary key equals its part of the id. */
@@ -236,9 +236,9 @@ function parseCompositeId(id: unknown, context: ParseContext): RowFilter {
 }
 
 /** Parses the conditions on one field, such as `{ gt: 1, lt: 5 }`. */
-function parseConditions(given: Input, field: SpaceField, context: ParseContext): Conditions {
+function parseConditions(given: Input, field: SpaceField, context: ParseContext): FieldConditions {
   assertKnownKeys(given, operatorNames, context);
-  const conditions: Record<string, Conditions[string]> = {};
+  const conditions: Record<string, FieldConditions[string]> = {};
   const parse = (value: unknown, path: string) => parseFilterValue(value, field, { ...context, path });
 
   for (const { name, graphqlName, group, operand } of namedOperators) {
@@ -270,7 +270,7 @@ function parseConditions(given: Input, field: SpaceField, context: ParseContext)
  * it.
  */
 function isNegativeForUnsigned(value: unknown, field: SpaceField): boolean {
-  const isWideUnsigned = field.type === 'unsigned' && fieldTypeOf(field).scalar !== GraphQLInt;
+  const isWideUnsigned = field.type === 'unsigned' && getFieldType(field).scalar !== GraphQLInt;
   return isWideUnsigned && /^-[1-9]\d*$/.test(String(value));
 }
 
@@ -301,7 +301,7 @@ function measureExcessLength(value: unknown, { type, max }: SpaceField): number 
   if (type !== 'string' || max === null) return 0;
   const text = String(value);
   if (text.length <= max) return 0;
-  return Math.max(0, countCodePoints(normalText(text)) - max);
+  return Math.max(0, countCodePoints(normalizeText(text)) - max);
 }
 
 /** Adds the values of a nested operand to their total. At the top level, the number of fields already bounds the values. */

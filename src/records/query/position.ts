@@ -13,17 +13,18 @@ import { decodeList, encodeList } from './cursor.js';
  * Identifies an entry of a change log. After a backup is restored, a number can be used again, but not with the same
  * time.
  */
-export interface Position {
+export interface ChangeLogPosition {
   /** The number of the entry. Numbers ascend in commit order, with gaps. */
   readonly number: number;
   /** The wall clock of the leader, in microseconds. */
   readonly at: number;
 }
 
-export const isSamePosition = (a: Position, b: Position): boolean => a.number === b.number && a.at === b.at;
+export const isSamePosition = (a: ChangeLogPosition, b: ChangeLogPosition): boolean =>
+  a.number === b.number && a.at === b.at;
 
 /** Parses the serialized form `[number, at]`. Returns null for anything else. */
-export function parsePosition(value: unknown): Position | null {
+export function parsePosition(value: unknown): ChangeLogPosition | null {
   if (!Array.isArray(value) || value.length !== 2) return null;
   const [number, at] = value;
   const isValid = Number.isSafeInteger(number) && number >= 0 && Number.isSafeInteger(at);
@@ -35,30 +36,34 @@ export function parsePosition(value: unknown): Position | null {
  * that time. For a space whose access rules depend on other spaces, the keys are the names of those spaces, and
  * `ownLogName`.
  */
-export type Positions = ReadonlyMap<string, Position>;
+export type ChangeLogPositions = ReadonlyMap<string, ChangeLogPosition>;
 
 /**
  * The last entry numbers of the requested logs of a shard: when a node began a reply (`first`), and when it had
  * finished (`last`).
  */
-export interface Stamp {
+export interface LogEndStamp {
   readonly first: readonly number[];
   readonly last: readonly number[];
 }
 
 /** Stands in a stamp for the end of a log that was incomplete at the time. */
-export const unknownEnd = -1;
+export const unknownLogEnd = -1;
 
 /** The key in `ChangeLogPositions` for the log of the subscribed space itself. */
-export const ownLog = '';
+export const ownLogName = '';
 
 /** The position before all entries, for a shard whose changes are all new to a subscriber. It is recognized by identity. */
-export const beginning: Position = { number: 0, at: 0 };
+export const logBeginning: ChangeLogPosition = { number: 0, at: 0 };
 
-const isSinglePosition = (position: Position | Positions): position is Position => 'number' in position;
+const isSinglePosition = (position: ChangeLogPosition | ChangeLogPositions): position is ChangeLogPosition =>
+  'number' in position;
 
 /** Encodes the name of the space and a position for each log. The cursor is valid with any filter. */
-export function encodeChangesCursor({ name }: Space, position: Position | Positions): string {
+export function encodeChangesCursor(
+  { name }: Space,
+  position: ChangeLogPosition | ChangeLogPositions,
+): string {
   if (isSinglePosition(position)) return encodeList([name, [position.number, position.at]]);
 
   const sortedByName = [...position].toSorted(([nameA], [nameB]) => (nameA < nameB ? -1 : 1));
@@ -71,7 +76,7 @@ export function encodeChangesCursor({ name }: Space, position: Position | Positi
  * @throws BadInputError if the cursor is malformed, or belongs to another space
  * @throws CursorExpiredError if it has several positions without the names of their logs
  */
-export function decodeChangesCursor(space: Space, cursor: string): Position | Positions {
+export function decodeChangesCursor(space: Space, cursor: string): ChangeLogPosition | ChangeLogPositions {
   const [name, ...values] = decodeList(cursor);
   const position = parsePosition(values[0]) ?? parsePositions(values);
   if (!isNameOfSpace(name, space) || position === null) {
@@ -83,13 +88,13 @@ export function decodeChangesCursor(space: Space, cursor: string): Position | Po
 }
 
 /** Parses a list of `[number, at, logName]`. Returns null if the list is empty or malformed. */
-function parsePositions(values: readonly unknown[]): Positions | null {
-  const positions = new Map<string, Position>();
+function parsePositions(values: readonly unknown[]): ChangeLogPositions | null {
+  const positions = new Map<string, ChangeLogPosition>();
   for (const value of values) {
     const [number, at, logName] = Array.isArray(value) ? value : [];
     const position = parsePosition([number, at]);
     if (position === null || typeof logName !== 'string') return null;
-    positions.set(logName, isSamePosition(position, beginning) ? beginning : position);
+    positions.set(logName, isSamePosition(position, logBeginning) ? logBeginning : position);
   }
   return positions.size === 0 ? null : positions;
 }
@@ -99,10 +104,10 @@ function parsePositions(values: readonly unknown[]): Positions | null {
  * enabled on one gateway after the other, and they share cursors meanwhile.
  * @throws CursorExpiredError unless there is exactly one position, other than `logBeginning`
  */
-export function onlyPosition(position: Position | Positions): Position {
+export function requireSinglePosition(position: ChangeLogPosition | ChangeLogPositions): ChangeLogPosition {
   const positions = isSinglePosition(position) ? [position] : [...position.values()];
   const [first] = positions;
-  if (first === undefined || first === beginning || positions.length > 1) throw new CursorExpiredError();
+  if (first === undefined || first === logBeginning || positions.length > 1) throw new CursorExpiredError();
   return first;
 }
 
@@ -113,9 +118,9 @@ export function onlyPosition(position: Position | Positions): Position {
 export class DeclarationReplacedError extends Error {
   override readonly name = 'DeclarationReplacedError';
   /** The position to resume after. Null if the subscription has no position yet. */
-  readonly after: Position | Positions | null;
+  readonly after: ChangeLogPosition | ChangeLogPositions | null;
 
-  constructor(after: Position | Positions | null = null) {
+  constructor(after: ChangeLogPosition | ChangeLogPositions | null = null) {
     super('The gateway serves another declaration');
     this.after = after;
   }

@@ -3,7 +3,7 @@ import type { ReadTarget } from '../../replicaset/replica-set.js';
 import { decodeBookmark, type Bookmark } from './bookmark.js';
 
 /** The argument `read` of a query. */
-export interface ReadOptions {
+export interface ReadModeArgument {
   readonly consistency?: 'LEADER' | 'LINEARIZABLE' | 'REPLICA' | null;
   readonly node?: string | null;
   readonly bookmark?: string | null;
@@ -39,7 +39,7 @@ const stampedModes = new Map<string, ReadMode>();
  * Returns the mode that reads from the leader with a stamp of these spaces. Modes are cached, because thousands of live
  * queries use the same few.
  */
-export function stampedMode(names: readonly string[]): ReadMode {
+export function getStampedMode(names: readonly string[]): ReadMode {
   const key = `logs ${names.join()}`;
   const mode = stampedModes.get(key) ?? { ...leaderMode, logs: { names, key } };
   if (stampedModes.size < maxStampedModes) stampedModes.set(key, mode);
@@ -50,7 +50,7 @@ export function stampedMode(names: readonly string[]): ReadMode {
  * Parses the argument `read`. Whether a named node exists is checked later, when the read is routed.
  * @throws BadInputError
  */
-export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
+export function parseReadMode(read: ReadModeArgument | null | undefined): ReadMode {
   const consistency = read?.consistency ?? 'LEADER';
   const bookmark = read?.bookmark == null ? null : decodeBookmark(read.bookmark, 'read.bookmark');
   if (read?.node != null) {
@@ -72,7 +72,7 @@ export function parseReadMode(read: ReadOptions | null | undefined): ReadMode {
 }
 
 /** Returns a string that identifies a mode, for batching: only reads in the same mode can share a call. */
-export function keyOfReadMode({ target, assurance, bookmark, hasDigests, logs }: ReadMode): string {
+export function toReadModeKey({ target, assurance, bookmark, hasDigests, logs }: ReadMode): string {
   if (logs !== undefined) return logs.key;
   if (hasDigests) return 'digests';
   // The fast path for most reads.

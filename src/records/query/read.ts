@@ -1,10 +1,10 @@
-import { keyOfId, type Id } from '../model/ids.js';
+import { toCanonicalIdKey, type Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { everyRow, matchesNothing, noRow, withId, type RowFilter } from './filter.js';
-import type { Group, Grouping } from './grouping.js';
-import { keyOrderOf, type Key, type Order } from './order.js';
-import type { Position, Positions } from './position.js';
+import { everyRow, matchesNothing, noRow, createIdFilter, type RowFilter } from './filter.js';
+import type { RowGroup, RowGrouping } from './grouping.js';
+import { getPrimaryKeyOrder, type RowSortKey, type Order } from './order.js';
+import type { ChangeLogPosition, ChangeLogPositions } from './position.js';
 import type { ReadMode } from './read-mode.js';
 
 /*
@@ -13,7 +13,7 @@ import type { ReadMode } from './read-mode.js';
  */
 
 /** The rows that a read is about, and the node that serves it. */
-export interface Selection {
+export interface ReadSelection {
   readonly space: Space;
   readonly filter: RowFilter;
   /**
@@ -23,7 +23,7 @@ export interface Selection {
   readonly rule?: RowFilter | undefined;
   readonly mode: ReadMode;
   /** Counts the rows that nodes examine, set by the `Reader`. Further reads made on behalf of this read share the tally. */
-  readonly tally?: Tally | undefined;
+  readonly tally?: ExaminedRowsTally | undefined;
 }
 
 /** An index that would make a read cheaper, as a node suggests it: read/advice.lua. */
@@ -38,7 +38,7 @@ export interface MissingIndex {
  * Receives the number of examined rows of each reply. If equal reads share a call, only the first read's tally receives
  * it.
  */
-export interface Tally {
+export interface ExaminedRowsTally {
   add(space: Space, rows: number, missingIndex: MissingIndex | undefined): void;
 }
 
@@ -50,8 +50,8 @@ interface ParametersByKind {
   page: {
     readonly order: Order;
     readonly descending: boolean;
-    readonly after: Key | null;
-    readonly before: Key | null;
+    readonly after: RowSortKey | null;
+    readonly before: RowSortKey | null;
     readonly limit: number;
     /** The number of rows to skip, at least 1. Never combined with `after` or `before`. */
     readonly offset?: number;
@@ -59,18 +59,18 @@ interface ParametersByKind {
     readonly dependencies?: readonly string[];
   };
   count: unknown;
-  groups: { readonly grouping: Grouping };
+  groups: { readonly grouping: RowGrouping };
 }
 
 export type ReadKind = keyof ParametersByKind;
 
 /** A read of one of the given kinds, as a union that is discriminated by `kind`. It says nothing about shards or calls. */
 export type Read<Kind extends ReadKind = ReadKind> = {
-  [K in Kind]: Selection & { readonly kind: K } & ParametersByKind[K];
+  [K in Kind]: ReadSelection & { readonly kind: K } & ParametersByKind[K];
 }[Kind];
 
 /** The result of each kind of read. */
-export interface Results<Found extends Row = Row> {
+export interface ReadResults<Found extends Row = Row> {
   /** Null if the row does not exist, or does not match the rule. */
   row: Found | null;
   page: {
@@ -82,15 +82,16 @@ export interface Results<Found extends Row = Row> {
      * The end of the change log when the first rows were read, or null if it is unknown. With shards it can be a
      * function, because finding the position can cost another read.
      */
-    readonly position: Position | Positions | null | (() => Promise<Positions | null>);
+    readonly position:
+      ChangeLogPosition | ChangeLogPositions | null | (() => Promise<ChangeLogPositions | null>);
   };
   count: number;
   /** The groups, unsorted. */
-  groups: readonly Group[];
+  groups: readonly RowGroup[];
 }
 
-export interface Readable<Found extends Row = Row> {
-  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results<Found>[Kind]>;
+export interface RowReadable<Found extends Row = Row> {
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<Found>[Kind]>;
 }
 
 /** The kinds of reads that a write can repeat in its transaction, to verify that their results are unchanged. */
@@ -123,15 +124,16 @@ export interface ReadLog {
  * Returns a string that is identical for reads with the same space and id or filter, whatever their order and their
  * caller.
  */
-export function keyOfRead(read: Read): string {
-  const rowsKey = read.kind === 'row' ? keyOfId(read.space, read.id) : JSON.stringify(read.filter);
+export function toReadRowsKey(read: Read): string {
+  const rowsKey = read.kind === 'row' ? toCanonicalIdKey(read.space, read.id) : JSON.stringify(read.filter);
   return `${read.space.name} ${rowsKey}`;
 }
 
 /** True if the filter or the rule plainly matches no row, so that no node needs to be asked. */
-export const isEmpty = ({ filter, rule }: Selection): boolean => rule === noRow || matchesNothing(filter);
+export const selectsNoRows = ({ filter, rule }: ReadSelection): boolean =>
+  rule === noRow || matchesNothing(filter);
 
-export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
+export const createRowRead = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
   kind: 'row',
   space,
   filter: everyRow,
@@ -140,13 +142,16 @@ export const rowById = (space: Space, id: Id, mode: ReadMode): Read<'row'> => ({
 });
 
 /** Creates the read of the first `limit` rows in primary key order. */
-export const firstRows = ({ space, filter, rule, mode }: Selection, limit: number): Read<'page'> => ({
+export const createFirstRowsRead = (
+  { space, filter, rule, mode }: ReadSelection,
+  limit: number,
+): Read<'page'> => ({
   kind: 'page',
   space,
   filter,
   rule,
   mode,
-  order: keyOrderOf(space),
+  order: getPrimaryKeyOrder(space),
   descending: false,
   after: null,
   before: null,
@@ -154,5 +159,5 @@ export const firstRows = ({ space, filter, rule, mode }: Selection, limit: numbe
 });
 
 /** Turns a read by id into the read of a page with one row, because nodes apply access rules only to lists. */
-export const asPage = (read: Read<'row'>): Read<'page'> =>
-  firstRows({ ...read, filter: withId(read.space, read.id) }, 1);
+export const toPageRead = (read: Read<'row'>): Read<'page'> =>
+  createFirstRowsRead({ ...read, filter: createIdFilter(read.space, read.id) }, 1);

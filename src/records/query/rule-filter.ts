@@ -1,12 +1,21 @@
 import { GraphQLError, GraphQLInt } from 'graphql';
-import { claimIn, type Claims } from '../../base/claims.js';
+import { findClaim, type Claims } from '../../base/claims.js';
 import { decideRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
-import { parseOperand, toNormal } from '../model/values.js';
-import { isIntegerType, fieldTypeOf } from '../values/field-types.js';
+import { parseOperand, normalizeFieldValue } from '../model/values.js';
+import { isIntegerType, getFieldType } from '../values/field-types.js';
 import { sameSymbolsOperator } from '../values/filter-operators.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
-import { allOf, anyOf, combined, everyRow, noRow, notOf, type Conditions, type RowFilter } from './filter.js';
+import {
+  intersectFilters,
+  uniteFilters,
+  createCompoundFilter,
+  everyRow,
+  noRow,
+  negateFilter,
+  type FieldConditions,
+  type RowFilter,
+} from './filter.js';
 
 /*
  * Turns a row-level access rule of a space (table) into an ordinary filter for one caller, by filling in the
@@ -28,34 +37,34 @@ export interface CallerCredentials {
 interface RuleScope extends CallerCredentials {
   readonly spaces: readonly Space[];
   /** True in select-only mode: the nodes do not run our Lua code, so the gateway evaluates all filters. */
-  readonly isPlain: boolean;
+  readonly isSelectOnly: boolean;
 }
 
 /**
  * Returns the filter of the rows that a rule allows for the caller.
  * @throws LIMIT_EXCEEDED for a claim with too many values
  */
-export function filterOfRule(rule: Rule, space: Space, scope: RuleScope): RowFilter {
+export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): RowFilter {
   if (typeof rule === 'boolean') return toConstantFilter(rule);
   if (rule.kind === 'permission') return toConstantFilter(scope.permissions.has(rule.permission));
 
   const decisionByPermissions = decideRule(rule, scope.permissions);
   if (decisionByPermissions !== null) return toConstantFilter(decisionByPermissions);
 
-  if (rule.kind === 'not') return notOf(filterOfRule(rule.rule, space, scope));
+  if (rule.kind === 'not') return negateFilter(buildRuleFilter(rule.rule, space, scope));
   if (rule.kind === 'condition') return { [rule.field]: { [rule.operator]: rule.operand } };
   if (rule.kind === 'claim') return compareWithClaim(findField(rule.field, space), rule.claim, scope);
   if (rule.kind === 'relation') {
-    const filter = filterOfRule(rule.rule, findSpace(rule.space, scope.spaces), scope);
+    const filter = buildRuleFilter(rule.rule, findSpace(rule.space, scope.spaces), scope);
     const related = { space: rule.space, by: rule.by, is_list: rule.isList, filter };
-    return filter === noRow ? noRow : combined({ $related: [related] });
+    return filter === noRow ? noRow : createCompoundFilter({ $related: [related] });
   }
 
   // The rule is an `and` or an `or`.
-  const parts = rule.rules.map((part) => filterOfRule(part, space, scope));
-  if (rule.kind === 'or') return anyOf(parts);
+  const parts = rule.rules.map((part) => buildRuleFilter(part, space, scope));
+  if (rule.kind === 'or') return uniteFilters(parts);
   if (parts.includes(noRow)) return noRow;
-  return parts.every((part) => part === everyRow) ? everyRow : allOf(parts);
+  return parts.every((part) => part === everyRow) ? everyRow : intersectFilters(parts);
 }
 
 const toConstantFilter = (matches: boolean): RowFilter => (matches ? everyRow : noRow);
@@ -64,25 +73,25 @@ const toConstantFilter = (matches: boolean): RowFilter => (matches ? everyRow : 
  * Returns the filter of the rows in which a field equals a value of a claim. All comparisons with claims use this
  * filter.
  */
-function compareWithClaim(field: SpaceField, claim: string, { claims, isPlain }: RuleScope): RowFilter {
-  const values = inputsOfClaim(claims, claim, field).map((input) => parseOperand(input, field, field.name));
+function compareWithClaim(field: SpaceField, claim: string, { claims, isSelectOnly }: RuleScope): RowFilter {
+  const values = readClaimInputs(claims, claim, field).map((input) => parseOperand(input, field, field.name));
   const [first] = values;
   if (first === undefined) return noRow;
 
-  const equality: Conditions = values.length === 1 ? { eq: first } : { in: values };
+  const equality: FieldConditions = values.length === 1 ? { eq: first } : { in: values };
   if (field.collation === null) return { [field.name]: equality };
 
   // With a collation, `eq` and `in` also match spellings that a unique index keeps apart, such as ı for i, and that can
   // belong to another user. A range from the value to itself does not match those spellings.
-  const buildStrictEquality = (value: StoredValue): Conditions => {
+  const buildStrictEquality = (value: StoredValue): FieldConditions => {
     const range = { gte: value, lte: value };
     // The gateway's collation can treat more symbols as equal than that of the nodes.
-    return isPlain ? { ...range, [sameSymbolsOperator.name]: value } : range;
+    return isSelectOnly ? { ...range, [sameSymbolsOperator.name]: value } : range;
   };
   if (values.length === 1) return { [field.name]: { ...equality, ...buildStrictEquality(first) } };
 
   const strictFilters = values.map((value) => ({ [field.name]: buildStrictEquality(value) }));
-  return allOf([{ [field.name]: equality }, anyOf(strictFilters)]);
+  return intersectFilters([{ [field.name]: equality }, uniteFilters(strictFilters)]);
 }
 
 /**
@@ -90,8 +99,8 @@ function compareWithClaim(field: SpaceField, claim: string, { claims, isPlain }:
  * equal.
  * @throws LIMIT_EXCEEDED for a claim with too many values
  */
-export function inputsOfClaim(claims: Claims, name: string, field: SpaceField): readonly unknown[] {
-  const given = [claimIn(claims, name)].flat();
+export function readClaimInputs(claims: Claims, name: string, field: SpaceField): readonly unknown[] {
+  const given = [findClaim(claims, name)].flat();
   if (given.length > maxClaimValues) {
     const extensions = { code: 'LIMIT_EXCEEDED', limit: 'claimValues', max: maxClaimValues };
     throw new GraphQLError(`The claim ${name} may have ${maxClaimValues} values at most`, { extensions });
@@ -104,14 +113,14 @@ export function inputsOfClaim(claims: Claims, name: string, field: SpaceField): 
 /** A string field needs a non-empty string that it stores unchanged. Trimming would make " ann" and "ann" one user. */
 function isUnambiguous(value: unknown, field: SpaceField): boolean {
   if (field.type !== 'string') return true;
-  return typeof value === 'string' && value !== '' && toNormal(value, field) === value;
+  return typeof value === 'string' && value !== '' && normalizeFieldValue(value, field) === value;
 }
 
 /**
  * Converts a constant of a rule in config.yaml into the operand of a filter. Returns null if it does not fit the
  * field's type.
  */
-export const operandOf = (given: unknown, field: SpaceField): StoredValue =>
+export const parseRuleOperand = (given: unknown, field: SpaceField): StoredValue =>
   parseOperand(tryParseInput(given, field), field, field.name);
 
 /** True for a safe integer, or for a string with an integer in plain digits. */
@@ -124,7 +133,7 @@ function tryParseInput(given: unknown, field: SpaceField): unknown {
   if (field.values !== null) return field.values.find((value) => value === given) ?? null;
   if (field.type === 'string' && typeof given !== 'string') return null;
 
-  const { scalar } = fieldTypeOf(field);
+  const { scalar } = getFieldType(field);
   let scalarValue = given;
   if (isIntegerType(field.type)) {
     if (!isWholeNumber(given)) return null;

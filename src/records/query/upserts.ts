@@ -1,25 +1,31 @@
-import { BadInputError, parseBoth, parseEach, requiredInput } from '../../base/errors.js';
-import { changeableFieldsOf, hasDefault, uniqueKeysOf, type Fields, type Space } from '../model/space.js';
+import { BadInputError, parseBoth, parseEach, createRequiredInputError } from '../../base/errors.js';
+import {
+  listChangeableFields,
+  hasDefault,
+  listSpaceUniqueKeys,
+  type NonEmptyFields,
+  type Space,
+} from '../model/space.js';
 import type { Input } from './inputs.js';
-import type { FieldValues, Step } from './write.js';
+import type { FieldValues, WriteStep } from './write.js';
 
 /* An upsert looks for a row by a unique key, called `by`. It updates that row if it exists, and adds a row otherwise. */
 
 /** Returns the unique keys by which an upsert can find its row, the primary key first. */
-export function upsertKeysOf(space: Space): readonly Fields[] {
+export function listUpsertKeys(space: Space): readonly NonEmptyFields[] {
   // A secondary key must determine the shard on which to look for the row.
-  const secondaryKeys = uniqueKeysOf(space).filter(
+  const secondaryKeys = listSpaceUniqueKeys(space).filter(
     (key) => !isPrimaryKey(key, space) && includesShardingKey(key, space),
   );
   return [space.key, ...secondaryKeys];
 }
 
-function isPrimaryKey(key: Fields, space: Space): boolean {
+function isPrimaryKey(key: NonEmptyFields, space: Space): boolean {
   if (space.key.length > 1) return key === space.key;
   return key.length === 1 && key[0].isKey;
 }
 
-const includesShardingKey = (key: Fields, { shardingKey }: Space): boolean =>
+const includesShardingKey = (key: NonEmptyFields, { shardingKey }: Space): boolean =>
   shardingKey === null || shardingKey.every((field) => key.includes(field));
 
 /**
@@ -27,10 +33,10 @@ const includesShardingKey = (key: Fields, { shardingKey }: Space): boolean =>
  * @throws BadInputError with the errors of all inputs
  */
 export function parseUpserts(
-  by: Fields,
+  by: NonEmptyFields,
   given: readonly { readonly space: Space; readonly input: Input; readonly path: string }[],
-  parseRows: () => readonly Step<'add'>[],
-): readonly Step<'upsert'>[] {
+  parseRows: () => readonly WriteStep<'add'>[],
+): readonly WriteStep<'upsert'>[] {
   const requireKeys = () => parseEach(given, ({ input, path }) => requireKey(by, input, path));
   const [rows] = parseBoth(parseRows, requireKeys);
 
@@ -42,8 +48,8 @@ export function parseUpserts(
 }
 
 /** Returns the values to set if the row exists: the changeable fields that the input gives, except for the key `by`. */
-function collectChanges(row: Step<'add'>, input: Input | undefined, by: Fields): FieldValues {
-  const changedFields = changeableFieldsOf(row.space).filter((field) => {
+function collectChanges(row: WriteStep<'add'>, input: Input | undefined, by: NonEmptyFields): FieldValues {
+  const changedFields = listChangeableFields(row.space).filter((field) => {
     if (by.includes(field)) return false;
     // An omitted field is null in `row.values` too, so only the input shows an explicit null.
     const isSetToNull = field.isNullable && input?.[field.graphqlName] === null;
@@ -53,14 +59,14 @@ function collectChanges(row: Step<'add'>, input: Input | undefined, by: Fields):
 }
 
 /** Throws unless each field of the key gets a value: from the input, from the caller's token (`preset`), or by default. */
-function requireKey(by: Fields, input: Input, path: string): void {
+function requireKey(by: NonEmptyFields, input: Input, path: string): void {
   parseEach(by, (field) => {
     if (input[field.graphqlName] != null || field.preset !== null || hasDefault(field)) return;
     const fieldPath = `${path}.${field.graphqlName}`;
     throw new BadInputError(
       fieldPath,
       'is required to find the row: give it, or choose another key with by',
-      [requiredInput(fieldPath)],
+      [createRequiredInputError(fieldPath)],
     );
   });
 }

@@ -1,6 +1,6 @@
 import type { Id } from '../model/ids.js';
 import type { Row } from '../model/row.js';
-import { rulePathOf, type Fields, type Space, type SpaceField } from '../model/space.js';
+import { findRulePath, type NonEmptyFields, type Space, type SpaceField } from '../model/space.js';
 import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
 import type { SeenRead } from './read.js';
@@ -40,7 +40,7 @@ interface ArgumentsByKind {
    * Applies `changes` to the row that has the same values in the unique key `by`, or adds a row if no such row exists.
    * Each change is null, or equals the value of its field in `values`.
    */
-  upsert: ArgumentsByKind['add'] & { readonly by: Fields; readonly changes: FieldValues };
+  upsert: ArgumentsByKind['add'] & { readonly by: NonEmptyFields; readonly changes: FieldValues };
 }
 
 export type StepKind = keyof ArgumentsByKind;
@@ -54,7 +54,7 @@ interface ParentLink {
 }
 
 /** A change of one row. `path` names its input in errors, such as `input.employees[3]`. */
-export type Step<Kind extends StepKind = StepKind> = {
+export type WriteStep<Kind extends StepKind = StepKind> = {
   [K in Kind]: {
     readonly kind: K;
     readonly space: Space;
@@ -68,15 +68,15 @@ export type Step<Kind extends StepKind = StepKind> = {
  * their mutation.
  */
 export interface StepList {
-  readonly steps: readonly Step[];
+  readonly steps: readonly WriteStep[];
   readonly owner?: string;
 }
 
 /** Returns the input path that errors name for a field of a step. A null `field` stands for the whole row. */
-export type InputAt = (stepIndex: number, field: string | null) => string;
+export type InputPathResolver = (stepIndex: number, field: string | null) => string;
 
 /** Where the steps of a write come from. This decides what identifies a retry. */
-export type Origin =
+export type WriteOrigin =
   /** The client has given one row, or a list. The steps have one kind and one space, and identify a retry themselves. */
   | { readonly kind: 'row' | 'list' }
   /** The client has given rows with children, or several mutations. Each list has `size` of the steps. */
@@ -88,10 +88,10 @@ export type Origin =
 
 /** One transaction: its steps are applied in their order, all or none, once for an idempotency key. */
 export interface Write {
-  readonly origin: Origin;
+  readonly origin: WriteOrigin;
   /** The spaces that any attempt at this write can change. */
   readonly spaces: readonly Space[];
-  readonly steps: readonly Step[];
+  readonly steps: readonly WriteStep[];
   /** The reads that the write depends on. If a result has changed, nothing is applied, and no outcome is stored. */
   readonly reads?: readonly SeenRead[] | undefined;
   /**
@@ -110,7 +110,7 @@ export interface Write {
   /** True to run only the checks, for a write with a `digest`. A write that passes them is rejected with TrialPassedError. */
   readonly isTrial?: boolean;
   /** Names the inputs in errors. The default uses the paths of the steps. */
-  readonly inputAt?: InputAt;
+  readonly inputAt?: InputPathResolver;
   /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */
   readonly access?: {
     /** The rows that the caller can see, by the name of their space. */
@@ -124,7 +124,7 @@ export interface Write {
 }
 
 /** The outcome of the first attempt at a write. */
-export interface Written {
+export interface CommittedWrite {
   /**
    * The row of each step, except for the children in a `sequence`. A removed row has its last values. Null if the
    * stored outcome is the failure of a custom operation.
@@ -143,15 +143,15 @@ export class KeyUnusedError extends Error {}
 export class TrialPassedError extends Error {}
 
 /** True if custom code has computed the steps, so that they can differ in a retry. */
-export const isComputed = (origin: Origin): origin is Extract<Origin, { name: string }> =>
+export const isComputed = (origin: WriteOrigin): origin is Extract<WriteOrigin, { name: string }> =>
   origin.kind === 'resolver' || origin.kind === 'operation';
 
 /** Returns the values of the row that an add or an upsert can create. Null for an update or a removal. */
-export const newRowOf = (step: Step): readonly StoredValue[] | null =>
+export const getNewRowValues = (step: WriteStep): readonly StoredValue[] | null =>
   'values' in step ? step.values : null;
 
 /** Returns the id of a step's row. Null if the node has yet to fill in a part of the id. */
-export function idOfStep(step: Step): Id {
+export function getStepRowId(step: WriteStep): Id {
   if ('id' in step) return step.id;
   const parts = step.space.key.map(({ index }) => step.values[index] ?? null);
   if (parts.includes(null)) return null;
@@ -162,23 +162,23 @@ export function idOfStep(step: Step): Id {
  * Returns a copy of a step that is the child of `earlierSteps[place]` by the foreign key `field`. The caller must
  * append the result directly after `earlierSteps`.
  */
-export function asChild(
-  step: Step,
+export function linkToParent(
+  step: WriteStep,
   { place, field }: { readonly place: number; readonly field: SpaceField },
-  earlierSteps: readonly Step[],
-): Step {
+  earlierSteps: readonly WriteStep[],
+): WriteStep {
   const parent = { distance: earlierSteps.length - place, field };
   const parentStep = earlierSteps[place];
   if (step.kind !== 'add' || parentStep === undefined) return { ...step, parent };
 
   // If the parent's id is already known, the new child gets it now, because it can determine the child's shard.
-  const parentIdParts = [idOfStep(parentStep)].flat();
+  const parentIdParts = [getStepRowId(parentStep)].flat();
   const values = step.values.with(field.index, parentIdParts[0] ?? null);
   return { ...step, parent, values };
 }
 
 /** Joins lists of steps into one write. */
-export function sequenceOf(lists: readonly StepList[]): Write {
+export function createSequenceWrite(lists: readonly StepList[]): Write {
   const steps = lists.flatMap((list) => list.steps);
   return {
     origin: {
@@ -191,14 +191,14 @@ export function sequenceOf(lists: readonly StepList[]): Write {
 }
 
 /** Returns the value that a step stores in a field. Null if it stores no value there. */
-export function newValueOf(step: Step, field: SpaceField): StoredValue {
+export function getNewValue(step: WriteStep, field: SpaceField): StoredValue {
   if (step.kind === 'update') return step.changes[field.name] ?? null;
-  const row = newRowOf(step);
+  const row = getNewRowValues(step);
   if (row === null) return null;
   return row[field.index] ?? field.default;
 }
 
-function isSetByCaller(step: Step, { name, index }: SpaceField): boolean {
+function isSetByCaller(step: WriteStep, { name, index }: SpaceField): boolean {
   if ('values' in step) {
     const givenValues = step.given ?? step.values;
     const refersToParent = step.parent?.field.name === name;
@@ -209,11 +209,11 @@ function isSetByCaller(step: Step, { name, index }: SpaceField): boolean {
 }
 
 /** Returns the fields that the caller sets in a step. Fields that a preset has filled do not count. */
-export const givenFieldsOf = (step: Step): readonly SpaceField[] =>
+export const listGivenFields = (step: WriteStep): readonly SpaceField[] =>
   step.space.fields.filter((field) => isSetByCaller(step, field));
 
 /** The values that presets have filled into the steps, by their claims. */
-export function collectPresets(steps: readonly Step[]): ReadonlyMap<string, StoredValue> {
+export function collectPresets(steps: readonly WriteStep[]): ReadonlyMap<string, StoredValue> {
   const presets = new Map<string, StoredValue>();
   for (const step of steps) {
     if (!('given' in step)) continue;
@@ -228,17 +228,17 @@ export function collectPresets(steps: readonly Step[]): ReadonlyMap<string, Stor
 }
 
 /** Returns the kinds of access rules that can apply to a step. An upsert turns out to be an update or an add. */
-export const ruleKindsOf = (kind: StepKind): readonly Exclude<StepKind, 'upsert'>[] =>
+export const listRuleKinds = (kind: StepKind): readonly Exclude<StepKind, 'upsert'>[] =>
   kind === 'upsert' ? ['update', 'add'] : [kind];
 
 /**
  * Returns the config.yaml paths of the rules that a step's row must match, besides `read`: one list for each kind in
  * `listRuleKinds`.
  */
-export function writeRulesOf(step: Step): readonly (readonly string[])[] {
-  const fieldRules = givenFieldsOf(step).map(({ writeRule }) => writeRule);
-  return ruleKindsOf(step.kind).map((kind) => {
-    const paths = [rulePathOf(step.space, 'write'), rulePathOf(step.space, kind), ...fieldRules];
+export function listWriteRulePaths(step: WriteStep): readonly (readonly string[])[] {
+  const fieldRules = listGivenFields(step).map(({ writeRule }) => writeRule);
+  return listRuleKinds(step.kind).map((kind) => {
+    const paths = [findRulePath(step.space, 'write'), findRulePath(step.space, kind), ...fieldRules];
     return paths.filter((path) => path !== null);
   });
 }

@@ -1,37 +1,37 @@
 import { GraphQLError } from 'graphql';
-import { claimIn, type Claims } from '../../base/claims.js';
-import { BadInputError, parseEach, requiredInput } from '../../base/errors.js';
+import { findClaim, type Claims } from '../../base/claims.js';
+import { BadInputError, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
-import { inAllRows, refusalOf, type Permissions } from '../model/permissions.js';
-import { partsOf } from '../model/rule.js';
+import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
+import { flattenRule } from '../model/rule.js';
 import {
   canBeGenerated,
   findField,
   findSpace,
-  rulePathOf,
-  uniqueKeysOf,
+  findRulePath,
+  listSpaceUniqueKeys,
   type Space,
   type SpaceField,
 } from '../model/space.js';
-import { parseValue } from '../model/values.js';
+import { parseValueToStore } from '../model/values.js';
 import {
-  allOf,
+  intersectFilters,
   everyRow,
-  combined,
-  relationsIn,
+  createCompoundFilter,
+  listRelationFilters,
   replaceRelations,
-  testedFieldsOf,
+  listTestedFields,
   type RowFilter,
 } from '../query/filter.js';
-import { fieldsOfGrouping } from '../query/grouping.js';
+import { listGroupingFields } from '../query/grouping.js';
 import type { Read, ReadKind } from '../query/read.js';
-import { filterOfRule, inputsOfClaim } from '../query/rule-filter.js';
+import { buildRuleFilter, readClaimInputs } from '../query/rule-filter.js';
 import {
-  givenFieldsOf,
+  listGivenFields,
   isComputed,
-  newValueOf,
-  writeRulesOf,
-  type Step,
+  getNewValue,
+  listWriteRulePaths,
+  type WriteStep,
   type Write,
 } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
@@ -47,7 +47,7 @@ export interface StoreCaller {
 interface AccessOptions {
   readonly spaces: readonly Space[];
   /** True in select-only mode: the nodes do not run our Lua role. */
-  readonly isPlain?: boolean | undefined;
+  readonly isSelectOnly?: boolean | undefined;
 }
 
 /**
@@ -57,15 +57,19 @@ interface AccessOptions {
  */
 export class Access {
   readonly #spaces: readonly Space[];
-  readonly #isPlain: boolean;
+  readonly #isSelectOnly: boolean;
   readonly #caller: StoreCaller;
   readonly #isRestricted: boolean;
   readonly #filtersByRulePath = new Map<string, RowFilter>();
   readonly #masks = new Map<Space, FieldMask>();
 
   /** With `rows` set to 'all', rules are bypassed, but presets still apply. */
-  constructor({ spaces, isPlain = false }: AccessOptions, caller: StoreCaller, rows: 'all' | 'own' = 'own') {
-    this.#isPlain = isPlain;
+  constructor(
+    { spaces, isSelectOnly = false }: AccessOptions,
+    caller: StoreCaller,
+    rows: 'all' | 'own' = 'own',
+  ) {
+    this.#isSelectOnly = isSelectOnly;
     this.#spaces = spaces;
     this.#caller = caller;
     this.#isRestricted = rows === 'own' && caller.claims !== null;
@@ -75,9 +79,9 @@ export class Access {
   get key(): unknown {
     const { claims } = this.#caller;
     if (claims === null || !this.#isRestricted) return null;
-    const parts = this.#spaces.flatMap(({ rules }) => [...rules.values()].flatMap(partsOf));
+    const parts = this.#spaces.flatMap(({ rules }) => [...rules.values()].flatMap(flattenRule));
     const claimParts = parts.filter((part) => part.kind === 'claim');
-    return claimParts.map((part) => claimIn(claims, part.claim));
+    return claimParts.map((part) => findClaim(claims, part.claim));
   }
 
   /** Returns the filter for the rule at a path of config.yaml. Without a rule, the filter matches all rows. */
@@ -94,19 +98,19 @@ export class Access {
     const rule = space.rules.get(path);
     if (rule === undefined) return everyRow;
 
-    const scope = { permissions, claims, spaces: this.#spaces, isPlain: this.#isPlain };
-    const filter = this.#filtersByRulePath.get(path) ?? filterOfRule(rule, space, scope);
+    const scope = { permissions, claims, spaces: this.#spaces, isSelectOnly: this.#isSelectOnly };
+    const filter = this.#filtersByRulePath.get(path) ?? buildRuleFilter(rule, space, scope);
     this.#filtersByRulePath.set(path, filter);
     return filter;
   }
 
   /** Returns the filter of the rows that the caller can see. */
-  rowsOf(space: Space): RowFilter {
-    return this.getRuleFilter(space, rulePathOf(space, 'read'));
+  getReadFilter(space: Space): RowFilter {
+    return this.getRuleFilter(space, findRulePath(space, 'read'));
   }
 
   /** Returns the mask that hides fields of a space from the caller. */
-  maskFor(space: Space): FieldMask {
+  getFieldMask(space: Space): FieldMask {
     const mask = this.#masks.get(space) ?? new FieldMask(space, this);
     this.#masks.set(space, mask);
     return mask;
@@ -114,7 +118,7 @@ export class Access {
 
   /** Lists the names of the related spaces whose rows decide which rows and fields of a space the caller sees. */
   listRuleDependencies(space: Space): readonly string[] {
-    const rowFilter = this.rowsOf(space);
+    const rowFilter = this.getReadFilter(space);
     const fieldFilters = space.fields.map(({ readRule }) => this.getRuleFilter(space, readRule));
     const names = [rowFilter, ...fieldFilters].flatMap(listRelatedSpaceNames);
     return [...new Set(names)];
@@ -127,11 +131,11 @@ export class Access {
   restrictRead<Kind extends ReadKind>(read: Read<Kind>): Read<Kind>;
   restrictRead(read: Read): Read {
     const { space } = read;
-    const rule = this.rowsOf(space);
+    const rule = this.getReadFilter(space);
     const filter = this.#restrictFilter(space, read.filter);
     if (!space.hasRules) return { ...read, filter };
 
-    if (read.kind === 'groups') this.#assertVisible(space, fieldsOfGrouping(read.grouping));
+    if (read.kind === 'groups') this.#assertVisible(space, listGroupingFields(read.grouping));
     if (read.kind !== 'page') return { ...read, filter, rule };
     this.#assertVisible(space, read.order.parts);
     return { ...read, filter, rule, dependencies: this.listRuleDependencies(space) };
@@ -148,7 +152,7 @@ export class Access {
     const readFilters: Record<string, RowFilter> = {};
     for (const space of [...write.spaces, ...referencedSpaces]) {
       // Called for every space, so that invalid rules always throw.
-      const filter = this.rowsOf(space);
+      const filter = this.getReadFilter(space);
       if (space.hasRules) readFilters[space.name] = filter;
     }
     const writeFilters = write.steps.map((step) => this.#buildWriteFilters(step));
@@ -163,19 +167,19 @@ export class Access {
    */
   getPreset(field: SpaceField, inputPath: string): StoredValue {
     if (field.preset === null) return null;
-    const [value = null, ...otherValues] = inputsOfClaim(this.#caller.claims ?? {}, field.preset, field);
+    const [value = null, ...otherValues] = readClaimInputs(this.#caller.claims ?? {}, field.preset, field);
     if (value === null || otherValues.length > 0) return null;
-    return parseValue(value, field, inputPath);
+    return parseValueToStore(value, field, inputPath);
   }
 
   /**
    * Builds the filter that the row of a step must match before and after the change. `kind` is what an upsert
    * turns out to be.
    */
-  buildStepFilter(step: Step, kind: 'add' | 'update'): RowFilter {
-    const readFilter = this.rowsOf(step.space);
+  buildStepFilter(step: WriteStep, kind: 'add' | 'update'): RowFilter {
+    const readFilter = this.getReadFilter(step.space);
     const [mainFilter = everyRow, newRowFilter = mainFilter] = this.#buildWriteFilters(step);
-    return allOf([readFilter, kind === 'add' ? newRowFilter : mainFilter]);
+    return intersectFilters([readFilter, kind === 'add' ? newRowFilter : mainFilter]);
   }
 
   /**
@@ -194,9 +198,9 @@ export class Access {
   }
 
   /** Lists the spaces to which the values written by a step refer. */
-  #listReferencedSpaces(step: Step): readonly Space[] {
+  #listReferencedSpaces(step: WriteStep): readonly Space[] {
     return step.space.fields.flatMap((field) => {
-      if (field.references === null || newValueOf(step, field) === null) return [];
+      if (field.references === null || getNewValue(step, field) === null) return [];
       return findSpace(field.references, this.#spaces);
     });
   }
@@ -214,15 +218,15 @@ export class Access {
       const referringSpace = related.is_list ? relatedSpace : space;
       this.#assertVisible(referringSpace, [findField(related.by, referringSpace)]);
 
-      const access = this.rowsOf(relatedSpace);
+      const access = this.getReadFilter(relatedSpace);
       const restricted = { ...related, filter: this.#restrictFilter(relatedSpace, related.filter) };
       if (relatedSpace.hasRules) restricted.access = access;
-      return combined({ $related: [restricted] });
+      return createCompoundFilter({ $related: [restricted] });
     });
   }
 
   #assertFilteredFieldsVisible(space: Space, filter: RowFilter): void {
-    this.#assertVisible(space, testedFieldsOf(space, filter));
+    this.#assertVisible(space, listTestedFields(space, filter));
     const { $and = [], $or = [], $not = [] } = filter;
     for (const nested of [$and, $or, $not].flat()) this.#assertFilteredFieldsVisible(space, nested);
   }
@@ -233,11 +237,11 @@ export class Access {
    */
   #assertVisible(space: Space, fields: readonly SpaceField[]): void {
     const hiddenField = fields.find(({ readRule }) => this.getRuleFilter(space, readRule) !== everyRow);
-    const [missingPermission] = inAllRows(hiddenField?.readRule ?? null);
+    const [missingPermission] = toAllRowsPermissions(hiddenField?.readRule ?? null);
     if (missingPermission === undefined) return;
 
     const coordinate = `${space.names.type}.${hiddenField?.graphqlName}`;
-    const { message, extensions } = refusalOf(coordinate, missingPermission);
+    const { message, extensions } = describeMissingPermission(coordinate, missingPermission);
     throw new GraphQLError(message, { extensions });
   }
 
@@ -245,16 +249,16 @@ export class Access {
    * Builds the filter of the write rules of a step. An upsert has two filters: for an update, then for a new row.
    * @throws FORBIDDEN if the step compares a hidden field
    */
-  #buildWriteFilters(step: Step): readonly RowFilter[] {
+  #buildWriteFilters(step: WriteStep): readonly RowFilter[] {
     this.#assertVisible(step.space, listComparedFields(step));
-    return writeRulesOf(step).map((paths) => {
+    return listWriteRulePaths(step).map((paths) => {
       const filters = paths.map((path) => this.getRuleFilter(step.space, path));
-      return allOf(filters);
+      return intersectFilters(filters);
     });
   }
 
   /** Returns the step with presets in the omitted fields of its new row. `given` keeps the original values. */
-  #withPresets(step: Step): Step {
+  #withPresets(step: WriteStep): WriteStep {
     const { space, path } = step;
     if (!('values' in step) || space.fields.every(({ preset }) => preset === null)) return step;
 
@@ -268,7 +272,7 @@ export class Access {
       if (value !== null || field.isNullable || canBeGenerated(space, field)) return value;
 
       const reason = `is required, unless the token has exactly one valid value for the claim ${field.preset}`;
-      throw new BadInputError(inputPath, reason, [requiredInput(inputPath)]);
+      throw new BadInputError(inputPath, reason, [createRequiredInputError(inputPath)]);
     });
     return { ...step, values, given: step.values };
   }
@@ -276,16 +280,16 @@ export class Access {
 
 /** Lists the spaces of the relations at any depth of a filter. */
 const listRelatedSpaceNames = (filter: RowFilter): readonly string[] =>
-  relationsIn(filter).flatMap((related) => [related.space, ...listRelatedSpaceNames(related.filter)]);
+  listRelationFilters(filter).flatMap((related) => [related.space, ...listRelatedSpaceNames(related.filter)]);
 
 /** Lists the fields whose stored values decide the outcome of a step, so that the outcome can reveal these values. */
-function listComparedFields(step: Step): readonly SpaceField[] {
+function listComparedFields(step: WriteStep): readonly SpaceField[] {
   const expected = 'expected' in step ? step.expected : {};
   const increment = 'increment' in step ? (step.increment ?? {}) : {};
   const fields = step.space.fields.filter(({ name }) => name in expected || name in increment);
 
-  const givenFields = givenFieldsOf(step);
-  for (const uniqueKey of uniqueKeysOf(step.space)) {
+  const givenFields = listGivenFields(step);
+  for (const uniqueKey of listSpaceUniqueKeys(step.space)) {
     if (uniqueKey.some((field) => givenFields.includes(field))) fields.push(...uniqueKey);
   }
 

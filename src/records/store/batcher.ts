@@ -2,21 +2,21 @@ import { CancelledError } from '../../replicaset/errors.js';
 import type { ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { joinWave } from '../../base/waves.js';
 import type { ReadCall } from '../protocol/reads.js';
-import { keyOfReadMode, type ReadMode } from '../query/read-mode.js';
-import type { Operation } from './operation.js';
+import { toReadModeKey, type ReadMode } from '../query/read-mode.js';
+import type { StoreOperation } from './operation.js';
 
 /** A read that waits for its batch. Equal reads of several operations share one `PendingRead`. */
 export interface PendingRead<Item, Result> {
   readonly item: Item;
   /** The first operation that requested the item. */
-  readonly operation: Operation;
+  readonly operation: StoreOperation;
   readonly resolve: (result: Result) => void;
   readonly reject: (error: unknown) => void;
 }
 
 interface Batch<Item, Result> {
   readonly mode: ReadMode;
-  readonly operations: Operation[];
+  readonly operations: StoreOperation[];
   readonly reads: PendingRead<Item, Result>[];
   /** The result of each distinct item, by its key. */
   readonly results: Map<string | number, Promise<Result>>;
@@ -37,7 +37,7 @@ export class Batcher<Item, Result> {
    * The unsent batches by operation (null if shared by all operations), then by read mode. The map is replaced for
    * each wave, not cleared: `tarantool/swap-remove-set.ts` has the reason.
    */
-  #batches = new Map<Operation | null, Map<string, Batch<Item, Result>>>();
+  #batches = new Map<StoreOperation | null, Map<string, Batch<Item, Result>>>();
 
   /** `run` settles each read. If it rejects, so do all reads that it has not settled. */
   constructor(
@@ -49,7 +49,7 @@ export class Batcher<Item, Result> {
   }
 
   /** Adds a read to the next batch, and resolves to its result. `key` must be the same for equal items. */
-  read(key: string | number, item: Item, mode: ReadMode, operation: Operation): Promise<Result> {
+  read(key: string | number, item: Item, mode: ReadMode, operation: StoreOperation): Promise<Result> {
     // Checked here, because a call that several operations share ignores their signals.
     if (operation.signal?.aborted === true)
       return Promise.reject(new CancelledError('The operation was canceled'));
@@ -63,13 +63,13 @@ export class Batcher<Item, Result> {
   }
 
   /** Returns the batch that a read joins. The first batch of a wave schedules the sending of all batches. */
-  #findOrStartBatch(mode: ReadMode, operation: Operation): Batch<Item, Result> {
+  #findOrStartBatch(mode: ReadMode, operation: StoreOperation): Batch<Item, Result> {
     // The promise keeps the trace of the first operation.
     if (this.#batches.size === 0) void new Promise<void>(joinWave).then(() => this.#sendBatches());
     const owner = this.#replicaSet.view.leader === null ? operation : null;
     let byMode = this.#batches.get(owner);
     if (byMode === undefined) this.#batches.set(owner, (byMode = new Map()));
-    const modeKey = keyOfReadMode(mode);
+    const modeKey = toReadModeKey(mode);
     let batch = byMode.get(modeKey);
     if (batch === undefined) {
       batch = { mode, operations: [], reads: [], results: new Map() };
@@ -94,7 +94,7 @@ export class Batcher<Item, Result> {
 }
 
 /** A shared call has the latest deadline, and is not canceled when only one of its clients disconnects. */
-function combineCallOptions(operations: readonly Operation[]): Operation {
+function combineCallOptions(operations: readonly StoreOperation[]): StoreOperation {
   let deadlineAt = -Infinity;
   let signal = operations[0]?.signal ?? null;
   for (const operation of operations) {

@@ -1,8 +1,8 @@
 import type { TextTest } from '../protocol/changes.js';
 import { Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
-import { combined, type Conditions, type RowFilter } from '../query/filter.js';
-import { isPortable } from '../values/collation.js';
+import { createCompoundFilter, type FieldConditions, type RowFilter } from '../query/filter.js';
+import { portableTextPattern } from '../values/collation.js';
 
 /*
  * A filter that the gateway evaluates on a row must give the same result as on a node. Strings of a field with a
@@ -11,12 +11,12 @@ import { isPortable } from '../values/collation.js';
  */
 
 /** Asks a node whether a string matches conditions. Resolves to null if no node can tell. Rejects like a read. */
-export type TestText = (test: TextTest) => Promise<boolean | null>;
+export type TextTester = (test: TextTest) => Promise<boolean | null>;
 
 /** The conditions of a filter on one field with a collation. */
 export interface CollatedConditions {
   readonly field: SpaceField;
-  readonly conditions: Conditions;
+  readonly conditions: FieldConditions;
 }
 
 /** Conditions that only a node can evaluate reliably on `text`, the value of the field in one row. */
@@ -25,7 +25,7 @@ export interface UncertainConditions extends CollatedConditions {
 }
 
 /** Finds the conditions on fields with a collation at any depth of a filter, except inside relations. */
-export function findCollated(space: Space, filter: RowFilter): readonly CollatedConditions[] {
+export function findCollatedConditions(space: Space, filter: RowFilter): readonly CollatedConditions[] {
   const found: CollatedConditions[] = [];
   for (const field of space.fields) {
     const conditions = filter[field.name];
@@ -34,12 +34,12 @@ export function findCollated(space: Space, filter: RowFilter): readonly Collated
 
   const { $and = [], $or = [], $not = [] } = filter;
   const nestedFilters = [$and, $or, $not].flat();
-  for (const nested of nestedFilters) found.push(...findCollated(space, nested));
+  for (const nested of nestedFilters) found.push(...findCollatedConditions(space, nested));
   return found;
 }
 
 /** Finds the conditions whose result for this row can depend on the version of ICU. */
-export function findDoubts(
+export function findUncertainConditions(
   collated: readonly CollatedConditions[],
   row: Row,
 ): readonly UncertainConditions[] {
@@ -57,18 +57,18 @@ export function findDoubts(
 
 /** True if the strings are identical, or have only characters on which all versions of ICU agree. */
 const isComparisonPortable = (text: string, operand: unknown): boolean =>
-  operand === text || isPortable.test(text + String(operand));
+  operand === text || portableTextPattern.test(text + String(operand));
 
 /**
  * Has a node evaluate the uncertain conditions of one row, and returns the filter with the results built in. The
  * new filter is valid only for that row. Rejects like `testText`.
  */
-export async function settleDoubts(
+export async function resolveUncertainConditions(
   filter: RowFilter,
   uncertain: readonly UncertainConditions[],
-  testText: TestText,
+  testText: TextTester,
 ): Promise<RowFilter> {
-  const results = new Map<Conditions, boolean | null>();
+  const results = new Map<FieldConditions, boolean | null>();
   const recordResult = async ({ field, conditions, text }: UncertainConditions): Promise<void> => {
     const matches = await testText([field.name, conditions, text]);
     results.set(conditions, matches);
@@ -78,8 +78,11 @@ export async function settleDoubts(
 }
 
 /** Returns a copy of the filter in which the conditions with a known result are replaced by that result. */
-function substituteResults(filter: RowFilter, results: ReadonlyMap<Conditions, boolean | null>): RowFilter {
-  const entries = Object.entries<Conditions>(filter).map(([key, conditions]) => {
+function substituteResults(
+  filter: RowFilter,
+  results: ReadonlyMap<FieldConditions, boolean | null>,
+): RowFilter {
+  const entries = Object.entries<FieldConditions>(filter).map(([key, conditions]) => {
     const matches = results.get(conditions) ?? null;
     if (matches === null) return [key, conditions] as const;
     // The value of the row is a string, so `is_null: false` always matches and `is_null: true` never does.
@@ -93,5 +96,5 @@ function substituteResults(filter: RowFilter, results: ReadonlyMap<Conditions, b
     ...($or && { $or: $or.map(substituteNested) }),
     ...($not && { $not: substituteNested($not) }),
   };
-  return combined(combinations, Object.fromEntries(entries));
+  return createCompoundFilter(combinations, Object.fromEntries(entries));
 }

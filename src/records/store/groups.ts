@@ -2,24 +2,24 @@ import { GraphQLError } from 'graphql';
 import { InvalidStoredValueError } from '../model/errors.js';
 import type { Row } from '../model/row.js';
 import type { SpaceField } from '../model/space.js';
-import { keyOfValue, toStored } from '../model/values.js';
+import { toEqualityKey, toStored } from '../model/values.js';
 import {
   buildGroupsRequest,
-  partialGroupMakerOf,
+  createPartialGroupMapper,
   type PartialGroup,
   type PartialSum,
 } from '../protocol/groups.js';
-import { comparisonOf } from '../query/group-order.js';
-import type { Group, Grouping, GroupKey } from '../query/grouping.js';
+import { getValueComparator } from '../query/group-order.js';
+import type { RowGroup, RowGrouping, RowGroupKey } from '../query/grouping.js';
 import type { Read } from '../query/read.js';
-import { firstSpellings } from '../values/collation.js';
+import { createSpellingUnifier } from '../values/collation.js';
 import {
   addExact,
-  exactOf,
+  createExactDecimal,
   formatAverage,
   formatExact,
   parseExact,
-  type Exact,
+  type ExactDecimal,
 } from '../values/exact-sum.js';
 import { isFloat } from '../values/field-types.js';
 import type { GroupBudget } from './group-budget.js';
@@ -43,10 +43,10 @@ const overheadBytes = { group: 300, total: 50 };
  * LIMIT_EXCEEDED.
  */
 export async function mergePartialGroups(
-  grouping: Grouping,
+  grouping: RowGrouping,
   parts: readonly ListPart<'groups'>[],
   budget: GroupBudget,
-): Promise<readonly Group[]> {
+): Promise<readonly RowGroup[]> {
   const table = new GroupTable(grouping, budget);
   await forEachReply(parts, ({ groups }) => table.add(groups));
   return table.finish();
@@ -60,9 +60,9 @@ export async function groupRows(
   { space, grouping }: Read<'groups'>,
   rows: AsyncIterable<readonly Row[]>,
   budget: GroupBudget,
-): Promise<readonly Group[]> {
+): Promise<readonly RowGroup[]> {
   const table = new GroupTable(grouping, budget);
-  const toPartialGroup = partialGroupMakerOf(space, buildGroupsRequest(grouping));
+  const toPartialGroup = createPartialGroupMapper(space, buildGroupsRequest(grouping));
   for await (const batch of rows) table.add(batch.map(toPartialGroup));
   return table.finish();
 }
@@ -75,7 +75,7 @@ class SumAccumulator {
   readonly #field: SpaceField;
   #count = 0;
   #float = 0;
-  #exact: Exact = { amount: 0n, exponent: 0 };
+  #exact: ExactDecimal = { amount: 0n, exponent: 0 };
 
   constructor(field: SpaceField) {
     this.#field = field;
@@ -89,11 +89,11 @@ class SumAccumulator {
       const amount = terms[index + 1] ?? 0;
       if (isFloat(this.#field.type)) this.#float += Number(amount);
       else if (typeof amount === 'string') this.#addExact(parseExact(amount));
-      else this.#addExact(exactOf(amount, exponent));
+      else this.#addExact(createExactDecimal(amount, exponent));
     }
   }
 
-  #addExact(term: Exact | null): void {
+  #addExact(term: ExactDecimal | null): void {
     if (term === null) throw new InvalidStoredValueError(this.#field, 'has too large an exponent for a sum');
     this.#exact = addExact(this.#exact, term);
   }
@@ -110,28 +110,28 @@ class SumAccumulator {
 }
 
 /** A group whose sums and averages are formatted on first use, because a top-N query discards most groups. */
-class MergedGroup implements Group {
+class MergedGroup implements RowGroup {
   readonly by: readonly unknown[];
   count = 0;
   readonly accumulators: readonly SumAccumulator[];
   readonly min: unknown[];
   readonly max: unknown[];
-  #sum: Group['sum'] | null = null;
-  #average: Group['average'] | null = null;
+  #sum: RowGroup['sum'] | null = null;
+  #average: RowGroup['average'] | null = null;
 
-  constructor(by: readonly unknown[], { sum, min, max }: Grouping) {
+  constructor(by: readonly unknown[], { sum, min, max }: RowGrouping) {
     this.by = by;
     this.accumulators = sum.map((field) => new SumAccumulator(field));
     this.min = min.map(() => null);
     this.max = max.map(() => null);
   }
 
-  get sum(): Group['sum'] {
+  get sum(): RowGroup['sum'] {
     this.#sum ??= this.accumulators.map(({ total }) => total);
     return this.#sum;
   }
 
-  get average(): Group['average'] {
+  get average(): RowGroup['average'] {
     this.#average ??= this.accumulators.map(({ average }) => average);
     return this.#average;
   }
@@ -143,9 +143,9 @@ class MergedGroup implements Group {
  */
 type KeyNormalizer = (value: unknown) => string | null;
 
-function createKeyNormalizer({ field, period }: GroupKey): KeyNormalizer {
+function createKeyNormalizer({ field, period }: RowGroupKey): KeyNormalizer {
   // With a collation, different spellings such as "Ann" and "ann" can be equal.
-  const toCanonicalSpelling = field.collation === null ? String : firstSpellings();
+  const toCanonicalSpelling = field.collation === null ? String : createSpellingUnifier();
   // Equal decimals can arrive as numbers or as strings, so their numbers must be normalized too.
   const hasCanonicalNumbers = period !== null || field.type !== 'decimal';
 
@@ -155,7 +155,7 @@ function createKeyNormalizer({ field, period }: GroupKey): KeyNormalizer {
     if (typeof value === 'object') return '';
     if (typeof value === 'number' && hasCanonicalNumbers) return `=${value}`;
 
-    const key = keyOfValue(toStored(value), field);
+    const key = toEqualityKey(toStored(value), field);
     return `=${toCanonicalSpelling(key)}`;
   };
 }
@@ -164,7 +164,7 @@ function createKeyNormalizer({ field, period }: GroupKey): KeyNormalizer {
 type ExtremesUpdater = (extremes: unknown[], candidates: readonly unknown[]) => void;
 
 function createExtremesUpdater(fields: readonly SpaceField[], kind: 'min' | 'max'): ExtremesUpdater {
-  const comparisons = fields.map(comparisonOf);
+  const comparisons = fields.map(getValueComparator);
   const sign = kind === 'min' ? 1 : -1;
 
   return (extremes, candidates) => {
@@ -191,14 +191,14 @@ const countExtremeBytes = ({ min, max }: MergedGroup): number =>
 class GroupTable {
   readonly #budget: GroupBudget;
   readonly #groupOverheadBytes: number;
-  readonly #grouping: Grouping;
+  readonly #grouping: RowGrouping;
   readonly #keyNormalizers: readonly KeyNormalizer[];
   readonly #updateMinimums: ExtremesUpdater;
   readonly #updateMaximums: ExtremesUpdater;
   readonly #groups = new Map<string, MergedGroup>();
   #totalKeyLength = 0;
 
-  constructor(grouping: Grouping, budget: GroupBudget) {
+  constructor(grouping: RowGrouping, budget: GroupBudget) {
     const totals = grouping.sum.length + grouping.min.length + grouping.max.length;
     this.#budget = budget;
     this.#groupOverheadBytes = overheadBytes.group + totals * overheadBytes.total;
@@ -222,7 +222,7 @@ class GroupTable {
   }
 
   /** Returns all groups. An aggregation without keys always has one group, even if no row matches. */
-  finish(): readonly Group[] {
+  finish(): readonly RowGroup[] {
     return this.#keyNormalizers.length === 0 ? [this.#findOrAddGroup([])] : [...this.#groups.values()];
   }
 

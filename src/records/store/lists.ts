@@ -63,7 +63,7 @@ export async function forEachReply<Kind extends 'count' | 'groups'>(
   for (let parts = first; parts.length > 0;) {
     for (const { result } of parts) visit(result);
     const stopped = parts.filter(({ result }) => result.scanned_to !== null);
-    parts = concat(
+    parts = concatLists(
       await Promise.all(
         stopped.map((part) => continuePart(part, buildContinuationRequest(part.request, part.result))),
       ),
@@ -91,7 +91,7 @@ const toSortedRun = (part: ListPart<'page'>): SortedRun =>
   hasStoppedEarly(part) ? [...part.result.rows, part] : part.result.rows;
 
 /** Concatenates lists. Faster than `flat`, which visits each item. */
-export const concat = <T>(lists: readonly (readonly T[])[]): T[] => new Array<T>().concat(...lists);
+export const concatLists = <T>(lists: readonly (readonly T[])[]): T[] => new Array<T>().concat(...lists);
 
 /**
  * Merges the parts of a page, and returns its first `limit` rows and the last reply. A stopped part is
@@ -107,13 +107,13 @@ export async function mergePages(
     const nonEmptyRuns = runs.filter((run) => run.length > 0);
     const rows: Row[] = [];
     const continuations: Promise<readonly ListPart<'page'>[]>[] = [];
-    for (const entry of nonEmptyRuns.length > 1 ? await merge(nonEmptyRuns) : concat(nonEmptyRuns)) {
+    for (const entry of nonEmptyRuns.length > 1 ? await merge(nonEmptyRuns) : concatLists(nonEmptyRuns)) {
       if (rows.length === limit) break;
       if (entry instanceof Row) rows.push(entry);
       else continuations.push(resumePage(entry, limit - rows.length));
     }
     if (continuations.length === 0) return { rows, last };
-    const parts = concat(await Promise.all(continuations));
+    const parts = concatLists(await Promise.all(continuations));
     [runs, last] = [[rows, ...parts.map(toSortedRun)], parts.at(-1)?.result ?? last];
   }
 }

@@ -1,7 +1,7 @@
-import { Row, rowClassOf } from '../model/row.js';
+import { Row, getRowClass } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
-import type { Written } from '../query/write.js';
+import type { CommittedWrite } from '../query/write.js';
 
 /*
  * Masks rows: makes copies without the values that a caller may not see. A field can have a read rule, a filter
@@ -19,7 +19,7 @@ declare const isMasked: unique symbol;
 export type MaskedRow = Row & { readonly [isMasked]: true };
 
 /** The result of a write, as its caller may see it. */
-export interface MaskedWritten extends Written {
+export interface MaskedWritten extends CommittedWrite {
   readonly rows: readonly MaskedRow[] | null;
 }
 
@@ -63,7 +63,7 @@ export function maskLike(space: Space, copy: Row, original: MaskedRow): MaskedRo
     return Row.raw(source, field);
   });
 
-  const SpaceRow = rowClassOf(space);
+  const SpaceRow = getRowClass(space);
   return hideFields(space, new SpaceRow(values), hidden);
 }
 

@@ -1,5 +1,5 @@
 import { GraphQLError } from 'graphql';
-import type { Read, Results } from '../query/read.js';
+import type { Read, ReadResults } from '../query/read.js';
 
 /** The same number of rows as a linearizable list may examine. */
 const maxSkippedRows = 10_000;
@@ -10,8 +10,8 @@ const maxSkippedRows = 10_000;
  */
 export async function skipRows(
   { offset = 0, ...read }: Read<'page'>,
-  readPage: (read: Read<'page'>) => Promise<Results['page']>,
-): Promise<Results['page']> {
+  readPage: (read: Read<'page'>) => Promise<ReadResults['page']>,
+): Promise<ReadResults['page']> {
   if (offset > maxSkippedRows) {
     const message = `This list must read the rows that it skips, so its offset may be ${maxSkippedRows} at most: page with after, reverse the order, or narrow the filter`;
     throw new GraphQLError(message, {

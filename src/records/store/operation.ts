@@ -1,12 +1,12 @@
 import type { ReadObserver } from '../../observability/operation-observer.js';
-import type { WriteOptions } from '../../replicaset/replica-set.js';
+import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import { BytesExceededError } from '../model/errors.js';
-import type { Stamp } from '../query/position.js';
+import type { LogEndStamp } from '../query/position.js';
 import type { ReadLog } from '../query/read.js';
 import { GroupBudget } from './group-budget.js';
 
 /** The deadline, limits and observers of one GraphQL operation. All reads of the operation share this object. */
-export interface Operation extends WriteOptions {
+export interface StoreOperation extends ReplicaSetRequestOptions {
   /** The total size of the large pages and rows read so far. If defined, the size of the response must be checked. */
   bytes?: number;
   /**
@@ -18,7 +18,7 @@ export interface Operation extends WriteOptions {
   /** Records all reads of a serializable mutation. If set, all reads go to the leader. */
   readonly log?: ReadLog;
   /** Receives the ends of the change logs from each reply to a read whose mode has `logs`. Set by live queries. */
-  readonly onStamp?: (shard: string, stamp: Stamp) => void;
+  readonly onStamp?: (shard: string, stamp: LogEndStamp) => void;
 }
 
 // 200 rows of 100 kB are 20 MB. An operation holds all of its rows until its response is sent.
@@ -27,7 +27,7 @@ export const maxResponseBytes = 32 * 2 ** 20;
 const minCountedBytes = 16 * 2 ** 10;
 
 /** Adds the size of a result to `operation.bytes`. Returns an error if the total exceeds the limit, otherwise null. */
-export function countBytes(operation: Operation, bytes: number): BytesExceededError | null {
+export function chargeResponseBytes(operation: StoreOperation, bytes: number): BytesExceededError | null {
   if (bytes < minCountedBytes) return null;
 
   operation.bytes = (operation.bytes ?? 0) + bytes;
@@ -37,7 +37,7 @@ export function countBytes(operation: Operation, bytes: number): BytesExceededEr
 }
 
 /** Prepares an operation for an aggregation, and returns its memory budget for groups. */
-export function beginGroups(operation: Operation): GroupBudget {
+export function beginAggregation(operation: StoreOperation): GroupBudget {
   // Turns on the size check of the response, in which aliases can repeat the strings of a group.
   operation.bytes ??= 0;
   operation.groupBudget ??= new GroupBudget();

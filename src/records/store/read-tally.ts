@@ -1,14 +1,14 @@
 import type { ObservedRead, ReadDescription, ReadObserver } from '../../observability/operation-observer.js';
-import { declarationOfIndex } from '../model/errors.js';
+import { formatIndexDeclaration } from '../model/errors.js';
 import type { Space } from '../model/space.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
-import type { MissingIndex, Read, Tally } from '../query/read.js';
+import type { MissingIndex, Read, ExaminedRowsTally } from '../query/read.js';
 
 /**
  * Counts the rows that the nodes examine for one read, over all of its calls, shards and joined spaces, for
  * metrics and logs.
  */
-export class ReadTally implements Tally, ObservedRead {
+export class ReadTally implements ExaminedRowsTally, ObservedRead {
   rowsExamined = 0;
   readonly #read: Read;
   readonly #observer: ReadObserver;
@@ -39,7 +39,7 @@ export class ReadTally implements Tally, ObservedRead {
       order: order.map(({ field }) => field.name),
       rowsExamined: this.rowsExamined,
       missingIndex: index
-        ? { space: index.space, fields: index.fields, declare: declarationOfIndex(index) }
+        ? { space: index.space, fields: index.fields, declare: formatIndexDeclaration(index) }
         : null,
     };
   }

@@ -2,16 +2,35 @@ import type { Clock } from '../../base/clock.js';
 import { homeBucket, type BucketRouter } from '../../shards/bucket-router.js';
 import type { Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
-import { countRequestOf, pageRequestOf, type ListCalls, type PageReply } from '../protocol/reads.js';
+import { buildCountRequest, buildPageRequest, type ListCalls, type PageReply } from '../protocol/reads.js';
 import { everyRow } from '../query/filter.js';
-import { ownLog, parsePosition, type Position, type Positions } from '../query/position.js';
-import { asPage, isEmpty, type Read, type ReadKind, type Results, type Selection } from '../query/read.js';
+import {
+  ownLogName,
+  parsePosition,
+  type ChangeLogPosition,
+  type ChangeLogPositions,
+} from '../query/position.js';
+import {
+  toPageRead,
+  selectsNoRows,
+  type Read,
+  type ReadKind,
+  type ReadResults,
+  type ReadSelection,
+} from '../query/read.js';
 import { mergePartialGroups } from './groups.js';
 import { Join } from './joins/join.js';
-import { Reach } from './joins/reach.js';
-import { assertCanContinue, concat, hasStoppedEarly, mergePages, sumCounts, type ListPart } from './lists.js';
+import { NodeReach } from './joins/reach.js';
+import {
+  assertCanContinue,
+  concatLists,
+  hasStoppedEarly,
+  mergePages,
+  sumCounts,
+  type ListPart,
+} from './lists.js';
 import { skipRows } from './offsets.js';
-import { beginGroups, type Operation } from './operation.js';
+import { beginAggregation, type StoreOperation } from './operation.js';
 import { ReadTally } from './read-tally.js';
 import { compileFilter, matchRow } from './row-tests.js';
 import { ShardReader, type RowLookup, type ListRead } from './shard-reader.js';
@@ -19,7 +38,7 @@ import { assertNotLinearizable, ShardedReads } from './sharded/sharded-reads.js'
 import { createTextJudge, type TextJudge } from './text-judge.js';
 
 /** The declared spaces, and the replica sets that store them. */
-export interface Cluster {
+export interface StoreCluster {
   readonly spaces: readonly Space[];
   /** The home shard, which stores the spaces without a sharding key. A cluster without sharding is this one shard. */
   readonly home: BucketRouter['home'];
@@ -27,15 +46,15 @@ export interface Cluster {
   readonly router: BucketRouter | null;
   readonly clock: Clock;
   /** True in select-only mode: the nodes do not run our Lua role. */
-  readonly isPlain?: boolean | undefined;
+  readonly isSelectOnly?: boolean | undefined;
 }
 
 /** Returns the name of the home shard, or an empty string without sharding. */
-export const homeNameOf = (router: BucketRouter | null): string =>
-  router?.map.ownerOf(homeBucket)?.name ?? '';
+export const getHomeShardName = (router: BucketRouter | null): string =>
+  router?.map.findOwner(homeBucket)?.name ?? '';
 
 type Readers = {
-  readonly [Kind in ReadKind]: (read: Read<Kind>, operation: Operation) => Promise<Results[Kind]>;
+  readonly [Kind in ReadKind]: (read: Read<Kind>, operation: StoreOperation) => Promise<ReadResults[Kind]>;
 };
 
 /**
@@ -49,18 +68,18 @@ export class Reader {
   readonly #clock: Clock;
   readonly #sharded: ShardedReads | null;
   /** Tells which relations the nodes can evaluate. Null if the nodes can evaluate all relations. */
-  readonly #reach: Reach | null;
+  readonly #reach: NodeReach | null;
 
-  constructor({ spaces, home, router, clock, isPlain = false }: Cluster) {
-    this.#home = new ShardReader(home, { clock, target: {}, shardName: () => homeNameOf(router) });
-    this.judge = createTextJudge({ home, clock, isPlain });
+  constructor({ spaces, home, router, clock, isSelectOnly = false }: StoreCluster) {
+    this.#home = new ShardReader(home, { clock, target: {}, shardName: () => getHomeShardName(router) });
+    this.judge = createTextJudge({ home, clock, isSelectOnly });
     this.#clock = clock;
     this.#sharded = router && new ShardedReads(router, { clock });
-    this.#reach = router !== null || isPlain ? new Reach(spaces, { isPlain }) : null;
+    this.#reach = router !== null || isSelectOnly ? new NodeReach(spaces, { isSelectOnly }) : null;
   }
 
-  read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]>;
-  read(read: Read, operation: Operation): Promise<Results[ReadKind]> {
+  read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
+  read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
     const { observer } = operation;
     if (read.kind === 'row' || observer === undefined || read.tally !== undefined)
       return this.#dispatch(read, operation);
@@ -71,7 +90,7 @@ export class Reader {
     return result;
   }
 
-  #dispatch<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
+  #dispatch<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]> {
     return this.#readers[read.kind](read, operation);
   }
 
@@ -81,7 +100,7 @@ export class Reader {
       if (rule === everyRow) return this.#findRow(read, operation);
       // Callers with different rules share a read by id, but only a node sees a row and its relations at one moment.
       if (compileFilter(space, rule).relations.length > 0)
-        return this.read(asPage(read), operation).then(({ rows }) => rows[0] ?? null);
+        return this.read(toPageRead(read), operation).then(({ rows }) => rows[0] ?? null);
       return this.#findRow(read, operation).then(async (row) =>
         row !== null && (await matchRow(row, { space, filter: rule }, this.judge)) ? row : null,
       );
@@ -90,15 +109,15 @@ export class Reader {
       const join = this.#createJoinIfNeeded(requested, operation);
       if (join !== null)
         return requested.offset === undefined
-          ? join.page(requested)
+          ? join.readPage(requested)
           : this.#readAndSkipOffset(requested, operation);
       const read = this.#sharded === null ? requested : await this.#sharded.prepareList(requested, operation);
-      if (isEmpty(read)) return { rows: [], answeredBy: null, position: null };
+      if (selectsNoRows(read)) return { rows: [], answeredBy: null, position: null };
       if (this.#sharded !== null && read.space.shardingKey !== null)
         return read.offset === undefined
           ? this.#sharded.readPage(read, operation)
           : this.#readAndSkipOffset(read, operation);
-      const request = pageRequestOf(read);
+      const request = buildPageRequest(read);
       const result = await this.#home.readList(read, request, operation);
       if (read.offset !== undefined && result.has_skipped !== true)
         return this.#readAndSkipOffset(read, operation);
@@ -106,34 +125,36 @@ export class Reader {
       if (!hasStoppedEarly({ request, result }))
         return position === result.position ? result : { ...result, position };
       const part = this.#toResumablePart(read, { request, result }, operation);
-      const { rows, last } = await mergePages([part], read.limit, async (runs) => concat(runs));
+      const { rows, last } = await mergePages([part], read.limit, async (runs) => concatLists(runs));
       return { rows, answeredBy: last.answeredBy, position };
     },
     count: async (requested, operation) => {
       const join = this.#createJoinIfNeeded(requested, operation);
       if (join !== null) return join.count(requested);
       const read = this.#sharded === null ? requested : await this.#sharded.prepareList(requested, operation);
-      return isEmpty(read) ? 0 : sumCounts(await this.#requestParts(read, countRequestOf(read), operation));
+      return selectsNoRows(read)
+        ? 0
+        : sumCounts(await this.#requestParts(read, buildCountRequest(read), operation));
     },
     groups: async (requested, operation) => {
-      const budget = beginGroups(operation);
+      const budget = beginAggregation(operation);
       const join = this.#createJoinIfNeeded(requested, operation);
-      if (join !== null) return join.groups(requested);
+      if (join !== null) return join.readGroups(requested);
       const read = this.#sharded === null ? requested : await this.#sharded.prepareList(requested, operation);
       return mergePartialGroups(
         read.grouping,
-        isEmpty(read) ? [] : await this.#requestParts(read, countRequestOf(read), operation),
+        selectsNoRows(read) ? [] : await this.#requestParts(read, buildCountRequest(read), operation),
         budget,
       );
     },
   };
 
-  #readAndSkipOffset(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
+  #readAndSkipOffset(read: Read<'page'>, operation: StoreOperation): Promise<ReadResults['page']> {
     return skipRows(read, (longer) => this.read(longer, operation));
   }
 
   /** Creates a join in the gateway. Returns null if the nodes can serve the read alone. */
-  #createJoinIfNeeded(selection: Selection, operation: Operation): Join | null {
+  #createJoinIfNeeded(selection: ReadSelection, operation: StoreOperation): Join | null {
     const reach = this.#reach;
     if (reach === null || reach.covers(selection)) return null;
     if (this.#sharded !== null) assertNotLinearizable(selection);
@@ -146,7 +167,7 @@ export class Reader {
     });
   }
 
-  #findRow(read: Read<'row'>, operation: Operation): Promise<Row | null> {
+  #findRow(read: Read<'row'>, operation: StoreOperation): Promise<Row | null> {
     if (this.#sharded === null) return this.#home.readRow(read, operation).then(unwrapRow);
     if (read.space.shardingKey !== null) return this.#sharded.findRow(read, operation);
     return this.#sharded
@@ -159,7 +180,7 @@ export class Reader {
   async #requestParts<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
     request: ListCalls[Kind]['request'],
-    operation: Operation,
+    operation: StoreOperation,
   ): Promise<readonly ListPart<Kind>[]> {
     if (this.#sharded !== null && read.space.shardingKey !== null)
       return this.#sharded.createListSender(read, operation)(request);
@@ -176,7 +197,7 @@ export class Reader {
   #toResumablePart<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
     part: Omit<ListPart<Kind>, 'resume'>,
-    operation: Operation,
+    operation: StoreOperation,
   ): ListPart<Kind> {
     const resume: ListPart<Kind>['resume'] = async (next) => {
       assertCanContinue(part.result, read.mode, operation.deadlineAt - this.#clock.now());
@@ -196,10 +217,10 @@ function parseLogPositions(
   space: Space,
   related: readonly string[],
   { positions }: PageReply,
-): Positions | null {
-  const found = new Map<string, Position>();
-  for (const name of [ownLog, ...related]) {
-    const position = parsePosition(positions[name === ownLog ? space.name : name]);
+): ChangeLogPositions | null {
+  const found = new Map<string, ChangeLogPosition>();
+  for (const name of [ownLogName, ...related]) {
+    const position = parsePosition(positions[name === ownLogName ? space.name : name]);
     if (position === null) return null;
     found.set(name, position);
   }

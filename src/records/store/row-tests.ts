@@ -1,18 +1,23 @@
-import { fits, Row } from '../model/row.js';
+import { fitsDeclaredType, Row } from '../model/row.js';
 import { findSpace, type Space, type SpaceField } from '../model/space.js';
 import {
-  endsOf,
+  getJoinFields,
   everyRow,
-  matcherOf,
+  createRowMatcher,
   noRow,
-  relationsIn,
-  type Related,
+  listRelationFilters,
+  type RelationFilter,
   type RowFilter,
 } from '../query/filter.js';
 import type { ReadMode } from '../query/read-mode.js';
-import { firstRows, rowById, type Readable } from '../query/read.js';
+import { createFirstRowsRead, createRowRead, type RowReadable } from '../query/read.js';
 import type { StoredValue } from '../values/stored-value.js';
-import { findCollated, findDoubts, settleDoubts, type CollatedConditions } from './collated-conditions.js';
+import {
+  findCollatedConditions,
+  findUncertainConditions,
+  resolveUncertainConditions,
+  type CollatedConditions,
+} from './collated-conditions.js';
 import type { TextJudge } from './text-judge.js';
 
 /*
@@ -21,10 +26,10 @@ import type { TextJudge } from './text-judge.js';
  * must match.
  */
 
-export interface TestScope {
+export interface RowTestScope {
   readonly spaces: readonly Space[];
   /** Reads related rows without applying rules: inside a rule, no other rule applies. */
-  readonly source: Readable;
+  readonly source: RowReadable;
   readonly mode: ReadMode;
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
@@ -38,7 +43,7 @@ export function testRow(
   space: Space,
   filter: RowFilter,
   row: Row,
-  scope: TestScope,
+  scope: RowTestScope,
 ): boolean | Promise<boolean> {
   if (filter === everyRow) return true;
   if (filter === noRow) return false;
@@ -46,9 +51,9 @@ export function testRow(
   const { relations } = compileFilter(space, filter);
   if (relations.length === 0) return matchRow(row, { space, filter }, scope.judge);
 
-  const holding = new Set<Related>();
+  const holding = new Set<RelationFilter>();
   const lookups = relations.map(async (related) => {
-    if (await isRelated(space, related, row, scope)) holding.add(related);
+    if (await hasMatchingRelatedRow(space, related, row, scope)) holding.add(related);
   });
   return Promise.all(lookups).then(() => matchRow(row, { space, filter, holding }, scope.judge));
 }
@@ -57,7 +62,7 @@ interface MatchOptions {
   readonly space: Space;
   readonly filter: RowFilter;
   /** The relations of the filter for which the row has a matching related row. Required if the filter has relations. */
-  readonly holding?: ReadonlySet<Related>;
+  readonly holding?: ReadonlySet<RelationFilter>;
 }
 
 /**
@@ -70,11 +75,11 @@ export function matchRow(
   judge: TextJudge,
 ): boolean | Promise<boolean> {
   const { matches, collated } = compileFilter(space, filter);
-  const uncertainConditions = findDoubts(collated, row);
+  const uncertainConditions = findUncertainConditions(collated, row);
   if (uncertainConditions.length === 0) return matches(row, holding);
 
-  return settleDoubts(filter, uncertainConditions, judge(space)).then((resolvedFilter) => {
-    const matchesResolved = matcherOf(space, resolvedFilter);
+  return resolveUncertainConditions(filter, uncertainConditions, judge(space)).then((resolvedFilter) => {
+    const matchesResolved = createRowMatcher(space, resolvedFilter);
     return matchesResolved(row, holding);
   });
 }
@@ -83,35 +88,35 @@ export function matchRow(
  * Returns the value by which a row is joined to other rows. Returns null, which joins nothing, for a value of the
  * wrong type.
  */
-export const linkOf = (row: Row, field: SpaceField): StoredValue =>
-  fits(Row.readOrDefault(row, field), field) ? Row.idPart(row, field) : null;
+export const readJoinValue = (row: Row, field: SpaceField): StoredValue =>
+  fitsDeclaredType(Row.readOrDefault(row, field), field) ? Row.idPart(row, field) : null;
 
 /** Resolves to true if a related row matches now. */
-export async function isRelated(
+export async function hasMatchingRelatedRow(
   space: Space,
-  related: Related,
+  related: RelationFilter,
   row: Row,
-  { spaces, source, mode }: TestScope,
+  { spaces, source, mode }: RowTestScope,
 ) {
   const other = findSpace(related.space, spaces);
-  const [near, far] = endsOf(space, related, other);
-  const value = linkOf(row, near);
+  const [near, far] = getJoinFields(space, related, other);
+  const value = readJoinValue(row, near);
   if (value === null) return false;
 
   const rule = related.filter;
   if (!related.is_list) {
-    const referencedRow = await source.read({ ...rowById(other, value, mode), rule });
+    const referencedRow = await source.read({ ...createRowRead(other, value, mode), rule });
     return referencedRow !== null;
   }
 
   const filter = { [far.name]: { eq: value } };
-  const { rows } = await source.read(firstRows({ space: other, filter, rule, mode }, 1));
+  const { rows } = await source.read(createFirstRowsRead({ space: other, filter, rule, mode }, 1));
   return rows.length > 0;
 }
 
 interface CompiledFilter {
-  readonly matches: ReturnType<typeof matcherOf>;
-  readonly relations: readonly Related[];
+  readonly matches: ReturnType<typeof createRowMatcher>;
+  readonly relations: readonly RelationFilter[];
   /** The conditions on fields with a collation. */
   readonly collated: readonly CollatedConditions[];
 }
@@ -124,9 +129,9 @@ const compiledFilters = new WeakMap<RowFilter, CompiledFilter>();
  */
 export function compileFilter(space: Space, filter: RowFilter): CompiledFilter {
   const compiled = compiledFilters.get(filter) ?? {
-    matches: matcherOf(space, filter),
-    relations: relationsIn(filter),
-    collated: findCollated(space, filter),
+    matches: createRowMatcher(space, filter),
+    relations: listRelationFilters(filter),
+    collated: findCollatedConditions(space, filter),
   };
   compiledFilters.set(filter, compiled);
   return compiled;

@@ -2,17 +2,17 @@ import type { Clock } from '../../base/clock.js';
 import { ClusterUnavailableError, NodeOutdatedError, NotAvailableError } from '../../replicaset/errors.js';
 import type { ReplicaSet, ReplicaSetObserver } from '../../replicaset/replica-set.js';
 import { BytesExceededError, ScanUnfinishedError } from '../model/errors.js';
-import { keyOfId, type Id } from '../model/ids.js';
-import { idOf, type Row } from '../model/row.js';
+import { toCanonicalIdKey, type Id } from '../model/ids.js';
+import { readRowId, type Row } from '../model/row.js';
 import type { Space } from '../model/space.js';
 import * as protocol from '../protocol/reads.js';
 import type { ListCalls, PageReply, NodePageRequest, ReadCall, SpaceRequest } from '../protocol/reads.js';
-import type { Read, Selection } from '../query/read.js';
+import type { Read, ReadSelection } from '../query/read.js';
 import { Batcher, type PendingRead } from './batcher.js';
-import { countBytes, type Operation } from './operation.js';
+import { chargeResponseBytes, type StoreOperation } from './operation.js';
 
 /** A read of a list: a page, a count or an aggregation. */
-export type ListRead<Kind extends keyof ListCalls> = Selection & { readonly kind: Kind };
+export type ListRead<Kind extends keyof ListCalls> = ReadSelection & { readonly kind: Kind };
 
 type Batchers = {
   readonly [Kind in keyof ListCalls]: Batcher<
@@ -33,7 +33,7 @@ export interface RowLookup extends Pick<protocol.RowsReply, 'buckets' | 'stamp'>
 interface ReaderOptions {
   readonly clock: Clock;
   /** Added to each request for rows by id. */
-  readonly target: Pick<protocol.Target, 'buckets'>;
+  readonly target: Pick<protocol.RequestTarget, 'buckets'>;
   readonly shardName: () => string;
 }
 
@@ -76,24 +76,29 @@ export class ShardReader {
     [this.#listBatchers, this.#budgetedListBatchers] = [createBatchers(), createBatchers()];
   }
 
-  readRow({ space, id, mode }: Read<'row'>, operation: Operation): Promise<RowLookup> {
+  readRow({ space, id, mode }: Read<'row'>, operation: StoreOperation): Promise<RowLookup> {
     if (this.#wouldStall(operation)) return Promise.reject(this.#createNoLeaderError());
     let batcher = this.#rowBatchers.get(space);
     if (batcher === undefined) {
       batcher = new Batcher(this.#replicaSet, (reads, call) => this.#readRows(space, reads, call));
       this.#rowBatchers.set(space, batcher);
     }
-    return this.#reportStamp(batcher.read(keyOfId(space, id), id, mode, operation), operation);
+    return this.#reportStamp(batcher.read(toCanonicalIdKey(space, id), id, mode, operation), operation);
   }
 
   readList<Kind extends keyof ListCalls>(
     { kind, space, mode, tally }: ListRead<Kind>,
     request: ListCalls[Kind]['request'],
-    operation: Operation,
+    operation: StoreOperation,
   ): Promise<ListCalls[Kind]['reply']> {
     if (this.#wouldStall(operation)) return Promise.reject(this.#createNoLeaderError());
     const batchers = request.budget === undefined ? this.#listBatchers : this.#budgetedListBatchers;
-    const reading = batchers[kind].read(protocol.textOf(request), { space, request, tally }, mode, operation);
+    const reading = batchers[kind].read(
+      protocol.serializeListRequest(request),
+      { space, request, tally },
+      mode,
+      operation,
+    );
     return this.#reportStamp(reading, operation);
   }
 
@@ -101,7 +106,7 @@ export class ShardReader {
    * True for a live query while the shard has no leader. Only a few live queries run at a time, so waiting would
    * hold up all others.
    */
-  #wouldStall({ onStamp }: Operation): boolean {
+  #wouldStall({ onStamp }: StoreOperation): boolean {
     return onStamp !== undefined && this.#replicaSet.view.leader === null;
   }
 
@@ -111,7 +116,10 @@ export class ShardReader {
   }
 
   /** Passes the stamp of the reply (where the change logs ended) to the operation, if the operation wants stamps. */
-  #reportStamp<T extends Pick<RowLookup, 'stamp'>>(reading: Promise<T>, { onStamp }: Operation): Promise<T> {
+  #reportStamp<T extends Pick<RowLookup, 'stamp'>>(
+    reading: Promise<T>,
+    { onStamp }: StoreOperation,
+  ): Promise<T> {
     if (onStamp === undefined) return reading;
     return reading.then((reply) => {
       if (reply.stamp === undefined) throw new TypeError('A reply without a stamp');
@@ -146,12 +154,12 @@ export class ShardReader {
       const half = Math.ceil(reads.length / 2);
       return readSlice(0, half).then(() => readSlice(half));
     }
-    const found = new Map(reply.rows.map((row) => [keyOfId(space, idOf(space, row)), row]));
+    const found = new Map(reply.rows.map((row) => [toCanonicalIdKey(space, readRowId(space, row)), row]));
     const { buckets, stamp, bytes } = reply;
     for (const read of reads)
       settleWithinByteLimit(
         read,
-        { row: found.get(keyOfId(space, read.item)) ?? null, buckets, stamp },
+        { row: found.get(toCanonicalIdKey(space, read.item)) ?? null, buckets, stamp },
         bytes / reads.length,
       );
     return undefined;
@@ -205,7 +213,7 @@ function settleWithinByteLimit<Result>(
   result: Result,
   bytes: number,
 ): void {
-  const error = countBytes(read.operation, bytes);
+  const error = chargeResponseBytes(read.operation, bytes);
   if (error === null) read.resolve(result);
   else read.reject(error);
 }

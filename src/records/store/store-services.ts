@@ -1,13 +1,13 @@
 import { attachToShards } from '../../shards/shards.js';
-import { privatePermissionsOf } from '../model/permissions.js';
+import { listPermissionsToReveal } from '../model/permissions.js';
 import type { Space } from '../model/space.js';
-import type { Readable } from '../query/read.js';
+import type { RowReadable } from '../query/read.js';
 import { ChangeFeed, type LogSource } from './changes/feed.js';
 import { ShardedFeed } from './changes/sharded-feed.js';
 import type { AttachSources } from './live/followed-space.js';
 import { LiveScope } from './live/live-scope.js';
-import type { Operation } from './operation.js';
-import { homeNameOf, Reader, type Cluster } from './reader.js';
+import type { StoreOperation } from './operation.js';
+import { getHomeShardName, Reader, type StoreCluster } from './reader.js';
 import { ShardedWrites } from './sharded/sharded-writes.js';
 import type { TextJudge } from './text-judge.js';
 import { createWriter, type Writer } from './writer.js';
@@ -16,11 +16,11 @@ import { createWriter, type Writer } from './writer.js';
  * The long-lived objects behind all stores of one declaration. A `Store` itself serves only one caller for one
  * operation.
  */
-export interface StoreServices extends Pick<Cluster, 'spaces' | 'clock'> {
+export interface StoreServices extends Pick<StoreCluster, 'spaces' | 'clock'> {
   readonly reader: Pick<Reader, 'read'>;
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
-  readonly cluster: Cluster;
+  readonly cluster: StoreCluster;
   readonly writer: Writer;
   /** Null without sharding. */
   readonly shardedWrites: ShardedWrites | null;
@@ -48,14 +48,14 @@ interface ServiceOptions extends StoreOptions {
 }
 
 export function createStoreServices(
-  cluster: Cluster,
+  cluster: StoreCluster,
   { permissions, isReplaced, countOpenedStores }: ServiceOptions,
 ): StoreServices {
   const { spaces, home, router, clock } = cluster;
   const reader = new Reader(cluster);
 
   // Checks of references across shards must also see the rows that rules hide from the caller.
-  const openUnrestricted = (operation: Operation): Readable => ({
+  const openUnrestricted = (operation: StoreOperation): RowReadable => ({
     read: (read) => reader.read(read, operation),
   });
   const shardedWrites =
@@ -67,9 +67,9 @@ export function createStoreServices(
   // Connects live queries to the change feed of each shard that can store rows of a space.
   const attachSources: AttachSources = (space, attach) => {
     const isOnHomeShard = router === null || shardedFeed === null || space.shardingKey === null;
-    if (isOnHomeShard) return attach({ feed, shardName: () => homeNameOf(router) });
+    if (isOnHomeShard) return attach({ feed, shardName: () => getHomeShardName(router) });
     return attachToShards(router.shards, (shard) =>
-      attach({ feed: shardedFeed.feedOf(shard), shardName: () => shard.name }),
+      attach({ feed: shardedFeed.getShardFeed(shard), shardName: () => shard.name }),
     );
   };
 
@@ -83,9 +83,9 @@ export function createStoreServices(
     shardedWrites,
     feed,
     shardedFeed,
-    live: new LiveScope({ reader, spaces, clock, attachSources, countOthers: countOpenedStores }),
+    live: new LiveScope({ reader, spaces, clock, attachSources, countOrdinaryOperations: countOpenedStores }),
     spacesWithFieldRules: spaces.filter(({ fields }) => fields.some(({ readRule }) => readRule !== null)),
     permissions,
-    privatePermissions: spaces.flatMap(({ fields }) => privatePermissionsOf(fields)),
+    privatePermissions: spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)),
   };
 }

@@ -1,36 +1,36 @@
 import type { ClosableGenerator } from '../../base/closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
-import { readOf } from '../model/permissions.js';
-import { rowClassOf, type Row } from '../model/row.js';
+import { toReadPermission } from '../model/permissions.js';
+import { getRowClass, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
-import type { Entry } from '../protocol/changes.js';
+import type { ChangeLogEntry } from '../protocol/changes.js';
 import { digestReadResult } from '../protocol/reads.js';
 import { everyRow, type RowFilter } from '../query/filter.js';
 import type { HistoryRead } from '../query/history.js';
-import { onlyPosition, type Position, type Positions } from '../query/position.js';
+import { requireSinglePosition, type ChangeLogPosition, type ChangeLogPositions } from '../query/position.js';
 import { leaderMode, repeatableMode, type ReadMode } from '../query/read-mode.js';
-import { isEmpty, type Read, type ReadKind, type ReadLog, type Results } from '../query/read.js';
-import type { Step, Write, Written } from '../query/write.js';
+import { selectsNoRows, type Read, type ReadKind, type ReadLog, type ReadResults } from '../query/read.js';
+import type { WriteStep, Write, CommittedWrite } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { Access, type StoreCaller } from './access.js';
 import { CallerView } from './changes/caller-view.js';
-import { followDependent } from './changes/dependent-feed.js';
-import { waitLimitMs } from './changes/feed.js';
+import { followWithRelatedRules } from './changes/dependent-feed.js';
+import { feedTimeoutMs } from './changes/feed.js';
 import { readHistory, type HistoryPage } from './changes/history.js';
-import { changeOf, type RowChange } from './changes/row-change.js';
+import { toRowChange, type RowChange } from './changes/row-change.js';
 import { LiveQuery, type LiveRequest } from './live/live-query.js';
 import { FieldMask, maskLike, unmaskRow, type MaskedRow, type MaskedWritten } from './masks.js';
-import type { Operation } from './operation.js';
-import type { Cluster } from './reader.js';
-import { testRow, type TestScope } from './row-tests.js';
+import type { StoreOperation } from './operation.js';
+import type { StoreCluster } from './reader.js';
+import { testRow, type RowTestScope } from './row-tests.js';
 import type { IdDrawer } from './sharded/sharded-writes.js';
 import { createStoreServices, type StoreOptions, type StoreServices } from './store-services.js';
 
 /** Creates the services that all stores share, and returns the function that opens a store. */
 export function createStores(
-  cluster: Cluster,
+  cluster: StoreCluster,
   options: StoreOptions,
-): (caller: StoreCaller, operation: Operation) => Store {
+): (caller: StoreCaller, operation: StoreOperation) => Store {
   let openedStores = 0;
   const services = createStoreServices(cluster, { ...options, countOpenedStores: () => openedStores });
 
@@ -65,9 +65,14 @@ export class Store {
   readonly #caller: StoreCaller;
   /** The rules of the caller. Null if the declaration has neither rules nor presets. */
   readonly #access: Access | null;
-  readonly #operation: Operation;
+  readonly #operation: StoreOperation;
 
-  constructor(services: StoreServices, caller: StoreCaller, access: Access | null, operation: Operation) {
+  constructor(
+    services: StoreServices,
+    caller: StoreCaller,
+    access: Access | null,
+    operation: StoreOperation,
+  ) {
     this.#services = services;
     this.#caller = caller;
     this.#access = access;
@@ -86,7 +91,7 @@ export class Store {
   }
 
   /** Returns a store of the same caller for another operation, such as one event of a subscription. */
-  during(operation: Operation): Store {
+  during(operation: StoreOperation): Store {
     const { observer } = this.#operation;
     return new Store(this.#services, this.#caller, this.#access, { observer, ...operation });
   }
@@ -114,7 +119,9 @@ export class Store {
     const { spaces, cluster } = this.#services;
     const { permissions } = this.#caller;
     const isLimitedByRule = (permission: string) =>
-      spaces.some((space) => permission === readOf(space.name) && access.rowsOf(space) !== everyRow);
+      spaces.some(
+        (space) => permission === toReadPermission(space.name) && access.getReadFilter(space) !== everyRow,
+      );
     const hasPermission = (permission: string) => permissions.has(permission) && !isLimitedByRule(permission);
 
     const caller = { ...this.#caller, permissions: { has: hasPermission } };
@@ -123,19 +130,19 @@ export class Store {
 
   /** Returns the filter of the rows that the caller can see. Throws if the rules of the space are invalid. */
   ruleOf(space: Space): RowFilter {
-    return this.#access?.rowsOf(space) ?? everyRow;
+    return this.#access?.getReadFilter(space) ?? everyRow;
   }
 
   /**
    * Reads the rows that the caller can see. Fields with a rule have no value until `reveal` is called. Throws like
    * `Access.restrictRead`, and rejects like `Reader.read`.
    */
-  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results<MaskedRow>[Kind]>;
-  read(requested: Read): Promise<Results[ReadKind]> {
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults<MaskedRow>[Kind]>;
+  read(requested: Read): Promise<ReadResults[ReadKind]> {
     if (this.#access === null) return this.#readUnmasked(requested, this.#operation);
 
     const read: Read = this.#access.restrictRead(requested);
-    const mask = this.#access.maskFor(read.space);
+    const mask = this.#access.getFieldMask(read.space);
     if (mask.rules.size === 0 || read.kind === 'count' || read.kind === 'groups')
       return this.#readUnmasked(read, this.#operation);
 
@@ -147,7 +154,10 @@ export class Store {
     }));
   }
 
-  #readUnmasked<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]> {
+  #readUnmasked<Kind extends ReadKind>(
+    read: Read<Kind>,
+    operation: StoreOperation,
+  ): Promise<ReadResults[Kind]> {
     const { reader } = this.#services;
     const { log } = operation;
     return log === undefined ? reader.read(read, operation) : this.#readLogged(read, operation, log);
@@ -156,10 +166,10 @@ export class Store {
   /** Reads from the leader, and records a digest of the result, which the node verifies when it applies the write. */
   #readLogged<Kind extends ReadKind>(
     read: Read<Kind>,
-    operation: Operation,
+    operation: StoreOperation,
     log: ReadLog,
-  ): Promise<Results[Kind]>;
-  async #readLogged(read: Read, operation: Operation, log: ReadLog): Promise<Results[ReadKind]> {
+  ): Promise<ReadResults[Kind]>;
+  async #readLogged(read: Read, operation: StoreOperation, log: ReadLog): Promise<ReadResults[ReadKind]> {
     if (read.kind === 'groups' || (read.kind === 'page' && read.offset !== undefined)) {
       const message = `A serializable mutation cannot read ${read.space.name} in groups or with an offset: declare isolation: 'none'`;
       throw new NotAvailableError({ message });
@@ -167,7 +177,7 @@ export class Store {
 
     await log.before(read);
     const result = await this.#services.reader.read({ ...read, mode: repeatableMode }, operation);
-    if (!isEmpty(read)) log.reads.push({ read, result: digestReadResult(result) });
+    if (!selectsNoRows(read)) log.reads.push({ read, result: digestReadResult(result) });
     return result;
   }
 
@@ -209,7 +219,7 @@ export class Store {
   }
 
   #getFieldMask(space: Space): FieldMask {
-    return this.#access?.maskFor(space) ?? new FieldMask(space, null);
+    return this.#access?.getFieldMask(space) ?? new FieldMask(space, null);
   }
 
   /**
@@ -224,7 +234,7 @@ export class Store {
    * Builds the filter that the row of a step must match before and after the change. `kind` is what an upsert
    * turns out to be.
    */
-  ruleOfStep(step: Step, kind: 'add' | 'update'): RowFilter {
+  ruleOfStep(step: WriteStep, kind: 'add' | 'update'): RowFilter {
     return this.#access?.buildStepFilter(step, kind) ?? everyRow;
   }
 
@@ -239,7 +249,7 @@ export class Store {
    * `operation` names the write in the history. Throws like `Access`, and rejects like `Writer`.
    */
   write(requested: Write, idempotencyKey: string, operation: string): Promise<MaskedWritten>;
-  write(requested: Write, idempotencyKey: string, operation: string): Promise<Written> {
+  write(requested: Write, idempotencyKey: string, operation: string): Promise<CommittedWrite> {
     const { subject, permissions } = this.#caller;
     const { writer, privatePermissions } = this.#services;
     const write = this.#access?.restrictWrite(requested) ?? requested;
@@ -255,10 +265,10 @@ export class Store {
     return this.#access === null ? writing : writing.then((written) => this.#maskWritten(written));
   }
 
-  #maskWritten(written: Written): Written {
+  #maskWritten(written: CommittedWrite): CommittedWrite {
     const withhold = (row: Row): Row => {
       const space = this.#services.spacesWithFieldRules.find(
-        (candidate) => row instanceof rowClassOf(candidate),
+        (candidate) => row instanceof getRowClass(candidate),
       );
       return space === undefined ? row : this.#getFieldMask(space).withhold(row);
     };
@@ -280,32 +290,37 @@ export class Store {
    * Subscribes to the changes of matching rows after a position, or from now on if `after` is null. The
    * subscription outlives the operation. Throws like `ChangeFeed.subscribe`.
    */
-  follow(space: Space, filter: RowFilter, after: Position | Positions | null): ClosableGenerator<RowChange> {
+  follow(
+    space: Space,
+    filter: RowFilter,
+    after: ChangeLogPosition | ChangeLogPositions | null,
+  ): ClosableGenerator<RowChange> {
     const { feed, shardedFeed, clock } = this.#services;
-    const scope = this.#createRuleScope(() => ({ deadlineAt: clock.now() + waitLimitMs }), leaderMode);
+    const scope = this.#createRuleScope(() => ({ deadlineAt: clock.now() + feedTimeoutMs }), leaderMode);
     const view = new CallerView(space, filter, {
       permissions: this.#caller.permissions,
       access: this.#access,
     });
     // Evaluates the filter and the rules on a changed row before it becomes an event.
     const prepare = view.createPreparer(scope);
-    const toEvent = (entry: Entry, positions?: Positions) => changeOf(entry, view, positions);
+    const toEvent = (entry: ChangeLogEntry, positions?: ChangeLogPositions) =>
+      toRowChange(entry, view, positions);
 
     // If rules read other spaces, a change in those spaces can also show or hide rows.
     const dependencies = this.#access?.listRuleDependencies(space) ?? [];
     if (dependencies.length > 0 && prepare !== undefined) {
       const applyRules = (row: Row, rules: readonly RowFilter[]) => view.applyRules(row, rules, scope);
       const { rules } = view;
-      return followDependent(
+      return followWithRelatedRules(
         feed,
-        { space, filter, rules, dependencies, after, prepare, applyRules, eventOf: toEvent },
+        { space, filter, rules, dependencies, after, prepare, applyRules, toEvent },
         scope,
       );
     }
 
     if (shardedFeed !== null && space.shardingKey !== null)
       return shardedFeed.subscribe(space, after, toEvent, prepare);
-    return feed.subscribe(space, after && onlyPosition(after), toEvent, prepare);
+    return feed.subscribe(space, after && requireSinglePosition(after), toEvent, prepare);
   }
 
   /** Reads past changes. The rules are evaluated on each version of a row. Rejects like `readHistory`. */
@@ -342,7 +357,7 @@ export class Store {
   }
 
   /** Creates the context in which rules are evaluated. Its reads of related rows are not restricted by rules. */
-  #createRuleScope(getOperation: () => Operation, mode: ReadMode): TestScope {
+  #createRuleScope(getOperation: () => StoreOperation, mode: ReadMode): RowTestScope {
     const { spaces, judge } = this.#services;
     return { spaces, judge, mode, source: { read: (read) => this.#readUnmasked(read, getOperation()) } };
   }

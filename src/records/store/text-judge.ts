@@ -2,38 +2,38 @@ import type { Clock } from '../../base/clock.js';
 import type { ReplicaSet } from '../../replicaset/replica-set.js';
 import type { Space } from '../model/space.js';
 import { testTextsOnce } from '../protocol/changes.js';
-import { waitLimitMs } from './changes/feed.js';
-import { textTesterOf } from './changes/text-tests.js';
-import type { TestText } from './collated-conditions.js';
+import { feedTimeoutMs } from './changes/feed.js';
+import { createBatchingTextTester } from './changes/text-tests.js';
+import type { TextTester } from './collated-conditions.js';
 
 /**
  * Returns the function that asks a node to evaluate string conditions on the fields of a space. The gateway needs
  * a node for this because collations can differ between the ICU versions of Node.js and Tarantool.
  */
-export type TextJudge = (space: Space) => TestText;
+export type TextJudge = (space: Space) => TextTester;
 
 interface TextJudgeOptions {
   /** The replica set to ask; with sharding, the home shard. */
   readonly home: Pick<ReplicaSet, 'read'>;
   readonly clock: Clock;
   /** True in select-only mode: the nodes do not run our Lua role. */
-  readonly isPlain?: boolean | undefined;
+  readonly isSelectOnly?: boolean | undefined;
 }
 
-const leaveUndecided: TestText = async () => null;
+const leaveUndecided: TextTester = async () => null;
 
 /** Creates a judge with one tester for each space, so that the tests of all callers are batched together. */
-export function createTextJudge({ home, clock, isPlain = false }: TextJudgeOptions): TextJudge {
+export function createTextJudge({ home, clock, isSelectOnly = false }: TextJudgeOptions): TextJudge {
   // In select-only mode the gateway evaluates all filters itself, so no node can disagree with it.
-  if (isPlain) return () => leaveUndecided;
+  if (isSelectOnly) return () => leaveUndecided;
 
   const createTester = (space: Space) =>
-    textTesterOf((tests) => {
-      const deadlineAt = clock.now() + waitLimitMs;
+    createBatchingTextTester((tests) => {
+      const deadlineAt = clock.now() + feedTimeoutMs;
       return testTextsOnce(home, { space, tests }, { deadlineAt });
     });
 
-  const testers = new Map<Space, TestText>();
+  const testers = new Map<Space, TextTester>();
   return (space) => {
     const tester = testers.get(space) ?? createTester(space);
     testers.set(space, tester);

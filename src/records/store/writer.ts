@@ -1,25 +1,34 @@
 import { OutcomeUnknownError } from '../../replicaset/errors.js';
-import type { WriteOptions } from '../../replicaset/replica-set.js';
+import type { ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
 import type { Reply } from '../../tarantool/reply.js';
 import { MutationOutcomeUnknownError } from '../model/errors.js';
 import { toWriteError } from '../protocol/rejection.js';
-import { parseWriteReply, buildWriteRequest, buildWriteArguments, type Attempt } from '../protocol/writes.js';
-import type { Write, Written } from '../query/write.js';
-import type { Cluster } from './reader.js';
+import {
+  parseWriteReply,
+  buildWriteRequest,
+  buildWriteArguments,
+  type WriteAttempt,
+} from '../protocol/writes.js';
+import type { Write, CommittedWrite } from '../query/write.js';
+import type { StoreCluster } from './reader.js';
 import type { ShardedWrites } from './sharded/sharded-writes.js';
 
 /**
  * Applies a write as one transaction on the leader. Rejects like `ReplicaSet.write` or `ShardedWrites.send`, with
  * the error for a rejection by the node, or with MutationOutcomeUnknownError if the write may have been applied.
  */
-export type Writer = (write: Write, attempt: Attempt, options: WriteOptions) => Promise<Written>;
+export type Writer = (
+  write: Write,
+  attempt: WriteAttempt,
+  options: ReplicaSetRequestOptions,
+) => Promise<CommittedWrite>;
 
 /**
  * Creates the writer that all callers share. Without sharding, `sharded` is null, and `home` is the only replica
  * set.
  */
 export function createWriter(
-  { home, clock }: Pick<Cluster, 'home' | 'clock'>,
+  { home, clock }: Pick<StoreCluster, 'home' | 'clock'>,
   sharded: ShardedWrites | null,
 ): Writer {
   return async (write, attempt, { deadlineAt, signal = null }) => {

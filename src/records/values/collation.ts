@@ -30,20 +30,21 @@ export function compareCollated(a: string, b: string): number {
 const portableLetters = 'A-Za-zÀ-ÖØ-öø-ľŁ-ňŌ-žΆΈ-ΊΌΎ-ΡΣ-ώЀ-џ';
 
 /** Matches strings that consist only of printable ASCII and `portableLetters`. */
-export const isPortable = new RegExp(`^[ -~${portableLetters}]*$`);
+export const portableTextPattern = new RegExp(`^[ -~${portableLetters}]*$`);
 
 const eachPortableLetter = new RegExp(`[${portableLetters}]`, 'g');
 
 export const removePortableLetters = (text: string): string => text.replace(eachPortableLetter, '');
 
 /** Returns a string that sorts after all strings with this prefix. ICU sorts U+FFFF last for this purpose. */
-export const endOfPrefix = (prefix: string): string => `${prefix}\uffff`;
+export const getPrefixUpperBound = (prefix: string): string => `${prefix}\uffff`;
 
 /** True if the text starts with the prefix, ignoring case and accents. */
-export const startsWith = (text: string, prefix: string): boolean =>
-  compareCollated(text, prefix) >= 0 && compareCollated(text, endOfPrefix(prefix)) < 0;
+export const startsWithCollated = (text: string, prefix: string): boolean =>
+  compareCollated(text, prefix) >= 0 && compareCollated(text, getPrefixUpperBound(prefix)) < 0;
 
-const isEitherPrefix = (a: string, b: string): boolean => startsWith(a, b) || startsWith(b, a);
+const isEitherPrefix = (a: string, b: string): boolean =>
+  startsWithCollated(a, b) || startsWithCollated(b, a);
 
 /** True if the collation treats the string as empty, as it does a lone accent. */
 const isIgnorable = (text: string): boolean => compareCollated(text, '') === 0;
@@ -58,7 +59,7 @@ function occursAt(part: string, chars: readonly string[], start: number): boolea
   const sample = chars.slice(start, start + sampleLength).join('');
   if (!isEitherPrefix(sample, part)) return false;
 
-  return startsWith(chars.slice(start).join(''), part);
+  return startsWithCollated(chars.slice(start).join(''), part);
 }
 
 /** Returns a function that tests whether a text contains `part`, ignoring case and accents. */
@@ -115,7 +116,7 @@ const foldedLetter = /(I|(?<=[ΑΗΩ]\p{M}*)Ι)/u;
  * Inverts `fold` for letters. Splits a text into pieces, and lists the spellings that a stored string can have for each
  * piece: `kit` -> `[['K'], ['I', 'ı'], ['T']]`.
  */
-export function piecesOf(text: string): readonly (readonly string[])[] {
+export function splitIntoSpellingVariants(text: string): readonly (readonly string[])[] {
   const pieces = text.toUpperCase().normalize('NFD').split(foldedLetter);
   return pieces.map((piece, index) => {
     // `split` puts the captured letters at the odd indexes.
@@ -144,19 +145,21 @@ function listCharsInBlock(codePoint: number): readonly string[] {
  * prefix search misses them. For example, и followed by a breve is й, and Thai เ sorts after the consonant that follows
  * it.
  */
-export function continuationsOf(prefix: string): readonly string[] {
+export function findJoiningSuffixes(prefix: string): readonly string[] {
   const tail = nonAsciiTail.exec(prefix)?.[0] ?? '';
   const lastCodePoint = Array.from(tail).at(-1)?.codePointAt(0);
   if (lastCodePoint === undefined) return [];
 
   // Except for the breve, characters only join others of their own block.
   const candidates = [...listCharsInBlock(lastCodePoint), combiningBreve];
-  const joiningChars = candidates.filter((char) => char !== '\uffff' && !startsWith(tail + char, tail));
+  const joiningChars = candidates.filter(
+    (char) => char !== '\uffff' && !startsWithCollated(tail + char, tail),
+  );
   if (joiningChars.length > maxVowelContinuations) return joiningChars;
 
   // A vowel sign of Kannada or Sinhala can have three parts, so a further character can join.
   return joiningChars.flatMap((char) => {
-    const longerSuffixes = continuationsOf(tail + char).map((rest) => char + rest);
+    const longerSuffixes = findJoiningSuffixes(tail + char).map((rest) => char + rest);
     return [char, ...longerSuffixes];
   });
 }
@@ -167,7 +170,7 @@ export function continuationsOf(prefix: string): readonly string[] {
  */
 function createTolerantTest(part: string, createTest: TextSearch['contains']): (text: string) => boolean {
   const variants = listOriginalAndFolded(part).flatMap((form) => {
-    const suffixes = ['', ...continuationsOf(form)];
+    const suffixes = ['', ...findJoiningSuffixes(form)];
     return suffixes.map((suffix) => ({ suffix, matches: createTest(form + suffix) }));
   });
   const matchesAnyVariant = (text: string): boolean =>
@@ -177,7 +180,7 @@ function createTolerantTest(part: string, createTest: TextSearch['contains']): (
 }
 
 function createPrefixTest(prefix: string): (text: string) => boolean {
-  return (text) => startsWith(text, prefix);
+  return (text) => startsWithCollated(text, prefix);
 }
 
 /** Searches strings, ignoring case and accents. */
@@ -191,7 +194,7 @@ export const collatedSearch: TextSearch = {
  * `Ann`, it returns `Ann` for `ANN`. The results can be keys of a Map, in place of the ICU sort keys that JavaScript
  * lacks.
  */
-export function firstSpellings(): (text: string) => string {
+export function createSpellingUnifier(): (text: string) => string {
   const sorted: string[] = [];
   return (text) => {
     const position = binarySearch(

@@ -103,7 +103,7 @@ function serialize(value: unknown): unknown {
 }
 
 /** Patches the scalar of graphql-scalars to keep nanoseconds. A copy would conflict with the original, which other types use. */
-export const dateTime = Object.assign(GraphQLDateTime, {
+export const dateTimeScalar = Object.assign(GraphQLDateTime, {
   serialize,
   parseValue: (value: unknown) => parse(value),
   parseLiteral: (node: ValueNode) => parse(node.kind === Kind.STRING ? node.value : null, node),

@@ -15,11 +15,11 @@ export interface EnumField extends TextField {
 }
 
 /** Turns a stored value into a valid GraphQL name: `in-progress` -> `in_progress`, `2xl` -> `_2xl`, `true` -> `_true`. */
-export const nameOfValue = (value: string): string =>
+export const toEnumMemberName = (value: string): string =>
   value.replace(/\W/g, '_').replace(/^(\d|(true|false|null)$)/, '_$1');
 
 /** Returns an error message if `value` is not among the allowed `values`, otherwise null. */
-export const problemWithChoice = (value: unknown, values: readonly unknown[]): string | null =>
+export const findEnumValueProblem = (value: unknown, values: readonly unknown[]): string | null =>
   values.includes(value) ? null : `must be one of ${values.join(', ')}`;
 
 const enumTypes = new WeakMap<EnumField, FieldType>();
@@ -36,15 +36,15 @@ export function getEnumFieldType(field: EnumField): FieldType | null {
 /** Builds the field type of an enum. Its values are compared like those of the underlying `stringType`. */
 function createEnumType(name: string, values: readonly string[], stringType: FieldType): FieldType {
   const allowedValues = new Set<unknown>(values);
-  const check = (value: unknown) => problemWithChoice(value, values);
-  const members = Object.fromEntries(values.map((value) => [nameOfValue(value), { value }]));
+  const check = (value: unknown) => findEnumValueProblem(value, values);
+  const members = Object.fromEntries(values.map((value) => [toEnumMemberName(value), { value }]));
   return {
     scalar: new GraphQLEnumType({ name, values: members, extensions: { keepsOrder: true } }),
     operators: ['equality', 'list'],
     compare: stringType.compare,
     ...(stringType.forms && { forms: stringType.forms }),
     input: 'code',
-    example: nameOfValue(values[0] ?? ''),
+    example: toEnumMemberName(values[0] ?? ''),
     accepts: (value) => allowedValues.has(value),
     check,
     checkOperand: check,

@@ -1,5 +1,5 @@
-import type { Limits } from './stored-value.js';
-import { normalText } from './texts.js';
+import type { FieldLimits } from './stored-value.js';
+import { normalizeText } from './texts.js';
 
 /* Parses, formats and compares decimal numbers as strings, so that no digit is lost to floating-point rounding. */
 
@@ -60,10 +60,10 @@ function formatMagnitude({ digits, point }: Decimal): string {
  * would otherwise have more than 76 digits before the point, or 76 zeros after it. Null if the text is not a number
  * that any Tarantool version can store.
  */
-export function plainNumber(text: string): string | null {
+export function toCanonicalNumber(text: string): string | null {
   if (canonicalPattern.test(text)) return text;
 
-  const decimal = parseDecimal(normalText(text));
+  const decimal = parseDecimal(normalizeText(text));
   if (decimal === null) return null;
   if (decimal.digits.length > maxDigits || Math.abs(decimal.point) > maxExponent) return null;
 
@@ -73,7 +73,7 @@ export function plainNumber(text: string): string | null {
 
 /** True for a number that every Tarantool can store. */
 export function isPortableDecimal(text: string): boolean {
-  const decimal = parseDecimal(normalText(text));
+  const decimal = parseDecimal(normalizeText(text));
   if (decimal === null) return false;
   const { digits, point } = decimal;
   const fractionLength = digits.length - point;
@@ -101,7 +101,7 @@ export function compareExactly(first: unknown, second: unknown): number {
 }
 
 /** True if a decimal is within the inclusive limits, compared without rounding. */
-export function isDecimalWithin(value: string, { min, max }: Limits): boolean {
+export function isDecimalWithin(value: string, { min, max }: FieldLimits): boolean {
   const meetsMin = min === null || compareExactly(value, min) >= 0;
   if (!meetsMin) return false;
   return max === null || compareExactly(value, max) <= 0;

@@ -1,9 +1,9 @@
-import { plainNumber } from './exact-number.js';
+import { toCanonicalNumber } from './exact-number.js';
 
 /* Sums and averages of decimals, computed with BigInt so that floating-point rounding loses no digit. */
 
 /** The number `amount` times 10 to the power of `exponent`. */
-export interface Exact {
+export interface ExactDecimal {
   readonly amount: bigint;
   readonly exponent: number;
 }
@@ -20,31 +20,31 @@ const maxExponent = 200;
 const numberPattern = /^(-?\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/;
 
 /** Returns null if the text is not a number, or if its exponent is too large for a sum. */
-export function parseExact(text: string): Exact | null {
-  const match = numberPattern.exec(plainNumber(text) ?? '');
+export function parseExact(text: string): ExactDecimal | null {
+  const match = numberPattern.exec(toCanonicalNumber(text) ?? '');
   if (match === null) return null;
 
   const [, whole = '', fraction = '', exponent = '0'] = match;
-  return exactOf(whole + fraction, Number(exponent) - fraction.length);
+  return createExactDecimal(whole + fraction, Number(exponent) - fraction.length);
 }
 
 /** Returns `amount * 10^exponent`, or null if the exponent is too large for a sum. */
-export const exactOf = (amount: string | number, exponent: number): Exact | null =>
+export const createExactDecimal = (amount: string | number, exponent: number): ExactDecimal | null =>
   Math.abs(exponent) > maxExponent ? null : { amount: BigInt(amount), exponent };
 
 /** Returns the amount that expresses the same number with a smaller exponent. */
-function rescaleAmount({ amount, exponent }: Exact, newExponent: number): bigint {
+function rescaleAmount({ amount, exponent }: ExactDecimal, newExponent: number): bigint {
   if (exponent === newExponent) return amount;
   return amount * 10n ** BigInt(exponent - newExponent);
 }
 
-export function addExact(a: Exact, b: Exact): Exact {
+export function addExact(a: ExactDecimal, b: ExactDecimal): ExactDecimal {
   const exponent = Math.min(a.exponent, b.exponent);
   return { amount: rescaleAmount(a, exponent) + rescaleAmount(b, exponent), exponent };
 }
 
 /** Formats a number without an exponent, such as `-0.50`. */
-export function formatExact({ amount, exponent }: Exact): string {
+export function formatExact({ amount, exponent }: ExactDecimal): string {
   if (exponent >= 0) return String(amount * 10n ** BigInt(exponent));
 
   const sign = amount < 0 ? '-' : '';
@@ -62,7 +62,7 @@ function divideRounded(dividend: bigint, divisor: bigint): bigint {
 }
 
 /** Formats `sum / count`, rounded half away from zero, without zeros at the end of the fraction. */
-export function formatAverage(sum: Exact, count: number): string {
+export function formatAverage(sum: ExactDecimal, count: number): string {
   const exponent = Math.min(sum.exponent, 0) - averageDigits;
   const amount = divideRounded(rescaleAmount(sum, exponent), BigInt(count));
   return formatExact({ amount, exponent }).replace(/\.?0*$/, '');

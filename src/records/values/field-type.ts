@@ -1,7 +1,7 @@
 import type { GraphQLLeafType } from 'graphql';
 import type { OperatorGroup } from './filter-operators.js';
 import type { Period } from './periods.js';
-import type { ValueComparison, Limits, StoredValue } from './stored-value.js';
+import type { ValueComparison, FieldLimits, StoredValue } from './stored-value.js';
 
 /*
  * A field type describes how the values of a field are validated, compared, and converted between GraphQL and the
@@ -10,7 +10,7 @@ import type { ValueComparison, Limits, StoredValue } from './stored-value.js';
 
 export type NonNullValue = NonNullable<StoredValue>;
 /** Returns why a value is invalid, or null. */
-export type ValueCheck = (value: NonNullValue, limits: Limits) => string | null;
+export type ValueCheck = (value: NonNullValue, limits: FieldLimits) => string | null;
 
 export interface FieldType extends ValueComparison {
   readonly scalar: GraphQLLeafType;
@@ -88,14 +88,14 @@ export interface DeclarableType extends FieldType {
 interface LimitRules {
   /** What the limits apply to: the length of a string, or the value of a number. */
   readonly of: 'length' | 'value';
-  readonly defaults: Limits;
+  readonly defaults: FieldLimits;
   /** Returns why a declared limit is invalid, or null. */
   readonly check?: (limit: number) => string | null;
   /** Describes the limits for the GraphQL schema. */
-  readonly describe?: (limits: Limits) => string;
+  readonly describe?: (limits: FieldLimits) => string;
 }
 
-export const noLimits: Limits = { min: null, max: null };
+export const noLimits: FieldLimits = { min: null, max: null };
 
 /** Returns an error message unless a declared limit is a non-negative integer. */
 export const checkNatural = (limit: number) =>

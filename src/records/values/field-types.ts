@@ -1,7 +1,7 @@
 import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { parseJson } from '../../base/json.js';
-import { compareTimes, dateTime, isNodeTime } from './date-time.js';
+import { compareTimes, dateTimeScalar, isNodeTime } from './date-time.js';
 import { dateScalar, isDate } from './date.js';
 import { getEnumFieldType, type EnumField } from './enum-type.js';
 import { compareUnordered, type DeclarableType, type FieldType, type NonNullValue } from './field-type.js';
@@ -16,7 +16,7 @@ import {
   unsignedType,
 } from './number-types.js';
 import { base64Scalar, isAcceptedBy, isBase64 } from './scalars.js';
-import type { Limits } from './stored-value.js';
+import type { FieldLimits } from './stored-value.js';
 import { textType, getStringFieldType, verbatimTextType } from './text-type.js';
 
 /*
@@ -45,7 +45,7 @@ function createJsonType(noun: string, example: string, hasShape: (value: unknown
   };
 }
 
-const normalizeTime = (value: NonNullValue): string => dateTime.parseValue(value).toISOString();
+const normalizeTime = (value: NonNullValue): string => dateTimeScalar.parseValue(value).toISOString();
 
 /** Returns its argument. Lets TypeScript infer the names of the types, while each entry stays a `DeclarableType`. */
 const defineTypes = <Name extends string>(
@@ -84,13 +84,13 @@ export const fieldTypes = defineTypes({
   },
   decimal: { ...decimalType, numberKind: 'decimal', isUnhashable: true },
   datetime: {
-    scalar: dateTime,
+    scalar: dateTimeScalar,
     operators: ['equality', 'list', 'range'],
     compare: compareTimes,
     input: 'time',
     example: '2026-01-31T12:00:00+01:00',
-    accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTime, value),
-    acceptsDeclared: (value) => isNodeTime(value) && isAcceptedBy(dateTime, value),
+    accepts: (value) => typeof value === 'string' && isAcceptedBy(dateTimeScalar, value),
+    acceptsDeclared: (value) => isNodeTime(value) && isAcceptedBy(dateTimeScalar, value),
     // Custom operations bypass the scalar, and can pass a time in a format that the nodes do not accept.
     write: (value) => (isNodeTime(value) ? value : normalizeTime(value)),
     normalize: normalizeTime,
@@ -156,7 +156,7 @@ function createIdType(name: TypeName): FieldType {
   const write = (value: NonNullValue): NonNullValue => parseId(String(value)) ?? value;
   const checkOperand = (value: NonNullValue) =>
     parseId(String(value)) === null ? `must be of type ${name}, such as "${example}"` : null;
-  const check = (value: NonNullValue, limits: Limits) => {
+  const check = (value: NonNullValue, limits: FieldLimits) => {
     const typeProblem = checkOperand(value);
     if (typeProblem !== null) return typeProblem;
     return type.check?.(write(value), limits) ?? null;
@@ -186,7 +186,7 @@ export const fieldScalars = new Set(
 );
 
 /** The properties of a declared field that determine its type. */
-interface TypedField extends Limits, EnumField {
+interface TypedField extends FieldLimits, EnumField {
   readonly type: TypeName;
   readonly graphqlName: string;
   /** True if the field holds numeric ids that the nodes generate. */
@@ -201,15 +201,15 @@ export function getIdFieldType({ type, isSerial }: TypedField): FieldType {
 }
 
 /** Returns the declared type of a field. For a string, that is the variant with the field's trimming and collation. */
-export const storedTypeOf = (field: TypedField): FieldType =>
+export const getStoredFieldType = (field: TypedField): FieldType =>
   field.type === 'string' ? getStringFieldType(field) : fieldTypes[field.type];
 
 /**
  * Returns the type of a field in GraphQL: the declared type, unless the field is an id, an enum or an integer beyond 32
  * bits.
  */
-export function fieldTypeOf(field: TypedField): FieldType {
-  const type = getEnumFieldType(field) ?? storedTypeOf(field);
+export function getFieldType(field: TypedField): FieldType {
+  const type = getEnumFieldType(field) ?? getStoredFieldType(field);
   // Clients must be able to filter by a primary key. JSON has no filter operators, so such a key becomes an `ID`.
   const isJsonKey = field.isKey && type.scalar === jsonScalar;
   if (field.graphqlName === 'id' || field.references !== null || isJsonKey) return getIdFieldType(field);

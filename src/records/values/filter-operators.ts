@@ -74,7 +74,7 @@ export const maxListLength = 100;
  * The operators that clients can use. Add new operators at the end: cursors contain a hash of their filter, which
  * depends on this order.
  */
-export const operators: readonly FilterOperator[] = [
+export const filterOperators: readonly FilterOperator[] = [
   {
     name: 'eq',
     group: 'equality',
@@ -157,7 +157,7 @@ export const operators: readonly FilterOperator[] = [
 /** Returns the operators that occur in the conditions on one field, which have the form `{ operatorName: operand }`. */
 export const findUsedOperators = (
   conditions: Readonly<Record<string, unknown>> = {},
-): readonly FilterOperator[] => operators.filter(({ name }) => conditions[name] !== undefined);
+): readonly FilterOperator[] => filterOperators.filter(({ name }) => conditions[name] !== undefined);
 
 /**
  * An internal operator, which access rules add when they compare a string with a token claim, ignoring case and

@@ -8,7 +8,7 @@ import {
 } from './exact-number.js';
 import { checkNatural, noLimits, type ValueCheck, type FieldType, type NonNullValue } from './field-type.js';
 import { bigIntScalar, decimalScalar, isAcceptedBy } from './scalars.js';
-import type { Limits } from './stored-value.js';
+import type { FieldLimits } from './stored-value.js';
 
 /*
  * The numeric field types: how their values are validated, compared and converted for the Tarantool nodes.
@@ -20,7 +20,7 @@ export const idLimits = { min: 1, max: Number.MAX_SAFE_INTEGER };
 const graphqlIntRange = { min: -(2 ** 31), max: 2 ** 31 - 1 };
 
 /** True if all values within the limits fit into GraphQL's 32-bit `Int`. */
-export const fitsInt = ({ min, max }: Limits): boolean =>
+export const fitsInt = ({ min, max }: FieldLimits): boolean =>
   (min ?? -Infinity) >= graphqlIntRange.min && (max ?? Infinity) <= graphqlIntRange.max;
 
 function describeRange(noun: string, min: number | bigint | null, max: number | bigint | null): string {

@@ -12,22 +12,22 @@ export type Period = 'day' | 'month' | 'year';
  * A time zone, in the flat form that is sent to the nodes: `[firstOffset, changeTime, newOffset, changeTime, newOffset,
  * …]`. Offsets are seconds ahead of UTC, and times are Unix seconds.
  */
-export type Offsets = readonly number[];
+export type TimeZoneOffsets = readonly number[];
 
-export const utc: Offsets = [0];
+export const utcOffsets: TimeZoneOffsets = [0];
 
 const secondsPerDay = 86_400;
 /** Dividing the number of a day by these drops the digits that a period does not have. */
 const divisors = { day: 1, month: 100, year: 10_000 } as const;
 
-function findOffsetAt(unixSeconds: number, offsets: Offsets): number {
+function findOffsetAt(unixSeconds: number, offsets: TimeZoneOffsets): number {
   // The times of changes are at the odd indexes. Before the first change, -1 leads to the first offset.
   const lastChangeIndex = offsets.findLastIndex((time, index) => index % 2 === 1 && time <= unixSeconds);
   return offsets[lastChangeIndex + 1] ?? 0;
 }
 
 /** Returns the number of the period that contains `value`, an ISO date or time. The time zone does not affect a date. */
-export function periodOf(value: string, period: Period, offsets: Offsets): number {
+export function computePeriodNumber(value: string, period: Period, offsets: TimeZoneOffsets): number {
   const unixSeconds = Math.floor(Date.parse(value) / 1000);
   const hasTime = value.includes('T');
   const offset = hasTime ? findOffsetAt(unixSeconds, offsets) : 0;
@@ -57,7 +57,7 @@ const lastYear = 2100;
 const probeSeconds = 6 * secondsPerDay;
 
 /** A cache by canonical zone name. It needs no limit, because there are only some hundred names. */
-const offsetsByZone = new Map<string, Promise<Offsets>>();
+const offsetsByZone = new Map<string, Promise<TimeZoneOffsets>>();
 
 /** Matches offsets from `-14:59` to `+14:59`. */
 const fixedOffset = /^[+-](0\d|1[0-4]):[0-5]\d$/;
@@ -65,8 +65,8 @@ const fixedOffset = /^[+-](0\d|1[0-4]):[0-5]\d$/;
 const ambiguousAbbreviation = /^(?!UTC|GMT)[a-z]{3}$/i;
 
 /** Returns the offsets of a zone such as `Europe/Berlin` or `+05:30`. Null for any other text. */
-export function offsetsOf(zone: string): Promise<Offsets> | null {
-  if (zone === 'UTC') return Promise.resolve(utc);
+export function loadTimeZoneOffsets(zone: string): Promise<TimeZoneOffsets> | null {
+  if (zone === 'UTC') return Promise.resolve(utcOffsets);
   if (fixedOffset.test(zone)) return Promise.resolve([parseOffset(zone)]);
   if (ambiguousAbbreviation.test(zone)) return null;
 
@@ -105,7 +105,7 @@ function parseOffset(text: string): number {
  * Finds all changes of offset in the formatter's zone. Intl only tells the offset at a given time, so this steps
  * through the years, and bisects each step in which the offset has changed.
  */
-async function probeOffsets(formatter: Intl.DateTimeFormat): Promise<Offsets> {
+async function probeOffsets(formatter: Intl.DateTimeFormat): Promise<TimeZoneOffsets> {
   const readOffset = (unixSeconds: number) => parseOffset(formatter.format(1000 * unixSeconds));
   let time = Date.UTC(firstYear) / 1000;
   const offsets = [readOffset(time)];

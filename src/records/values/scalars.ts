@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { GraphQLError, GraphQLScalarType, Kind, print, type GraphQLLeafType, type ValueNode } from 'graphql';
-import { isExactNumber, plainNumber } from './exact-number.js';
+import { isExactNumber, toCanonicalNumber } from './exact-number.js';
 
 /* The GraphQL scalars `BigInt`, `Decimal` and `Base64`, whose values are strings in JSON. */
 
@@ -54,7 +54,7 @@ function createNumberScalar({ name, description, rule, parse }: NumberScalarOpti
 
 /** Returns an integer of up to 20 digits in plain form: `42` for `42.0` or `4.2e1`. Null for any other text. */
 function parseInteger(text: string): string | null {
-  const number = plainNumber(text);
+  const number = toCanonicalNumber(text);
   if (number === null) return null;
 
   const withoutZeroFraction = number.replace(/\.0+$/, '');
@@ -74,7 +74,7 @@ export const decimalScalar = createNumberScalar({
   description:
     'An exact decimal number, as a string. Values to store have up to 38 digits; those of other programs can have 76, and an exponent.',
   rule: 'a number such as "12.50", with up to 38 digits',
-  parse: plainNumber,
+  parse: toCanonicalNumber,
 });
 
 /** True for Base64 in its canonical form. Other forms are rejected, so that equal bytes have equal strings. */

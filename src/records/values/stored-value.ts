@@ -11,7 +11,7 @@ export const isStoredValue = (value: unknown): value is StoredValue =>
  * The declared constraints of a field. `min` and `max` bound a number, or the length of a string. Null means that only
  * the type sets a bound.
  */
-export interface Limits {
+export interface FieldLimits {
   readonly min: number | null;
   readonly max: number | null;
   /** True if strings can contain line breaks and tabs. */

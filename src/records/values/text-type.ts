@@ -1,14 +1,14 @@
 import { GraphQLString } from 'graphql';
 import { compareBytes, compareCollated, isEqualCollated } from './collation.js';
 import { checkNatural, type FieldType } from './field-type.js';
-import type { Limits } from './stored-value.js';
+import type { FieldLimits } from './stored-value.js';
 import {
   listSubstringForms,
   listStoredTextForms,
   loneSurrogate,
-  normalText,
+  normalizeText,
   findSearchTextProblem,
-  problemWithText,
+  findTextProblem,
   findVerbatimTextProblem,
   normalizeWithoutTrimming,
 } from './texts.js';
@@ -18,7 +18,7 @@ import {
  * comparisons ignore case and accents. field-type.ts describes the properties.
  */
 
-function describeLimits({ min, max, isMultiline }: Limits): string {
+function describeLimits({ min, max, isMultiline }: FieldLimits): string {
   const blankRule = min === 0 ? '' : ', not blank';
   const exceptions = isMultiline ? ' except line breaks and tabs' : '';
   return `${min} to ${max} characters${blankRule}, no control characters${exceptions}.`;
@@ -40,9 +40,9 @@ export const textType: FieldType = {
     check: checkNatural,
     describe: describeLimits,
   },
-  check: (value, limits) => problemWithText(String(value), limits),
+  check: (value, limits) => findTextProblem(String(value), limits),
   checkOperand: (value) => findSearchTextProblem(String(value)),
-  normalize: (value) => normalText(String(value)),
+  normalize: (value) => normalizeText(String(value)),
 };
 
 /** Strings that are normalized, but keep leading and trailing whitespace. */

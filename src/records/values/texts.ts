@@ -1,4 +1,4 @@
-import type { Limits } from './stored-value.js';
+import type { FieldLimits } from './stored-value.js';
 
 /*
  * Normalizes and validates strings. They are stored in one form: Unicode NFC, with \n as line break, and trimmed. The
@@ -18,7 +18,7 @@ const spaceCharacter = /[\s\u200b]/;
 const normalizeEncoding = (text: string): string => text.replace(lineBreaks, '\n').normalize('NFC');
 
 /** Returns a string in the form in which it is stored. The result is empty if no character is visible. */
-export function normalText(text: string): string {
+export function normalizeText(text: string): string {
   if (trimmedAscii.test(text)) return text;
   const normalized = normalizeEncoding(text);
   if (invisibleText.test(normalized)) return '';
@@ -41,7 +41,7 @@ export function normalizeWithoutTrimming(text: string): string {
  * 0.3.
  */
 export function listStoredTextForms(text: string): readonly string[] {
-  const normal = normalText(text);
+  const normal = normalizeText(text);
   return [...new Set([text, normal, normal.normalize('NFD'), `${normal} `, ` ${normal}`])];
 }
 
@@ -74,14 +74,17 @@ export const findSearchTextProblem = (text: string): string | null =>
   loneSurrogate.test(text) ? surrogateMessage : null;
 
 /** Returns why a string cannot be stored, or null. The limits apply to its normalized form. */
-export function problemWithText(given: string, { min, max, isMultiline, keepsEnds }: Limits): string | null {
+export function findTextProblem(
+  given: string,
+  { min, max, isMultiline, keepsEnds }: FieldLimits,
+): string | null {
   const minLength = min ?? 0;
   const maxLength = max ?? Infinity;
   // The fast path for most strings.
   if (given.length >= minLength && given.length <= maxLength && trimmedAscii.test(given)) return null;
   if (loneSurrogate.test(given)) return surrogateMessage;
 
-  const text = keepsEnds ? normalizeWithoutTrimming(given) : normalText(given);
+  const text = keepsEnds ? normalizeWithoutTrimming(given) : normalizeText(given);
   const isBlank = text === '' && given !== '';
   if (isBlank && minLength > 0) return 'must not be blank';
 
@@ -106,7 +109,7 @@ function findControlCharacterProblem(text: string): string | null {
 }
 
 /** Returns why a string cannot be stored in a field that does not normalize its values, or null. */
-export function findVerbatimTextProblem(text: string, { min, max }: Limits): string | null {
+export function findVerbatimTextProblem(text: string, { min, max }: FieldLimits): string | null {
   if (loneSurrogate.test(text)) return surrogateMessage;
   const length = countCodePoints(text);
   if (length >= (min ?? 0) && length <= (max ?? Infinity)) return null;

@@ -81,24 +81,25 @@ function fold(text: string): string {
 }
 
 /** Returns the folded words of a text. After folding, a word is a run of letters, digits and characters beyond ASCII. */
-export const wordsOf = (text: string): readonly string[] => fold(text).match(/[a-z\d\P{ASCII}]+/gu) ?? [];
+export const splitIntoSearchWords = (text: string): readonly string[] =>
+  fold(text).match(/[a-z\d\P{ASCII}]+/gu) ?? [];
 
 /**
  * Prepares a text for `createWordSearch`: returns its words, each between spaces. Words with apostrophes also appear
  * joined, so that both `brien` and `obrien` find `O'Brien`.
  */
-export function searchableOf(text: string): string {
+export function toSearchableText(text: string): string {
   const withoutApostrophes = text.replace(/['’]/g, '');
   const allSpellings = withoutApostrophes === text ? text : `${text} ${withoutApostrophes}`;
-  return ` ${wordsOf(allSpellings).join(' ')} `;
+  return ` ${splitIntoSearchWords(allSpellings).join(' ')} `;
 }
 
 /**
  * Returns a predicate that is true if a result of `toSearchableText` has all words of the query. A word at the very end
  * of the query matches as a prefix. A query without words matches nothing.
  */
-export function searchFor(query: string): (searchable: string) => boolean {
-  const words = wordsOf(query);
+export function createWordSearch(query: string): (searchable: string) => boolean {
+  const words = splitIntoSearchWords(query);
   const substrings = words.map((word, index) => {
     // In a script without spaces, a word can occur anywhere in a run.
     if (unspacedScriptChar.test(word)) return word;

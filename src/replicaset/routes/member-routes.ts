@@ -12,7 +12,7 @@
  * Only the polls of the route in use reach the tracker, which holds the gateway's view of the nodes. So detours do not delay the
  * detection of a leader that is silent on all routes.
  */
-import { timeoutAfterIo } from '../../tarantool/deadline-set.js';
+import { setTimeoutAfterIo } from '../../tarantool/deadline-set.js';
 import type { Observation } from '../reducer.js';
 import type { ReplicaSetTracker } from '../tracker.js';
 import { findRelays } from './relays.js';
@@ -151,7 +151,7 @@ export class MemberRoutes {
 
   /** Polls the route in use once more, and switches to a better route unless an answer arrives within `graceMs`. */
   #switchAfterGrace(): void {
-    this.#cancelGrace = timeoutAfterIo(graceMs, () => {
+    this.#cancelGrace = setTimeoutAfterIo(graceMs, () => {
       this.#cancelGrace = null;
       const betterRoute = this.#findBetterRoute();
       if (betterRoute !== undefined) this.#switchTo(betterRoute);

@@ -1,5 +1,5 @@
 import type { Clock } from '../../base/clock.js';
-import { timeoutAfterIo } from '../../tarantool/deadline-set.js';
+import { setTimeoutAfterIo } from '../../tarantool/deadline-set.js';
 import type { NodePhase, TarantoolNode, TarantoolNodeOptions } from '../../tarantool/node.js';
 import type { Monitor, PollConnection, Polling } from '../monitor.js';
 import type { Observation } from '../reducer.js';
@@ -152,7 +152,7 @@ export class Route {
   /** Does nothing if the timer is running or has fired, so the delay counts from the first missing answer. */
   #startOverdueTimer(): void {
     if (this.#cancelOverdueTimer !== null) return;
-    this.#cancelOverdueTimer = timeoutAfterIo(overdueAfterMs, () => {
+    this.#cancelOverdueTimer = setTimeoutAfterIo(overdueAfterMs, () => {
       this.#overdueSince = this.#options.clock.now();
       this.#promptSince = null;
       this.#options.onOverdue();

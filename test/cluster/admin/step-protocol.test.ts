@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step-protocol.js';
 import { stepTable, type NodeStepArguments, type NodeStepName } from '../../../src/admin/steps/step-table.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -49,7 +49,7 @@ describe.each(versions)('a node of the %s version', (version) => {
     });
     if (!isCurrent) {
       execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-      cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+      cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
     }
     await cluster.restart(node);
     await cluster.waitForLeader();
@@ -58,7 +58,7 @@ describe.each(versions)('a node of the %s version', (version) => {
   afterAll(() => cluster.stop());
 
   test.runIf(isCurrent)('has exactly the steps and the codes that the commands know', async () => {
-    const files = readdirSync(join(ownApplication, 'records/operator'));
+    const files = readdirSync(join(bundledApplicationDir, 'records/operator'));
     const modules = files
       .map((file) => basename(file, '.lua'))
       .filter((name) => !helperModules.includes(name));
@@ -165,9 +165,9 @@ describe.each(versions)('a node of the %s version', (version) => {
       await cluster.kill(node);
       await cluster.restart(node);
       await cluster.waitForLeader();
-      const application = join(cluster.directory, relative(packageRoot, ownApplication));
+      const application = join(cluster.directory, relative(packageRoot, bundledApplicationDir));
       for (const folder of ['records', 'replicaset'])
-        cpSync(join(ownApplication, folder), join(application, folder), { recursive: true });
+        cpSync(join(bundledApplicationDir, folder), join(application, folder), { recursive: true });
 
       await expect(run('release.plan', declareBooks('id:unsigned'))).rejects.toMatchObject({
         problems: [expect.stringContaining('restart the node')],

@@ -1,9 +1,9 @@
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { Row } from '../../../src/records/model/row.js';
 import type { SpaceField } from '../../../src/records/model/space.js';
-import { matcherOf, operatorsOf } from '../../../src/records/query/filter.js';
+import { createRowMatcher, listFieldOperators } from '../../../src/records/query/filter.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
-import { fieldTypeOf, type TypeName, typeNames } from '../../../src/records/values/field-types.js';
+import { getFieldType, type TypeName, typeNames } from '../../../src/records/values/field-types.js';
 import type { List } from '../../../tools/testkit/check-changes.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { follow, waitForList } from '../../support/changes.js';
@@ -89,11 +89,11 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
     ).filter((each) => each !== undefined);
   const { rows: listed } = await waitForList(gateway.url, samples);
   const conditionsOf = (field: SpaceField) =>
-    some(operatorsOf(field), 2).map(({ graphqlName, operand }) => {
+    some(listFieldOperators(field), 2).map(({ graphqlName, operand }) => {
       const list = some(
         listed.flatMap((row) => row[field.name] ?? []),
         3,
-      ).map((value) => fieldTypeOf(field).scalar.parseValue(value));
+      ).map((value) => getFieldType(field).scalar.parseValue(value));
       return [graphqlName, { list, value: list[0], flag: random.next() < 0.5 }[operand]];
     });
   const select = async (filter: object, after: unknown = null): Promise<Row[]> => {
@@ -110,7 +110,7 @@ test('the gateway and the nodes agree on 1,000 random filters', async () => {
   for (let count = 0; count < 1_000; count += 1) {
     const given = some(space.fields, 2).map((field) => [field.name, Object.fromEntries(conditionsOf(field))]);
     const filter = parseFilter(space, Object.fromEntries(given));
-    const matches = matcherOf(space, filter);
+    const matches = createRowMatcher(space, filter);
     const matching = rows.filter((row) => matches(row)).map(({ id }) => id);
     expect(matching, JSON.stringify(filter)).toEqual((await select(filter)).map(({ id }) => id));
   }

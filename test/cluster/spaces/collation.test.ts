@@ -1,9 +1,9 @@
 import { assert, beforeAll, describe, expect, test } from 'vitest';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { Row } from '../../../src/records/model/row.js';
-import { matcherOf } from '../../../src/records/query/filter.js';
-import { fieldTypeOf } from '../../../src/records/values/field-types.js';
-import { operators } from '../../../src/records/values/filter-operators.js';
+import { createRowMatcher } from '../../../src/records/query/filter.js';
+import { getFieldType } from '../../../src/records/values/field-types.js';
+import { filterOperators } from '../../../src/records/values/filter-operators.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
 
@@ -65,14 +65,14 @@ describe.each(['own_words', 'vinyl_words', 'exact_words'])('%s', (name) => {
   test('the gateway and the nodes agree on the order, and on random filters', async () => {
     const space = parseDeclaration(spaces).spaces.find((each) => each.name === name);
     assert(space?.fields[1] !== undefined);
-    const { compare } = fieldTypeOf(space.fields[1]);
+    const { compare } = getFieldType(space.fields[1]);
     const sorted = words.toSorted(([, a], [, b]) => compare(a, b));
     expect(await list({ space: name })).toEqual(sorted);
-    for (const operator of operators.filter(({ operand }) => operand !== 'flag')) {
+    for (const operator of filterOperators.filter(({ operand }) => operand !== 'flag')) {
       for (let count = 0; count < (operator.group === 'text' ? 30 : 6); count += 1) {
         const operand = operator.operand === 'list' ? [textOf(1), textOf(1), textOf(2)] : textOf(2);
         const filter = { text: { [operator.name]: operand } };
-        const [matches, descending] = [matcherOf(space, filter), count % 2 === 0];
+        const [matches, descending] = [createRowMatcher(space, filter), count % 2 === 0];
         const wanted = (descending ? sorted.toReversed() : sorted).filter((row) => matches(new Row(row)));
         expect(await list({ space: name, filter, descending }), JSON.stringify(filter)).toEqual(wanted);
       }

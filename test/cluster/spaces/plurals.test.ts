@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { singularOf } from '../../../src/records/model/plurals.js';
+import { singularize } from '../../../src/records/model/plurals.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -23,5 +23,5 @@ test('nodes and gateways derive the same singulars', async () => {
     cwd: `${packageRoot}cluster/instances.enabled/employees`,
     env: { NAMES: JSON.stringify(names) },
   });
-  expect(JSON.parse(stdout)).toEqual(names.map(singularOf));
+  expect(JSON.parse(stdout)).toEqual(names.map(singularize));
 });

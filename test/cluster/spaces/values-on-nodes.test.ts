@@ -6,11 +6,11 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { hasType, keyOfValue, toNormal, toStored } from '../../../src/records/model/values.js';
-import { dateTime } from '../../../src/records/values/date-time.js';
+import { hasType, toEqualityKey, normalizeFieldValue, toStored } from '../../../src/records/model/values.js';
+import { dateTimeScalar } from '../../../src/records/values/date-time.js';
 import { isExactNumber } from '../../../src/records/values/exact-number.js';
 import type { TypeName } from '../../../src/records/values/field-types.js';
-import { normalText } from '../../../src/records/values/texts.js';
+import { normalizeText } from '../../../src/records/values/texts.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { fieldWith } from '../../unit/spaces/declared.js';
 
@@ -104,8 +104,8 @@ describe('a value is equal after its way to a node and back', () => {
       expect(isValid, `${type} ${value}`).toBe(hasType(value, type));
       if (isValid === false) continue;
       const read = type === 'integer' ? String(text).replace(/U?LL$/, '') : String(text);
-      expect(keyOfValue(read, fieldWith({ type })), `${type} ${value}`).toBe(
-        keyOfValue(value, fieldWith({ type })),
+      expect(toEqualityKey(read, fieldWith({ type })), `${type} ${value}`).toBe(
+        toEqualityKey(value, fieldWith({ type })),
       );
     }
   });
@@ -131,7 +131,8 @@ test('a node that stores times and days as texts has the calendar of the gateway
   ];
   const expected = cases.map(([name, value]) => {
     if (!hasType(value, name === 'date' ? name : 'datetime')) return [false];
-    const text = name === 'date' ? value : dateTime.parseValue(value).toISOString().replace('.000Z', 'Z');
+    const text =
+      name === 'date' ? value : dateTimeScalar.parseValue(value).toISOString().replace('.000Z', 'Z');
     return /^\d{4}-/.test(text) ? [true, text] : [false];
   });
   expect(await onNode(cases)).toEqual(expected);
@@ -212,13 +213,15 @@ describe('texts have the same stored form on nodes and gateways', () => {
     given.filter((value, index) => !holds(value, results[index] ?? [])).map((value) => escape(value));
 
   test('which is NFC, without spaces at the ends', () => {
-    expect(failing((value, [stored]) => stored === normalText(value))).toEqual([]);
-    expect(failing((value) => normalText(value) === normalText(value).normalize('NFC').trim())).toEqual([]);
+    expect(failing((value, [stored]) => stored === normalizeText(value))).toEqual([]);
+    expect(failing((value) => normalizeText(value) === normalizeText(value).normalize('NFC').trim())).toEqual(
+      [],
+    );
   });
 
   test('a look-up has the text as it was sent, the stored form, and NFD', () => {
     const different = failing((value, [, , forms]) => {
-      const wanted = new Set([value, normalText(value), normalText(value).normalize('NFD')]);
+      const wanted = new Set([value, normalizeText(value), normalizeText(value).normalize('NFD')]);
       return isDeepStrictEqual(new Set([forms].flat()), wanted);
     });
     expect(different).toEqual([]);
@@ -226,9 +229,9 @@ describe('texts have the same stored form on nodes and gateways', () => {
 });
 
 test('every way in gives one stored value: a default, a row and a variable', () => {
-  expect(toNormal(' Cafe\u0301 ', fieldWith({ type: 'string' }))).toBe('Café');
-  expect(toNormal(1e-7, fieldWith({ type: 'decimal' }))).toBe('0.0000001');
-  expect(toNormal('2026-01-01T01:00:00.000001+01:00', fieldWith({ type: 'datetime' }))).toBe(
-    toStored(dateTime.parseValue('2026-01-01T00:00:00.000001Z')),
+  expect(normalizeFieldValue(' Cafe\u0301 ', fieldWith({ type: 'string' }))).toBe('Café');
+  expect(normalizeFieldValue(1e-7, fieldWith({ type: 'decimal' }))).toBe('0.0000001');
+  expect(normalizeFieldValue('2026-01-01T01:00:00.000001+01:00', fieldWith({ type: 'datetime' }))).toBe(
+    toStored(dateTimeScalar.parseValue('2026-01-01T00:00:00.000001Z')),
   );
 });

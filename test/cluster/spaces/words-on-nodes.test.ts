@@ -2,7 +2,11 @@ import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { searchableOf, searchFor, wordsOf } from '../../../src/records/values/words.js';
+import {
+  toSearchableText,
+  createWordSearch,
+  splitIntoSearchWords,
+} from '../../../src/records/values/words.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The gateway and values/words.lua must find the same words, and an index must miss no text that has them. */
@@ -29,7 +33,7 @@ test('each character of the planes with letters makes the same words', () => {
     "return table.concat(fun.map(function(term) return term.word end, words.terms_of(case)):totable(), ' ')",
     texts,
   );
-  const differences = codes.filter((_, at) => found[at] !== wordsOf(texts[at] ?? '').join(' '));
+  const differences = codes.filter((_, at) => found[at] !== splitIntoSearchWords(texts[at] ?? '').join(' '));
   expect(differences.map((code) => code.toString(16))).toEqual([]);
 });
 
@@ -57,9 +61,9 @@ test('a generated search matches on both sides or on none, and the index has eac
     return words.match(terms, case.text) and (fun.all(is_found, words.list_lookups(terms)) or 'missed')`,
     pairs,
   );
-  expect(pairs.filter((each, at) => found[at] !== searchFor(each.search)(searchableOf(each.text)))).toEqual(
-    [],
-  );
+  expect(
+    pairs.filter((each, at) => found[at] !== createWordSearch(each.search)(toSearchableText(each.text))),
+  ).toEqual([]);
   expect(found.filter((matches) => matches === true).length).toBeGreaterThan(500);
 });
 
@@ -67,7 +71,7 @@ test('a text is found by itself in another case and normal form', () => {
   fc.assert(
     fc.property(text, (parts) => {
       const given = `word ${parts.join('')}`;
-      return searchFor(given.toUpperCase().normalize('NFD'))(searchableOf(given));
+      return createWordSearch(given.toUpperCase().normalize('NFD'))(toSearchableText(given));
     }),
   );
 });

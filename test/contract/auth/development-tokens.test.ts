@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { request } from 'undici';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import type { User, Viewer } from '../../../src/auth/viewer.js';
+import type { DevelopmentUser, DevelopmentViewer } from '../../../src/auth/viewer.js';
 import { StandingWallClock } from '../../support/fakes/manual-clock.js';
 import { TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { permissions } from '../../support/spaces.js';
@@ -22,10 +22,10 @@ afterEach(async () => {
   await rm(DATA_DIR, { recursive: true });
 });
 
-const ann: User = { kind: 'user', sub: 'ann', roles: [], permissions: [], claims: [] };
-const operator: User = { ...ann, permissions: ['cluster:read'] };
+const ann: DevelopmentUser = { kind: 'user', sub: 'ann', roles: [], permissions: [], claims: [] };
+const operator: DevelopmentUser = { ...ann, permissions: ['cluster:read'] };
 const withJwt = () => ({ ...jwtSettings, JWT_JWKS_URL: issuer.url });
-const bearer = async (viewer: Viewer, environment = {}) =>
+const bearer = async (viewer: DevelopmentViewer, environment = {}) =>
   `Bearer ${await developmentTokensOf({ DATA_DIR, ...environment }).sign(viewer)}`;
 
 /** A gateway as under `start`. */
@@ -55,7 +55,7 @@ const remote: readonly Record<string, string>[] = [
   { forwarded: 'for=192.0.2.1' },
 ];
 
-async function identify(viewer: Viewer, environment = {}) {
+async function identify(viewer: DevelopmentViewer, environment = {}) {
   const tokens = developmentTokensOf({ DATA_DIR, ...environment });
   const identity = await tokens.identify(await bearer(viewer, environment), '127.0.0.1');
   return { ...identity, permissions: permissions.filter((each) => identity.permissions.has(each)) };

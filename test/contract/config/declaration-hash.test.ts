@@ -15,7 +15,7 @@ import {
 import { expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { hashOfDeclaration } from '../../../src/records/declaration/hash.js';
+import { hashDeclaration } from '../../../src/records/declaration/hash.js';
 
 /* Random declarations, which the gateway and each installed Tarantool parse and hash on their own. */
 
@@ -34,7 +34,7 @@ os.exit(0)
 function hashOnGateway(text: string): string {
   const { value, problems } = parseTarantoolYaml(text);
   expect(problems, text).toEqual([]);
-  return hashOfDeclaration(value);
+  return hashDeclaration(value);
 }
 
 const quoted = string({ unit: constantFrom(...Array.from('ab1 :#"\\\n\0éя日😀')), maxLength: 5 }).map(

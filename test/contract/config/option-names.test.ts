@@ -32,7 +32,7 @@ test.runIf(binary !== undefined)('the list has every option of the installed Tar
     .object({ version: z.string(), all: z.unknown(), community: z.unknown() })
     .parse(JSON.parse(execFileSync(binary ?? '', ['-e', script], { encoding: 'utf8' })));
   const findingsOf = (document: unknown) =>
-    checkOptions({ doubtfulOptions: findDoubtfulOptions(asMap(document)), isPlain: false }, [version]);
+    checkOptions({ doubtfulOptions: findDoubtfulOptions(asMap(document)), isSelectOnly: false }, [version]);
   expect(community).toHaveProperty('groups.any.replicasets.any.instances.any.memtx.memory');
   expect(findingsOf(community)).toEqual([]);
   expect(findingsOf(all).filter(({ text }) => !text.endsWith('needs Tarantool Enterprise'))).toEqual([]);

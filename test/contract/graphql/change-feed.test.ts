@@ -7,7 +7,7 @@ import {
   CursorExpiredError,
   decodeChangesCursor,
   encodeChangesCursor,
-  type Position,
+  type ChangeLogPosition,
 } from '../../../src/records/query/position.js';
 import { ChangeFeed } from '../../../src/records/store/changes/feed.js';
 import { NodeOutdatedError, OverloadedError } from '../../../src/replicaset/errors.js';
@@ -28,13 +28,14 @@ const log = () => replicaSet.records.space('employees').log;
 const range = (count: number, first = 0) => Array.from({ length: count }, (_, index) => first + index);
 
 /** Adds a row. Returns the position before it. */
-function add(id: number): Position {
+function add(id: number): ChangeLogPosition {
   const [number, at] = log().position;
   log().append(null, [id, 'Ann', 'Developer', 1]);
   return { number, at };
 }
 
-const idsAfter = (position: Position | null) => feed.subscribe(space, position, ({ row }) => row?.id ?? null);
+const idsAfter = (position: ChangeLogPosition | null) =>
+  feed.subscribe(space, position, ({ row }) => row?.id ?? null);
 
 async function take(ids: ReturnType<typeof idsAfter>, count: number) {
   const taken = [];

@@ -2,14 +2,14 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import {
-  beginning,
+  logBeginning,
   CursorExpiredError,
   decodeChangesCursor,
-  onlyPosition,
+  requireSinglePosition,
 } from '../../../src/records/query/position.js';
 import { everyRow } from '../../../src/records/query/filter.js';
 import { CallerView } from '../../../src/records/store/changes/caller-view.js';
-import { changeOf } from '../../../src/records/store/changes/row-change.js';
+import { toRowChange } from '../../../src/records/store/changes/row-change.js';
 import { ShardedFeed } from '../../../src/records/store/changes/sharded-feed.js';
 import { BucketRouter } from '../../../src/shards/bucket-router.js';
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
@@ -29,7 +29,7 @@ test('a shard that the gateway does not know ends a subscription, and the calls 
   const feed = new ShardedFeed(new BucketRouter(shards, 30, clock), clock);
   const events = feed.subscribe(
     findSpace('employees', spaces),
-    new Map([['a', beginning]]),
+    new Map([['a', logBeginning]]),
     (_, positions) => [...positions.keys()],
   );
 
@@ -45,13 +45,15 @@ test('subscribers at different positions on another shard each get their own cur
   const visible = new CallerView(space, everyRow, { permissions: new Set(), access: null });
   for (const number of [1, 2, 1]) {
     const positions = new Map([['a', { number: 5, at: 6 }]]).set('b', { number, at: 3 });
-    expect(decodeChangesCursor(space, changeOf(entry, visible, positions)?.cursor ?? '')).toEqual(positions);
+    expect(decodeChangesCursor(space, toRowChange(entry, visible, positions)?.cursor ?? '')).toEqual(
+      positions,
+    );
   }
 });
 
 test('a gateway without sharding continues from the cursor of one shard, but not of two', () => {
   const position = { number: 3, at: 4 };
   const positions = new Map([['a', position]]);
-  expect(onlyPosition(positions)).toBe(position);
-  expect(() => onlyPosition(positions.set('b', position))).toThrow(CursorExpiredError);
+  expect(requireSinglePosition(positions)).toBe(position);
+  expect(() => requireSinglePosition(positions.set('b', position))).toThrow(CursorExpiredError);
 });

@@ -1,18 +1,22 @@
 import { type IncomingHttpHeaders, request } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { LocalAction, LocalNode, LocalNodeControl } from '../../../src/http/local-nodes.js';
+import type {
+  LocalProcessAction,
+  LocalProcessStatus,
+  LocalNodeControl,
+} from '../../../src/http/local-nodes.js';
 import { type GatewayUnderTest, startGateway } from './gateway-under-test.js';
 
 /** Processes in memory. */
 class FakeControl implements LocalNodeControl {
   readonly acts: string[] = [];
-  readonly nodes: readonly LocalNode[] = [{ name: 'instance001', state: 'running' }];
+  readonly nodes: readonly LocalProcessStatus[] = [{ name: 'instance001', state: 'running' }];
 
-  async list(): Promise<readonly LocalNode[]> {
+  async list(): Promise<readonly LocalProcessStatus[]> {
     return this.nodes;
   }
 
-  async act(name: string, action: LocalAction): Promise<'done' | { readonly refusal: string }> {
+  async act(name: string, action: LocalProcessAction): Promise<'done' | { readonly refusal: string }> {
     this.acts.push(`${action} ${name}`);
     return action === 'start' ? { refusal: `${name} is running` } : 'done';
   }

@@ -58,7 +58,7 @@ describe('local nodes', () => {
   test('report a node that exits, but not one that was stopped', async () => {
     await open(command('short', 'exit 3'), command('long', 'exec sleep 100'));
     const lost: ExitedNode[] = [];
-    nodes.onLost((node) => lost.push(node));
+    nodes.onUnexpectedExit((node) => lost.push(node));
     await nodes.start();
     await waitFor('the exit is reported', () => lost.length === 1);
     await nodes.stop();

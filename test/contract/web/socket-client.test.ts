@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { GRAPHQL_TRANSPORT_WS_PROTOCOL } from 'graphql-ws';
 import { WebSocket, WebSocketServer } from 'ws';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
-import { type SocketState, createSocketClient } from '../../../web/socket-client.js';
+import { type SocketState, createReconnectingClient } from '../../../web/socket-client.js';
 
 /* The WebSocket client of the browser UIs, with a faulty gateway. */
 
@@ -29,7 +29,7 @@ let url: string;
 let rejections: string[];
 /** Payloads of `connection_init`. */
 let initPayloads: unknown[];
-let client: ReturnType<typeof createSocketClient>;
+let client: ReturnType<typeof createReconnectingClient>;
 
 beforeEach(async () => {
   vi.stubGlobal('WebSocket', BrowserSocket);
@@ -76,7 +76,7 @@ afterEach(async () => {
 function open(): AsyncIterableIterator<unknown> {
   const received: SocketState[] = [];
   states = received;
-  client = createSocketClient({
+  client = createReconnectingClient({
     url,
     token: 'some.token',
     onStateChange: (state) => received.push(state),

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { withConfigOf } from '../../compatibility/releases.js';
@@ -44,10 +44,10 @@ describe.runIf(archive.status === 0)('a rolling upgrade from version 0.3.0, with
       adjust: withConfigOf('0.3.0', (await findTestTarantool()).engine),
     });
     execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-    cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+    cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
     await cluster.restart(...cluster.names);
     await waitForReplication(cluster);
-    cluster.setApplication(ownApplication);
+    cluster.setApplication(bundledApplicationDir);
     gateway = await startGateway(cluster);
   });
   afterAll(async () => {

@@ -7,9 +7,9 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { readConfiguration } from '../../../src/config/configuration.js';
 import { createGateway, type Gateway } from '../../../src/gateway.js';
-import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { firstShard } from '../../../src/shards/shards.js';
+import { getFirstShard } from '../../../src/shards/shards.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run as runCommand } from '../../support/adopted.js';
@@ -35,7 +35,7 @@ afterAll(() => gateway?.stop());
 const run = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
 const write = (id: number, text: string) => run('box.space.notes:replace({...})', id, text);
 const liveNote = (id: number, at = served) => openLive(at, `note(id: ${id}) { text }`);
-const requests = () => firstShard(gateway.shards).replicaSet.counts.requests;
+const requests = () => getFirstShard(gateway.shards).replicaSet.counts.requests;
 
 test('a change that the log has lost reaches the result', async () => {
   const live = liveNote(1);
@@ -161,11 +161,11 @@ test.runIf(archive.status === 0)(
     const open = liveNote(10);
     await open.expectLast({ note: null });
     execFileSync('tar', ['-x'], { cwd: cluster().directory, input: archive.stdout });
-    await restartWith(join(cluster().directory, relative(packageRoot, ownApplication)));
+    await restartWith(join(cluster().directory, relative(packageRoot, bundledApplicationDir)));
     await write(10, 'of 0.4.0');
     for (const selection of ['note(id: 11) { id }', 'employees { nodes { id } }', 'employees { totalCount }'])
       await openLive(served, selection).expectLast('NODE_OUTDATED');
-    await restartWith(ownApplication);
+    await restartWith(bundledApplicationDir);
     await open.expectLast({ note: { text: 'of 0.4.0' } });
   },
 );

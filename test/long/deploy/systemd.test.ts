@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
-import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -31,7 +31,7 @@ beforeAll(async () => {
     '/usr/bin/node': [process.execPath],
     '/usr/bin/tarantool': engine === 'tarantool2' ? [path, 'tarantool2/start.lua', '--name', '%i'] : [path],
   });
-  await cp(ownApplication, host.locate('/opt/tarantool/employees'), {
+  await cp(bundledApplicationDir, host.locate('/opt/tarantool/employees'), {
     recursive: true,
     filter: (source) => !source.endsWith('/var'),
   });

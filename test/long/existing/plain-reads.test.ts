@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { evaluate } from '../../../src/local/node-console.js';
+import { evaluateInConsole } from '../../../src/local/node-console.js';
 import { adopt, ask, run, withRelations } from '../../support/adopted.js';
 import { RealTarantool } from '../../support/node/real-tarantool.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
@@ -28,7 +28,7 @@ afterAll(async () => {
 });
 
 const onNode = (line: string) =>
-  evaluate(line, { path: `${folder}/console`, signal: AbortSignal.timeout(10_000) });
+  evaluateInConsole(line, { path: `${folder}/console`, signal: AbortSignal.timeout(10_000) });
 
 /** The ids of all pages. `list` is open, such as `books(first: 7`. */
 async function walk(list: string, onPage: (ids: string[]) => unknown = () => {}): Promise<string[]> {

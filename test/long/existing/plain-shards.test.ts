@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { evaluate } from '../../../src/local/node-console.js';
+import { evaluateInConsole } from '../../../src/local/node-console.js';
 import { adopt, ask, run, withRelations } from '../../support/adopted.js';
 import { RealTarantool } from '../../support/node/real-tarantool.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
@@ -21,7 +21,10 @@ const startShard = (first: number) =>
     `loadfile('${import.meta.dirname}/shard.lua')(${first}) require('console').listen('${folder}/${first}')`,
   );
 const onShard = async (first: number, line: string) => {
-  const output = await evaluate(line, { path: `${folder}/${first}`, signal: AbortSignal.timeout(10_000) });
+  const output = await evaluateInConsole(line, {
+    path: `${folder}/${first}`,
+    signal: AbortSignal.timeout(10_000),
+  });
   expect(output).not.toContain('error');
   return parse(output.slice(output.indexOf('---')))?.[0];
 };

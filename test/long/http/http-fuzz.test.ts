@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { errorCodes } from '../../../src/graphql/errors/error-codes.js';
-import { recordErrorCodesOf } from '../../../src/records/model/errors.js';
+import { listRecordErrorCodes } from '../../../src/records/model/errors.js';
 import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 import { openSocket, type RawSocket } from '../../contract/http/raw-socket.js';
 import { type HostileOperation, hostileOperations } from '../../support/attacks/hostile-operations.js';
@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(() => gateway.stop());
 
-const documentedCodes = [...Object.keys(errorCodes), ...spaces.flatMap(recordErrorCodesOf)];
+const documentedCodes = [...Object.keys(errorCodes), ...spaces.flatMap(listRecordErrorCodes)];
 const insides = /node_modules|\.[jt]s:\d|\bat [\w.<>]+ \(|\/src\/|\/dist\/|records\.(?:pages|get|write)/;
 
 function checkAnswer(answer: unknown): void {

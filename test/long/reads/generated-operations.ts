@@ -15,8 +15,8 @@ import {
   type GraphQLObjectType,
   type GraphQLSchema,
 } from 'graphql';
-import { mutationNamesOf, type Space } from '../../../src/records/model/space.js';
-import { fingerprintOf } from '../../../src/records/query/cursor.js';
+import { listMutationNames, type Space } from '../../../src/records/model/space.js';
+import { fingerprintFilter } from '../../../src/records/query/cursor.js';
 
 /*
  * Valid operations on any declared spaces, in all the ways in which GraphQL can write them: values as literals, in variables, in defaults;
@@ -78,7 +78,7 @@ const maxDepth = 5;
 const maxInputDepth = 5;
 
 const mutationsOf = (space: Space): readonly string[] => [
-  ...mutationNamesOf(space),
+  ...listMutationNames(space),
   `update${space.names.types}`,
   `remove${space.names.types}`,
 ];
@@ -247,7 +247,7 @@ function madeCursorOf(spaces: readonly Space[]): Value {
   const orders = spaces.flatMap(({ fields }) => fields.map(({ name, index }) => ({ name, index })));
   return fc
     .tuple(fc.constantFrom(...orders), fc.constantFrom(...Object.values(values).flat()), fc.nat({ max: 5 }))
-    .map(([{ name, index }, value, id]) => [name, fingerprintOf({}), ...(index === 0 ? [] : [value]), id])
+    .map(([{ name, index }, value, id]) => [name, fingerprintFilter({}), ...(index === 0 ? [] : [value]), id])
     .map((parts) => Buffer.from(JSON.stringify(parts)).toString('base64url'));
 }
 

@@ -2,13 +2,13 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { permissionsWith } from '../../../src/auth/field-permissions.js';
+import { listAllPermissions } from '../../../src/auth/field-permissions.js';
 import { allowAll, type Identity } from '../../../src/auth/identity.js';
 import { executePrepared } from '../../../src/graphql/execute-prepared.js';
 import { defaultLimits } from '../../../src/graphql/limits/limits.js';
 import { Pipeline } from '../../../src/graphql/pipeline.js';
 import type { Space, SpaceField } from '../../../src/records/model/space.js';
-import { fieldTypeOf, fieldTypes, typeNames } from '../../../src/records/values/field-types.js';
+import { getFieldType, fieldTypes, typeNames } from '../../../src/records/values/field-types.js';
 import { FakeRecords, type Row, type Value } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
 import { identityWith } from '../../support/fakes/identities.js';
@@ -164,7 +164,7 @@ function recordsOf(
     const [number, shift] = isHidden(space, field) ? [own[world], world] : [own[0], 0];
     if (field.isNullable && number % 3 === 0) return null;
     if (field.references !== null) return 1 + (number % countOf(field.references));
-    const known = values[fieldTypeOf(field).scalar.name] ?? [];
+    const known = values[getFieldType(field).scalar.name] ?? [];
     return known[(field.isUnique ? place + shift : number) % known.length] ?? null;
   };
   const rows = spaces.map((space) => {
@@ -213,7 +213,7 @@ test.each(declarations.map((spaces) => ({ spaces })))(
   async ({ spaces }) => {
     const worlds = [new World(spaces), new World(spaces)] as const;
     const generator = new OperationGenerator(worlds[0].schema, spaces);
-    const permissions = permissionsWith(spaces);
+    const permissions = listAllPermissions(spaces);
     const admin = identityWith(...permissions);
     const basic = spaces.flatMap(({ name }) => [`${name}:read`, `${name}:write`]);
     const stories = fc.record({

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
@@ -23,14 +23,14 @@ describe.runIf(archive.status === 0)('a release reaches nodes of version 0.5.0',
   beforeAll(async () => {
     cluster = await TestCluster.prepare({ adjust: declare('id:unsigned') });
     execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-    cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+    cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
     await cluster.restart(...cluster.names);
     await waitForLinks(cluster);
     const leader = await cluster.waitForLeader();
     await waitFor('the space exists', () =>
       cluster.evaluate(leader, `return require('records.schema.schema').is_ensured()`),
     );
-    cluster.setApplication(ownApplication);
+    cluster.setApplication(bundledApplicationDir);
     await cluster.kill(upgraded, 'SIGTERM');
     await cluster.restart(upgraded);
     await waitForLinks(cluster);

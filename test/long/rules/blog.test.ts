@@ -3,7 +3,7 @@ import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { defaultClusterConfigIn, packageRoot } from '../../../src/base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
 import { callerOf, type Caller } from '../../support/callers.js';
 import { Launched, Place } from '../../support/processes/launched.js';
 
@@ -47,7 +47,7 @@ const typesIn = (folder: string) => readFile(join(folder, 'operations/spaces.d.t
 
 test('the example has the cluster of a new project, and current types', async () => {
   const [blog, shipped] = await Promise.all(
-    [join(example, 'config.yaml'), defaultClusterConfigIn(packageRoot)].map(async (path) => ({
+    [join(example, 'config.yaml'), getDefaultClusterConfigPath(packageRoot)].map(async (path) => ({
       ...parse(await readFile(path, 'utf8')),
       roles_cfg: null,
     })),

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ownApplication } from '../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { configWith, startWithTokens, type Caller } from '../../support/callers.js';
@@ -128,7 +128,7 @@ test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no h
   });
   onTestFinished(() => cluster.stop());
   execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-  cluster.setApplication(join(cluster.directory, relative(packageRoot, ownApplication)));
+  cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
   await cluster.restart('a1');
   await mkdir(join(cluster.directory, 'operations'));
   await writeFile(join(cluster.directory, 'operations/own.js'), serializable);

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { decodeList } from '../../../src/records/query/cursor.js';
-import { bucketOf } from '../../../src/records/store/sharded/bucket-of.js';
+import { computeBucket } from '../../../src/records/store/sharded/bucket-of.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGateway } from '../../support/gateway.js';
@@ -215,7 +215,7 @@ test('gateway and nodes hash each type of key as vshard hashes the fields of a t
     return found`;
   for (const [type, next] of Object.entries(draw)) {
     const [field, keys] = [fieldWith({ type }), Array.from({ length: 300 }, () => [next(), next()])];
-    const buckets = keys.map((key) => bucketOf([field, field], key, 1e6));
+    const buckets = keys.map((key) => computeBucket([field, field], key, 1e6));
     expect({ [type]: await cluster().evaluate('shard-a', hash, type, keys) }).toEqual({
       [type]: [buckets, buckets],
     });

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { operationsFolderOf } from '../../../src/extensions/load.js';
-import { bucketOfText } from '../../../src/shards/hash.js';
+import { getOperationsFolder } from '../../../src/extensions/load.js';
+import { hashToBucket } from '../../../src/shards/hash.js';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { groupByShard, startShardNodes, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -22,7 +22,7 @@ const earlier = new Map<string, unknown>();
 
 function textIn(bucket: number): string {
   const text = randomUUID();
-  return bucketOfText(text, bucketCount) === bucket ? text : textIn(bucket);
+  return hashToBucket(text, bucketCount) === bucket ? text : textIn(bucket);
 }
 
 const keyIn = (bucket: number) => `idempotencyKey: "${textIn(bucket)}"`;
@@ -57,8 +57,8 @@ const sharding = withSharding({ bucket_count: bucketCount, rebalancer_mode: 'off
 beforeAll(async () => {
   const nodes = await TestCluster.prepare({ names: ['a1'], adjust: unsharded });
   cluster = new ShardedCluster(nodes);
-  await mkdir(operationsFolderOf(nodes.definition), { recursive: true });
-  await writeFile(join(operationsFolderOf(nodes.definition), 'orders.ts'), operations);
+  await mkdir(getOperationsFolder(nodes.definition), { recursive: true });
+  await writeFile(join(getOperationsFolder(nodes.definition), 'orders.ts'), operations);
   await startShardNodes(nodes, ['a1']);
   unshardedGateway = await startGateway(nodes);
   await writeEarlier(20);

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { operatorsOf } from '../../../src/records/query/filter.js';
+import { listFieldOperators } from '../../../src/records/query/filter.js';
 import { typeNames } from '../../../src/records/values/field-types.js';
 import { follow } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
@@ -324,7 +324,7 @@ test('the fixtures have every field type with all of its operators, so the nodes
   for (const type of typeNames) {
     const tested = fixtures.find((fixture) => fixture.type === type)?.operators ?? [];
     expect(tested.toSorted(), type).toEqual(
-      operatorsOf(fieldWith({ type }))
+      listFieldOperators(fieldWith({ type }))
         .map(({ graphqlName }) => graphqlName)
         .toSorted(),
     );

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
-import { evaluate } from '../../../src/local/node-console.js';
+import { evaluateInConsole } from '../../../src/local/node-console.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { hasIPv6 } from '../../support/hosts/ipv6.js';
 import { Launched } from '../../support/processes/launched.js';
@@ -77,7 +77,7 @@ export class Shop {
   /** Resolves to the first result; rejects with the error of the line. */
   async console(name: string, line: string): Promise<unknown> {
     const path = join(this.folder, 'var/run', name, 'tarantool.control');
-    const output = await evaluate(line, { path, signal: AbortSignal.timeout(20_000) });
+    const output = await evaluateInConsole(line, { path, signal: AbortSignal.timeout(20_000) });
     const [result] = parse(output.slice(output.indexOf('---'))) ?? [];
     if (result?.error !== undefined) throw new Error(String(result.error));
     return result;

@@ -1,11 +1,11 @@
 import { expect } from 'vitest';
 import {
-  changeableFieldsOf,
-  inputFieldsOf,
+  listChangeableFields,
+  listInputFields,
   type Space,
   type SpaceField,
 } from '../../../src/records/model/space.js';
-import { conditionOf, ordersOf } from '../../../src/records/query/order.js';
+import { describeRequiredFilter, getOrdersByName } from '../../../src/records/query/order.js';
 import type { TestGateway } from '../../support/gateway.js';
 import { valuesOf } from './space-kinds.js';
 
@@ -47,22 +47,22 @@ export async function expectReadAndWritten(
   const { get, list, write } = clientOf(space, gateway);
   const [own] = await list();
   const add = (key: string) =>
-    write('Add', { ...rowOf(inputFieldsOf(space), 1), idempotencyKey: space.name + key });
-  const rows = [own, await add('a'), await write('Add', rowOf(inputFieldsOf(space), 2))];
-  expect(rows).toMatchObject([0, 1, 2].map((n) => rowOf(inputFieldsOf(space), n)));
+    write('Add', { ...rowOf(listInputFields(space), 1), idempotencyKey: space.name + key });
+  const rows = [own, await add('a'), await write('Add', rowOf(listInputFields(space), 2))];
+  expect(rows).toMatchObject([0, 1, 2].map((n) => rowOf(listInputFields(space), n)));
   await whileFilled?.();
   expect(await add('a')).toEqual(rows[1]);
   await expect(add('b')).rejects.toMatchObject({ codes: [`${space.names.code}_EXISTS`] });
   for (const row of rows) expect(await get(row.id)).toEqual(row);
   expect(new Set(await list())).toEqual(new Set(rows));
 
-  for (const [field, orders] of ordersOf(space)) {
+  for (const [field, orders] of getOrdersByName(space)) {
     const [order] = orders;
     if (
       order === undefined ||
       order.field.isKey ||
       order.field === space.bucketField ||
-      conditionOf(orders) !== null
+      describeRequiredFilter(orders) !== null
     )
       continue;
     const name = order.field.graphqlName;
@@ -71,7 +71,7 @@ export async function expectReadAndWritten(
   }
 
   for (const { id } of rows.slice(1)) await write('Remove', { id });
-  const changeable = changeableFieldsOf(space);
+  const changeable = listChangeableFields(space);
   if (changeable.length > 0)
     await write('Update', { id: own?.id, ...rowOf(changeable, 3), expected: rowOf(changeable, 0) });
   expect(await list()).toEqual([{ ...own, ...rowOf(changeable, 3) }]);

@@ -5,7 +5,7 @@ import { createClient, type Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { parse, stringify } from 'yaml';
-import { isPortable } from '../../../src/records/values/collation.js';
+import { portableTextPattern } from '../../../src/records/values/collation.js';
 import { compareCollated } from '../../../src/records/values/collation.js';
 import { waitForList } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -188,7 +188,7 @@ test('a list and a subscription have the same rows for any condition, with or wi
 
 test('the gateway and the nodes have the same order for the characters that the gateway compares itself', async () => {
   const portable = Array.from({ length: 0x500 }, (_, code) => String.fromCodePoint(code)).filter((char) =>
-    isPortable.test(char),
+    portableTextPattern.test(char),
   );
   const sorted = portable.toSorted(compareCollated);
   const signs = `local list, signs = ..., {}

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, test } from 'vitest';
 import { readClusterConfig } from '../../../src/config/cluster-config.js';
 import { createNodeDirectories } from '../../../src/node-setup/data-directory.js';
 import { LocalNodes } from '../../../src/local/local-nodes.js';
-import { nodeCommand } from '../../../src/node-setup/node-command.js';
+import { buildNodeCommand } from '../../../src/node-setup/node-command.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
 import { packageRoot } from '../../../src/base/package-root.js';
@@ -55,7 +55,7 @@ describe.skipIf(obstacle !== null)(
       await createNodeDirectories(directory, names);
       const commands = names.map((name) => {
         const environment = { ...process.env, ...passwords };
-        const command = nodeCommand(tarantool, { name, dataDir: directory, configPath }, environment);
+        const command = buildNodeCommand(tarantool, { name, dataDir: directory, configPath }, environment);
         const [program = '', ...args] = hosts.on(name, [command.program, ...command.args]);
         return { ...command, program, args };
       });

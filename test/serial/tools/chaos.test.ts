@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { plain } from '../../../src/base/terminal.js';
+import { paintWithoutColors } from '../../../src/base/terminal.js';
 import { evaluate } from '../../../tools/chaos/evaluation.js';
 import { startPrivateCluster } from '../../../tools/chaos/open-cluster.js';
 import { renderReport } from '../../../tools/chaos/report.js';
@@ -28,7 +28,7 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
     signal: new AbortController().signal,
   });
   const checks = evaluate(run);
-  const report = renderReport(run, summarize(run, checks), checks, plain);
+  const report = renderReport(run, summarize(run, checks), checks, paintWithoutColors);
   expect(
     checks.filter(({ problems }) => problems.length > 0),
     report,

@@ -1,11 +1,11 @@
 import { formatId, type Id } from '../../../src/records/model/ids.js';
 import { parseRows } from '../../../src/records/model/row.js';
-import { uniqueKeysOf, type Space, type SpaceField } from '../../../src/records/model/space.js';
-import { partialGroupMakerOf, type GroupsRequest } from '../../../src/records/protocol/groups.js';
-import type { Conditions, RowFilter } from '../../../src/records/query/filter.js';
+import { listSpaceUniqueKeys, type Space, type SpaceField } from '../../../src/records/model/space.js';
+import { createPartialGroupMapper, type GroupsRequest } from '../../../src/records/protocol/groups.js';
+import type { FieldConditions, RowFilter } from '../../../src/records/query/filter.js';
 import { compareCollated } from '../../../src/records/values/collation.js';
-import { operators } from '../../../src/records/values/filter-operators.js';
-import { searchableOf, searchFor } from '../../../src/records/values/words.js';
+import { filterOperators } from '../../../src/records/values/filter-operators.js';
+import { toSearchableText, createWordSearch } from '../../../src/records/values/words.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 import { FakeChangeLog } from './fake-change-log.js';
 
@@ -67,7 +67,7 @@ export function compareValues(a: Value, b: Value, field?: SpaceField): number {
 const isValue = (value: unknown): value is Value => typeof value !== 'object' || value === null;
 
 function passes(value: Value, name: string, operand: Value | readonly Value[], field: SpaceField): boolean {
-  const operator = operators.find((each) => each.name === name);
+  const operator = filterOperators.find((each) => each.name === name);
   if (operator === undefined) throw new Error(`No operator is named ${name}`);
   if (value === null && operator.group !== 'null') return operator.isNegation ?? false;
   const compare = (a: unknown, b: unknown) => (isValue(a) && isValue(b) ? compareValues(a, b, field) : NaN);
@@ -109,8 +109,9 @@ class FakeSpace {
   matches(row: Row, filter: Filter): boolean {
     const { $search } = filter;
     const texts = $search?.fields.map((name) => valueOf(row, this.fieldOf(name))) ?? [];
-    if ($search !== undefined && !searchFor($search.text)(searchableOf(texts.join(' ')))) return false;
-    return Object.entries<Conditions>(filter).every(([name, tests]) => {
+    if ($search !== undefined && !createWordSearch($search.text)(toSearchableText(texts.join(' '))))
+      return false;
+    return Object.entries<FieldConditions>(filter).every(([name, tests]) => {
       if (name.startsWith('$')) return true;
       const field = this.fieldOf(name);
       return Object.entries(tests).every(([test, wanted]) =>
@@ -225,7 +226,7 @@ export class FakeRecords {
     );
     if (groups === undefined) return { status: 'ok', count: rows.length, scanned_to: scannedTo };
     const declared = this.space(space).space;
-    const parts = parseRows(declared, rows).map(partialGroupMakerOf(declared, groups));
+    const parts = parseRows(declared, rows).map(createPartialGroupMapper(declared, groups));
     return { status: 'ok', groups: parts, scanned_to: scannedTo };
   }
 
@@ -379,7 +380,7 @@ export class FakeRecords {
   #conflictOf(own: FakeSpace, row: Row): Reply | null {
     const { space, rows } = own;
     const itself = rows.get(slotOf(own.idOf(row)));
-    for (const key of uniqueKeysOf(space)) {
+    for (const key of listSpaceUniqueKeys(space)) {
       const isEqual = (each: Row) =>
         key.every(
           (field) =>

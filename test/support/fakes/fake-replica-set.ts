@@ -2,12 +2,12 @@ import type { Clock } from '../../../src/base/clock.js';
 import { UnknownNodeError } from '../../../src/replicaset/errors.js';
 import type {
   CancelSignal,
-  ReadOptions,
+  ReplicaSetReadOptions,
   ReadTarget,
   ReplicaSet,
   ReplicaSetObserver,
   ReplicaSetAdmin,
-  WriteOptions,
+  ReplicaSetRequestOptions,
 } from '../../../src/replicaset/replica-set.js';
 import type { LeadershipEvent, NodeView, ReplicaSetView } from '../../../src/replicaset/view.js';
 import type { Shards } from '../../../src/shards/shards.js';
@@ -74,7 +74,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
   async read(
     fn: string,
     args: readonly unknown[],
-    { target, deadlineAt, signal = null, onAnsweredBy = () => {} }: ReadOptions,
+    { target, deadlineAt, signal = null, onAnsweredBy = () => {} }: ReplicaSetReadOptions,
   ): Promise<Reply> {
     if (target.kind === 'node' && !names.includes(target.name)) {
       throw new UnknownNodeError(target.name, names);
@@ -102,7 +102,7 @@ export class FakeReplicaSet implements ReplicaSet, ReplicaSetObserver, ReplicaSe
   async write(
     fn: string,
     args: readonly unknown[],
-    { deadlineAt, signal = null }: WriteOptions,
+    { deadlineAt, signal = null }: ReplicaSetRequestOptions,
   ): Promise<Reply> {
     return this.#call({
       kind: 'write',

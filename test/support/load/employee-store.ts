@@ -2,8 +2,8 @@ import { systemClock } from '../../../src/base/clock.js';
 import type { Row } from '../../../src/records/model/row.js';
 import type { Space } from '../../../src/records/model/space.js';
 import type { ReadCall } from '../../../src/records/protocol/reads.js';
-import { rowById } from '../../../src/records/query/read.js';
-import type { Step } from '../../../src/records/query/write.js';
+import { createRowRead } from '../../../src/records/query/read.js';
+import type { WriteStep } from '../../../src/records/query/write.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import type { TestCluster } from '../cluster.js';
 import { storesOn } from '../store.js';
@@ -52,11 +52,11 @@ export class EmployeeStore {
 
   /** Null if there is no such employee. */
   async salaryOf(id: number, { mode, ...operation }: ReadCall): Promise<number | null> {
-    const row = await this.#open(operation).read(rowById(this.#space, id, mode));
+    const row = await this.#open(operation).read(createRowRead(this.#space, id, mode));
     return row && salaryIn(row);
   }
 
-  async #write(step: Step, { idempotencyKey, deadlineAt }: WriteCall): Promise<WrittenEmployee> {
+  async #write(step: WriteStep, { idempotencyKey, deadlineAt }: WriteCall): Promise<WrittenEmployee> {
     const write = { origin: { kind: 'row' }, spaces: [this.#space], steps: [step] } as const;
     const { rows, bookmark } = await this.#open({ deadlineAt }).write(write, idempotencyKey, step.kind);
     const row = rows?.[0];

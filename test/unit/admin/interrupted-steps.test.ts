@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
 import { OperatorError } from '../../../src/base/errors.js';
-import { NodeSteps, type Evaluate } from '../../../src/admin/node-steps.js';
+import { NodeSteps, type EvaluateOnNode } from '../../../src/admin/node-steps.js';
 import { Release } from '../../../src/admin/release/release.js';
-import { firstShard } from '../../../src/shards/shards.js';
+import { getFirstShard } from '../../../src/shards/shards.js';
 import { NodeError, type NodeErrorCode } from '../../../src/tarantool/errors.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
@@ -25,17 +25,17 @@ async function neverReply(signal: AbortSignal): Promise<string> {
   throw failedCall('CONNECTION_LOST');
 }
 
-function setUp(evaluate: Evaluate) {
+function setUp(evaluate: EvaluateOnNode) {
   const replicaSet = new FakeReplicaSet(systemClock);
   const declaration = { hash, ageSeconds: 0, ofGateways: [], release: null, needsOutline: false };
   for (const { name } of replicaSet.view.nodes) replicaSet.observeNode(name, {}, { declaration });
   const shards = new ChangingShards({ shard: replicaSet });
   const nodes = new NodeSteps(shards, { evaluate, signal: new AbortController().signal });
-  return { replicaSet, nodes, shard: firstShard(shards) };
+  return { replicaSet, nodes, shard: getFirstShard(shards) };
 }
 
 /** Fails the first call in the given way. */
-function failOnce(fail: () => Promise<string>): Evaluate {
+function failOnce(fail: () => Promise<string>): EvaluateOnNode {
   let hasFailed = false;
   return async () => {
     if (hasFailed) return reply({ result: true });
@@ -55,7 +55,7 @@ test.for([
   ['a refusal of a deposed leader of version 0.5', async () => reply({ refusal: 'Not the leader' })],
 ] as const)('a step is repeated after %s', async ([, fail]) => {
   const { nodes, shard } = setUp(failOnce(fail));
-  expect(await nodes.onLeader(shard, 'release.announce', announcement)).toEqual({
+  expect(await nodes.runOnLeader(shard, 'release.announce', announcement)).toEqual({
     node: 'instance001',
     result: true,
   });
@@ -78,7 +78,7 @@ test.for([
   ['a mistake', async () => reply({ refusal: 'no such space', code: 'FAILED' }), /no such space/],
 ] as const)('a step is not repeated after %s', async ([, fail, message]) => {
   const { nodes, shard } = setUp(failOnce(fail));
-  await expect(nodes.onLeader(shard, 'release.announce', announcement)).rejects.toThrow(message);
+  await expect(nodes.runOnLeader(shard, 'release.announce', announcement)).rejects.toThrow(message);
 });
 
 test('a step that stays interrupted fails with the last reason', async () => {
@@ -86,17 +86,19 @@ test('a step that stays interrupted fails with the last reason', async () => {
     reply({ refusal: 'Failed to write to disk', code: 'INTERRUPTED' }),
   );
   const impatient = nodes.withTimeout(0);
-  await expect(impatient.onLeader(shard, 'release.announce', announcement)).rejects.toThrow(
+  await expect(impatient.runOnLeader(shard, 'release.announce', announcement)).rejects.toThrow(
     /Failed to write to disk/,
   );
-  await expect(impatient.whileReachable('instance002', 'release.reload')).rejects.toThrow(/Failed to write/);
+  await expect(impatient.runWhileReachable('instance002', 'release.reload')).rejects.toThrow(
+    /Failed to write/,
+  );
 });
 
 test('a step moves to the next leader while the deposed one is reachable, and does not reply', async () => {
   const { nodes, shard, replicaSet } = setUp(async (node, _, signal) =>
     node === 'instance001' ? neverReply(signal) : reply({ result: true }),
   );
-  const step = nodes.onLeader(shard, 'release.announce', announcement);
+  const step = nodes.runOnLeader(shard, 'release.announce', announcement);
   replicaSet.elect('instance002');
   expect(await step).toEqual({ node: 'instance002', result: true });
 });
@@ -131,7 +133,7 @@ test('a release does not wait for the rows that only a deposed leader had', asyn
     warnings: [],
     layouts: [],
     currentSpaces: [],
-    newlyRuled: [],
+    spacesWithFirstRule: [],
     widenings: [],
   };
   const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { valueIn } from '../../../src/admin/history/selection.js';
-import { decideRow } from '../../../src/admin/history/undo-plan.js';
+import { readLoggedValue } from '../../../src/admin/history/selection.js';
+import { decideRowUndo } from '../../../src/admin/history/undo-plan.js';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
-import type { PastChange } from '../../../src/records/store/changes/history.js';
+import type { VisiblePastChange } from '../../../src/records/store/changes/history.js';
 import { hideFields } from '../../../src/records/store/masks.js';
 import { spaces } from '../../support/spaces.js';
 
@@ -11,10 +11,10 @@ const employees = findSpace('employees', spaces);
 const rowOf = (name = '-') => (name === '-' ? null : hideFields(employees, new Row([1, name]), null));
 
 /** A story has the names of one row, with the author of each change in between. `-` is no row. */
-function changesOf(story: string): readonly PastChange[] {
+function changesOf(story: string): readonly VisiblePastChange[] {
   const words = story.split(' ');
   const common = { kind: 'UPDATED', id: '1', at: new Date(0), shard: '', bytes: 0 } as const;
-  const changeAt = (who: string, number: number): PastChange => ({
+  const changeAt = (who: string, number: number): VisiblePastChange => ({
     ...common,
     number,
     transaction: who,
@@ -40,7 +40,8 @@ test.for([
   ['A ann B bob C undo B', 'A', null],
   ['A ann - undo A bob -', null, 'bob'],
 ] as const)('an undo of ann in "%s" leads to %s, and stops at %s', ([story, name, other]) => {
-  const { reversal, later } = decideRow(employees, changesOf(story), new Set(['ann']));
-  const values = reversal && employees.fields.map((field) => valueIn(reversal.first.previous, field) ?? '-');
+  const { reversal, later } = decideRowUndo(employees, changesOf(story), new Set(['ann']));
+  const values =
+    reversal && employees.fields.map((field) => readLoggedValue(reversal.first.previous, field) ?? '-');
   expect([values?.[1] ?? null, later?.transaction ?? null]).toEqual([name, other]);
 });

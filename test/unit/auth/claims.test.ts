@@ -1,6 +1,6 @@
 import { array, assert, integer, property, stringMatching } from 'fast-check';
 import { expect, test } from 'vitest';
-import { claimIn, type Claims } from '../../../src/base/claims.js';
+import { findClaim, type Claims } from '../../../src/base/claims.js';
 
 const name = stringMatching(/^[a-c:/][a-c:/.]{0,5}$/);
 
@@ -12,12 +12,12 @@ test('a nested claim is found, wherever its names have dots', () => {
     property(name, array(name, { maxLength: 3 }), integer(), (first, others, value) => {
       const claims: Claims = { [first]: nest(others, value) };
       const path = [first, ...others].join('.');
-      expect(claimIn(claims, path)).toBe(value);
-      expect(claimIn(claims, `${path}.x`)).toBeUndefined();
+      expect(findClaim(claims, path)).toBe(value);
+      expect(findClaim(claims, `${path}.x`)).toBeUndefined();
     }),
   );
 });
 
 test('inherited properties are no claims', () => {
-  expect(claimIn({ a: {} }, 'a.constructor')).toBeUndefined();
+  expect(findClaim({ a: {} }, 'a.constructor')).toBeUndefined();
 });

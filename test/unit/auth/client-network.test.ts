@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clientNetworkOf } from '../../../src/auth/client-network.js';
+import { getClientNetwork } from '../../../src/auth/client-network.js';
 
 test.each([
   ['192.0.2.7', '192.0.2.7'],
@@ -12,5 +12,5 @@ test.each([
   ['::1', '0:0:0:0::/64'],
   ['', ''],
 ])('%s counts as %s', (address, network) => {
-  expect(clientNetworkOf(address)).toBe(network);
+  expect(getClientNetwork(address)).toBe(network);
 });

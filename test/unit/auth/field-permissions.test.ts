@@ -1,7 +1,7 @@
 import { buildSchema, isEnumType, isInputObjectType, isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
-import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
-import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
+import { buildClusterFieldPermissions } from '../../../src/auth/field-permissions.js';
+import { buildPermissionTable } from '../../../src/graphql/authorization/permission-table.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { declare } from '../../support/spaces.js';
 
@@ -10,13 +10,13 @@ const read = ['employees:read'];
 const complete = { 'Query.one': read, 'Query.two': read };
 
 test('a root field without a permission is an error', () => {
-  expect(() => fieldPermissionsOf(small, { 'Query.one': read })).toThrow('Query.two has no permission');
+  expect(() => buildPermissionTable(small, { 'Query.one': read })).toThrow('Query.two has no permission');
 });
 
 test.each(['Query.three', 'Nothing.one', 'Query', 'Color.BLUE', 'Mix.colour', 'Int.one'])(
   'an unknown coordinate is an error: %s',
   (coordinate) => {
-    expect(() => fieldPermissionsOf(small, { ...complete, [coordinate]: read })).toThrow(
+    expect(() => buildPermissionTable(small, { ...complete, [coordinate]: read })).toThrow(
       `${coordinate} is not in the schema`,
     );
   },
@@ -24,7 +24,7 @@ test.each(['Query.three', 'Nothing.one', 'Query', 'Color.BLUE', 'Mix.colour', 'I
 
 test('a permission can belong to a field, an input field or an enum value', () => {
   expect(() =>
-    fieldPermissionsOf(small, { ...complete, 'Color.RED': read, 'Mix.color': read }),
+    buildPermissionTable(small, { ...complete, 'Color.RED': read, 'Mix.color': read }),
   ).not.toThrow();
 });
 
@@ -40,7 +40,7 @@ test('a field with a permission is protected wherever its value can be seen, exc
     },
   });
   const schema = buildGatewaySchema(spaces, []);
-  const required = fieldPermissionsOf(schema, clusterPermissionsOf(spaces));
+  const required = buildPermissionTable(schema, buildClusterFieldPermissions(spaces));
   const coordinates = Object.values(schema.getTypeMap()).flatMap((type) => {
     if (isEnumType(type)) return type.getValues().map(({ name }) => `${type.name}.${name}`);
     if (!isObjectType(type) && !isInputObjectType(type)) return [];

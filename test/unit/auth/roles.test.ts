@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import {
   findUnknownPermissions,
   parseRolePermissions,
-  permissionsOf,
-  rolesIn,
+  collectRolePermissions,
+  readRolesClaim,
 } from '../../../src/auth/roles.js';
 
 describe('role permissions', () => {
@@ -52,7 +52,7 @@ describe('role permissions', () => {
     [{ roles: 'hr' }, 'constructor.name', []],
     [{ roles: ['hr'] }, 'roles.0', ['hr']],
   ])('the roles in %j at %s are %j', (claims, claim, roles) => {
-    expect(rolesIn(claims, claim)).toEqual(roles);
+    expect(readRolesClaim(claims, claim)).toEqual(roles);
   });
 
   test('are combined for several roles, and empty for unknown roles', () => {
@@ -60,9 +60,9 @@ describe('role permissions', () => {
       ['hr', ['employees:read', 'salaries:read']],
       ['staff', ['employees:read', 'cluster:read']],
     ]);
-    expect(permissionsOf(['hr', 'staff'], map)).toEqual(
+    expect(collectRolePermissions(['hr', 'staff'], map)).toEqual(
       new Set(['employees:read', 'salaries:read', 'cluster:read']),
     );
-    expect(permissionsOf(['root', '__proto__'], map)).toEqual(new Set());
+    expect(collectRolePermissions(['root', '__proto__'], map)).toEqual(new Set());
   });
 });

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { timeoutSignal } from '../../../src/base/clock.js';
+import { createTimeoutSignal } from '../../../src/base/clock.js';
 
 const reasonOf = (signal: AbortSignal) =>
   new Promise<unknown>((resolve) => {
@@ -11,7 +11,7 @@ const reasonOf = (signal: AbortSignal) =>
 test('timeoutSignal aborts after its timeout, also when garbage is collected before', async () => {
   setFlagsFromString('--expose-gc');
   const collectGarbage: unknown = runInNewContext('gc');
-  const reason = reasonOf(timeoutSignal(50, new AbortController().signal));
+  const reason = reasonOf(createTimeoutSignal(50, new AbortController().signal));
   if (typeof collectGarbage !== 'function') throw new Error('No access to garbage collection');
   const keepAlive = setInterval(() => collectGarbage(), 5);
   expect(await reason).toMatchObject({ name: 'TimeoutError' });
@@ -20,13 +20,13 @@ test('timeoutSignal aborts after its timeout, also when garbage is collected bef
 
 test('timeoutSignal aborts with another signal, for the same reason', async () => {
   const other = new AbortController();
-  const reason = reasonOf(timeoutSignal(60_000, new AbortController().signal, other.signal));
+  const reason = reasonOf(createTimeoutSignal(60_000, new AbortController().signal, other.signal));
   other.abort('enough');
   expect(await reason).toBe('enough');
 });
 
 test('timeoutSignal is aborted at once if another signal already is', () => {
-  expect(timeoutSignal(60_000, AbortSignal.abort('before'))).toMatchObject({
+  expect(createTimeoutSignal(60_000, AbortSignal.abort('before'))).toMatchObject({
     aborted: true,
     reason: 'before',
   });

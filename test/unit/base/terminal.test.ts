@@ -28,7 +28,7 @@ describe('the terminal', () => {
   test('shows the progress with the elapsed time, then clears the line', async () => {
     const { output, printed } = record(true);
     const work = new Promise<void>((resolve) => void setTimeout(resolve, 2_500));
-    const shown = openTerminal(output, {}).during('Waiting', work);
+    const shown = openTerminal(output, {}).showProgress('Waiting', work);
     await vi.advanceTimersByTimeAsync(2_500);
     await shown;
     expect(printed().replaceAll('\u001B[K', '').split('\r')).toEqual([
@@ -48,7 +48,10 @@ describe('the terminal', () => {
   ])('with %s columns: the progress line fits into one line', async (columns, shown) => {
     const { output, printed } = record(true);
     const width = columns === undefined ? {} : { columns };
-    await openTerminal({ ...output, ...width }, {}).during(() => 'Waiting for a leader', Promise.resolve());
+    await openTerminal({ ...output, ...width }, {}).showProgress(
+      () => 'Waiting for a leader',
+      Promise.resolve(),
+    );
     expect(printed().replaceAll('\u001B[K', '').split('\r')).toEqual(['', shown, '']);
   });
 
@@ -56,7 +59,7 @@ describe('the terminal', () => {
     const { output, printed } = record(true);
     const terminal = openTerminal(output, {});
     const work = new Promise<void>((resolve) => void setTimeout(resolve, 500));
-    const shown = terminal.during('Waiting', work);
+    const shown = terminal.showProgress('Waiting', work);
     terminal.say('a node has died');
     await vi.advanceTimersByTimeAsync(500);
     await shown;
@@ -73,7 +76,7 @@ describe('the terminal', () => {
   test('writes a line every 10 s to a file, and rejects as the work does', async () => {
     const { output, printed } = record(false);
     const work = new Promise<void>((_, reject) => void setTimeout(fail, 25_000, reject));
-    const shown = expect(openTerminal(output, {}).during('Waiting', work)).rejects.toThrow('failed');
+    const shown = expect(openTerminal(output, {}).showProgress('Waiting', work)).rejects.toThrow('failed');
     await vi.advanceTimersByTimeAsync(25_000);
     await shown;
     expect(printed()).toBe('Waiting ...\nWaiting, still ...\nWaiting, still ...\n');

@@ -2,16 +2,16 @@ import { expect, test } from 'vitest';
 import { parseRows, type Row } from '../../../src/records/model/row.js';
 import { findField, findSpace } from '../../../src/records/model/space.js';
 import {
-  allOf,
-  anyOf,
-  combined,
-  matcherOf,
-  notOf,
-  operatorsOf,
+  intersectFilters,
+  uniteFilters,
+  createCompoundFilter,
+  createRowMatcher,
+  negateFilter,
+  listFieldOperators,
   type RowFilter,
 } from '../../../src/records/query/filter.js';
 import { WatchIndex } from '../../../src/records/store/live/watch-index.js';
-import type { Span } from '../../../src/records/store/live/watch.js';
+import type { FieldSpan } from '../../../src/records/store/live/watch.js';
 import type { StoredValue } from '../../../src/records/values/stored-value.js';
 import { Random } from '../../long/reads/sales.js';
 import { seed } from '../../support/setup/seed.js';
@@ -72,7 +72,7 @@ const asSent = (value: StoredValue) => (wide.includes(String(value)) ? BigInt(St
 
 function drawFilter(random: Random, depth: number): RowFilter {
   const { field, values } = random.of(known);
-  const conditionOf = ({ name, operand }: ReturnType<typeof operatorsOf>[number]): RowFilter => {
+  const conditionOf = ({ name, operand }: ReturnType<typeof listFieldOperators>[number]): RowFilter => {
     const operands = {
       value: random.of(values),
       list: random.some(values, 3),
@@ -80,16 +80,25 @@ function drawFilter(random: Random, depth: number): RowFilter {
     };
     return { [field.name]: { [name]: operands[operand] } };
   };
-  const own = allOf([random.of(operatorsOf(field)), ...random.some(operatorsOf(field), 1)].map(conditionOf));
+  const own = intersectFilters(
+    [random.of(listFieldOperators(field)), ...random.some(listFieldOperators(field), 1)].map(conditionOf),
+  );
   if (depth === 0) return own;
   const [a, b] = [drawFilter(random, depth - 1), drawFilter(random, depth - 1)];
-  return random.of([own, own, allOf([own, a]), anyOf([a, b]), allOf([own, anyOf([a, b])]), notOf(a)]);
+  return random.of([
+    own,
+    own,
+    intersectFilters([own, a]),
+    uniteFilters([a, b]),
+    intersectFilters([own, uniteFilters([a, b])]),
+    negateFilter(a),
+  ]);
 }
 
 /** With the filter of the rows in it. */
-function drawSpan(random: Random): readonly [Span, RowFilter] {
+function drawSpan(random: Random): readonly [FieldSpan, RowFilter] {
   const { field, values } = random.of(
-    known.filter((each) => operatorsOf(each.field).some(({ name }) => name === 'gte')),
+    known.filter((each) => listFieldOperators(each.field).some(({ name }) => name === 'gte')),
   );
   const [gte, lte] = [random.of(values), random.of(values)];
   return [
@@ -106,7 +115,7 @@ function drawSpan(random: Random): readonly [Span, RowFilter] {
 
 function foundBy<T>(index: WatchIndex<T>, row: Row): ReadonlySet<T> {
   const found = new Set<T>();
-  index.find(row, null, (item) => found.add(item));
+  index.forEachCandidate(row, null, (item) => found.add(item));
   return found;
 }
 
@@ -116,7 +125,13 @@ test('a row finds every watch whose filter and span it matches, and none that wa
     const filter = drawFilter(random, at % 3);
     const [span, inSpan] = random.next() < 0.3 ? drawSpan(random) : [null, {}];
     const remove = index.add({ ...ofRead, filter, span }, at);
-    return { at, filter, inSpan, remove, matches: matcherOf(space, allOf([filter, inSpan])) };
+    return {
+      at,
+      filter,
+      inSpan,
+      remove,
+      matches: createRowMatcher(space, intersectFilters([filter, inSpan])),
+    };
   });
   const removed = watches.splice(0, 50);
   for (const { remove } of removed) remove();
@@ -186,7 +201,7 @@ const textFilters: Readonly<Record<string, (text: string) => RowFilter>> = {
   startsWith: (starts_with) => ({ exact: { starts_with } }),
   'contains by a collation': (contains) => ({ collated: { contains } }),
   'startsWith by a collation': (starts_with) => ({ collated: { starts_with } }),
-  search: (text) => combined({ $search: { text, fields: ['exact', 'collated'] } }, {}),
+  search: (text) => createCompoundFilter({ $search: { text, fields: ['exact', 'collated'] } }, {}),
 };
 
 test.for(Object.entries(textFilters))('a row finds each watch with %s that it matches', ([, filterOf]) => {
@@ -203,7 +218,7 @@ test.for(Object.entries(textFilters))('a row finds each watch with %s that it ma
   const values = Array.from({ length: 60 }, () => drawText(random.between(1, 4)));
   const matchers = [...values, ...values.map((each) => each.toUpperCase()), ...pieces].map((text, at) => {
     index.add({ space: texts, onlyFields: null, filter: filterOf(text), span: null }, at);
-    return matcherOf(texts, filterOf(text));
+    return createRowMatcher(texts, filterOf(text));
   });
   for (const text of values.flatMap((each) => [each + drawText(1), drawText(1) + each.normalize('NFD')]))
     for (const row of parseRows(texts, [[1, text, text]])) {
@@ -225,6 +240,7 @@ test('a change finds no watch of a relation whose fields it leaves alone', () =>
   index.add({ space: texts, onlyFields: [1], filter: {}, span: null }, 'found');
   const found: unknown[] = [];
   for (const row of parseRows(texts, [[1, 'a', 'b']]))
-    for (const changed of [[2], [1, 2], null]) index.find(row, changed, () => found.push(changed));
+    for (const changed of [[2], [1, 2], null])
+      index.forEachCandidate(row, changed, () => found.push(changed));
   expect(found).toEqual([[1, 2], null]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { explainNotWritable, type NodeView, type ReplicaSetView } from '../../../src/replicaset/view.js';
-import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
-import { plain } from '../../../src/base/terminal.js';
+import type { NodeStatus, ReplicationStreamStatus } from '../../../src/tarantool/node-status.js';
+import { paintWithoutColors } from '../../../src/base/terminal.js';
 import { formatDuration } from '../../../src/base/format-duration.js';
 import { renderSummaryLine } from '../../../src/cli/topology-summary.js';
 import { renderTopology } from '../../../src/cli/topology-text.js';
@@ -9,14 +9,24 @@ import { afterResignation, sick } from '../../support/fakes/node-health.js';
 
 const names = ['instance001', 'instance002', 'instance003'];
 const uri = (name: string) => `127.0.0.1:33${name.slice(-2)}`;
-const follow: ReplicationStream = { status: 'follow', lagSeconds: 0.0003, idleSeconds: 0.1, message: null };
-const disconnected: ReplicationStream = {
+const follow: ReplicationStreamStatus = {
+  status: 'follow',
+  lagSeconds: 0.0003,
+  idleSeconds: 0.1,
+  message: null,
+};
+const disconnected: ReplicationStreamStatus = {
   status: 'disconnected',
   lagSeconds: 0.0003,
   idleSeconds: 12.4,
   message: 'Connection refused',
 };
-const stopped: ReplicationStream = { status: 'stopped', lagSeconds: null, idleSeconds: null, message: null };
+const stopped: ReplicationStreamStatus = {
+  status: 'stopped',
+  lagSeconds: null,
+  idleSeconds: null,
+  message: null,
+};
 
 const declared = (hash: string) => ({
   hash,
@@ -106,7 +116,7 @@ describe('the topology as text', () => {
       { ...reachable(leader), via: 'instance003' },
       reachable(statusOf('instance003', afterResignation('instance001', { term: 6, ageSeconds: 20 }))),
     ];
-    expect(renderTopology('replicaset001', view({ nodes }), plain)).toContain(`
+    expect(renderTopology('replicaset001', view({ nodes }), paintWithoutColors)).toContain(`
 !  instance001 is sick: it has had too little CPU time for 3 s
 !  instance002 is sick: it has had a slow disk for 12 s, but stays the leader: the previous leader has just resigned too
 !  no direct connection from this host: detour to instance002 through instance003
@@ -119,7 +129,7 @@ describe('the topology as text', () => {
   });
 
   test('shows a healthy replica set', () => {
-    expect(`\n${renderTopology('replicaset001', view({}), plain)}\n`).toBe(`
+    expect(`\n${renderTopology('replicaset001', view({}), paintWithoutColors)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
    node         uri             role      id  term  lsn   version  package  declaration   uptime
@@ -138,10 +148,10 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
   });
 
   test('has a summary line', () => {
-    expect(renderSummaryLine(view({}), plain)).toBe(
+    expect(renderSummaryLine(view({}), paintWithoutColors)).toBe(
       'Writable: leader instance002, 3 of 3 nodes reachable, replication healthy',
     );
-    expect(renderSummaryLine(view({ state: 'no-quorum', leader: null }), plain)).toBe(
+    expect(renderSummaryLine(view({ state: 'no-quorum', leader: null }), paintWithoutColors)).toBe(
       'No writable leader: 3 of 3 nodes answer, 2 are needed to elect one',
     );
   });
@@ -166,7 +176,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
       ),
       reachable(statusOf('instance003', { replication: links('instance002') })),
     ];
-    expect(`\n${renderTopology('replicaset001', view({ nodes }), plain)}\n`).toBe(`
+    expect(`\n${renderTopology('replicaset001', view({ nodes }), paintWithoutColors)}\n`).toBe(`
 replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
    node         uri             role         id  term  lsn   version  package  declaration   uptime
@@ -180,7 +190,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 !  instance003  instance001  disconnected, idle for 12 s  stopped               Connection refused (check instance001 first)
    instance003  instance002  follow, lag 0.3 ms           follow, lag 0.3 ms
 `);
-    expect(renderSummaryLine(view({ nodes }), plain)).toBe(
+    expect(renderSummaryLine(view({ nodes }), paintWithoutColors)).toBe(
       'Writable: leader instance002, 2 of 3 nodes reachable, replication broken in 2 of 4 rows',
     );
   });
@@ -190,8 +200,10 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
       if (name === 'instance002') return reachable(statusOf(name, { role: 'leader', writable: true }));
       return reachable(statusOf(name, name === 'instance001' ? { readOnlyReason: 'orphan' } : {}));
     });
-    expect(renderTopology('set', view({ nodes }), plain)).toContain('follower, not ready (orphan)');
-    expect(renderSummaryLine(view({ nodes }), plain)).toBe(
+    expect(renderTopology('set', view({ nodes }), paintWithoutColors)).toContain(
+      'follower, not ready (orphan)',
+    );
+    expect(renderSummaryLine(view({ nodes }), paintWithoutColors)).toBe(
       'Writable: leader instance002, 3 of 3 nodes reachable, replication healthy, cannot lead yet: instance001',
     );
   });
@@ -199,7 +211,7 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
   test('has the problems of declared spaces', () => {
     const message = 'title is unique, but rows 7 and 9 have equal values';
     const declarationProblems = [{ space: 'rooms', path: 'spaces.rooms.fields[1]', message }];
-    expect(renderTopology('set', view({ declarationProblems }), plain)).toMatch(
+    expect(renderTopology('set', view({ declarationProblems }), paintWithoutColors)).toMatch(
       /\n\n {3}problems of the spaces in config\.yaml\n! {2}spaces\.rooms\.fields\[1\]: title is unique, but rows 7 and 9 have equal values$/,
     );
     expect(renderSummaryLine(view({ declarationProblems }), (style, text) => `${style}: ${text}`)).toBe(
@@ -209,16 +221,20 @@ replicaset001  term 7, quorum 2 of 3, leader instance002, writable
 
   test('has the reason if no node is reachable', () => {
     const nodes = names.map((name) => unreachable(name, 'connect ECONNREFUSED'));
-    const text = renderTopology('set', view({ state: 'no-quorum', leader: null, term: 0, nodes }), plain);
+    const text = renderTopology(
+      'set',
+      view({ state: 'no-quorum', leader: null, term: 0, nodes }),
+      paintWithoutColors,
+    );
     expect(text).toContain('no writable leader: 0 of 3 nodes answer, 2 are needed to elect one');
     expect(text).toContain('Replication unknown: no node reports it');
   });
 
   test('marks an elected leader that is not writable', () => {
     const nodes = [reachable(statusOf('instance001', { role: 'leader', readOnlyReason: 'synchro' }))];
-    expect(renderTopology('set', view({ state: 'electing', leader: null, nodes }), plain)).toContain(
-      'leader, not writable (synchro)',
-    );
+    expect(
+      renderTopology('set', view({ state: 'electing', leader: null, nodes }), paintWithoutColors),
+    ).toContain('leader, not writable (synchro)');
   });
 
   test('has the leader in green and unreachable nodes in red', () => {

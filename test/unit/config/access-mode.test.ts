@@ -5,8 +5,8 @@ import { readClusterConfig } from '../../../src/config/cluster-config.js';
 import {
   checkAccessMode,
   defaultCredentials,
-  rateLimitOf,
-  webFeaturesOf,
+  decideRateLimit,
+  decideWebFeatures,
 } from '../../../src/config/access-mode.js';
 import { OperatorError } from '../../../src/base/errors.js';
 import { packageRoot } from '../../../src/base/package-root.js';
@@ -62,7 +62,7 @@ describe('a gateway', () => {
       const environment = { ...exposure, ANONYMOUS_PERMISSIONS: 'employees:read' };
       expect(await check(environment)).toEqual(fine);
       const settings = parseSettings(environment, { cwd: packageRoot, packageRoot });
-      expect([rateLimitOf(settings), webFeaturesOf(settings)]).toEqual([
+      expect([decideRateLimit(settings), decideWebFeatures(settings)]).toEqual([
         100,
         { introspection: false, pages: [] },
       ]);
@@ -111,7 +111,7 @@ describe('a gateway', () => {
 });
 
 const featuresOf = (environment: Readonly<Record<string, string>>) =>
-  webFeaturesOf(parseSettings(environment, { cwd: packageRoot, packageRoot }));
+  decideWebFeatures(parseSettings(environment, { cwd: packageRoot, packageRoot }));
 
 test('introspection and web UIs are on for this machine, and for other machines if the settings say so', () => {
   const everything = { introspection: true, pages: ['console', 'graphiql', 'playground'] };

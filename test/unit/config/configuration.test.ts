@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { readConfiguration } from '../../../src/config/configuration.js';
-import { defaultClusterConfigIn, packageRoot } from '../../../src/base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
 
 let directory: string;
 let CLUSTER_CONFIG: string;
@@ -126,7 +126,7 @@ describe('the next password', () => {
 });
 
 describe('the config.yaml of the working directory', () => {
-  const example = defaultClusterConfigIn(packageRoot);
+  const example = getDefaultClusterConfigPath(packageRoot);
   beforeEach(() => {
     const cwd = vi.spyOn(process, 'cwd').mockReturnValue(directory);
     return () => cwd.mockRestore();

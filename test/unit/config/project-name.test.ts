@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readProjectName } from '../../../src/config/project-name.js';
-import { defaultClusterConfigIn, packageRoot } from '../../../src/base/package-root.js';
+import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
 
 test.each([
   ['{"name": "@acme/shop"}', '@acme/shop'],
@@ -21,5 +21,5 @@ test.each([
 });
 
 test('the example keeps its name', async () => {
-  expect(await readProjectName(defaultClusterConfigIn(packageRoot))).toBe('Employee gateway');
+  expect(await readProjectName(getDefaultClusterConfigPath(packageRoot))).toBe('Employee gateway');
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ConfigError } from '../../../src/base/errors.js';
-import { checkNames, parseSettings } from '../../../src/config/settings.js';
+import { warnOfSettingNames, parseSettings } from '../../../src/config/settings.js';
 
 const directories = { cwd: '/home/user', packageRoot: '/srv/gateway' };
 
@@ -136,7 +136,7 @@ describe('settings', () => {
     const old = { PAGES: 'console', DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY: 'yes', WORKERS: '2' };
     const settings = parseSettings(old, directories);
     expect(settings).toMatchObject({ webUis: ['console'], dangerouslyAllowUnauthenticated: true });
-    expect(checkNames(old)).toEqual([
+    expect(warnOfSettingNames(old)).toEqual([
       'PAGES is deprecated: set WEB_UIS=console instead',
       'DANGEROUSLY_SERVE_EVERYBODY_WITHOUT_IDENTITY is deprecated: set DANGEROUSLY_ALLOW_UNAUTHENTICATED=true instead',
       'WORKERS has no effect any more: unset it',
@@ -155,7 +155,7 @@ describe('settings', () => {
     const roles = { ...identity, JWT_ROLE_PERMISSIONS: 'ops=cluster:read,cluster:steer' };
     const permissions = parseSettings(roles, directories).jwtRolePermissions;
     expect(permissions).toEqual(new Map([['ops', ['cluster:read', 'cluster:manage']]]));
-    expect(checkNames(roles)).toEqual([
+    expect(warnOfSettingNames(roles)).toEqual([
       'JWT_ROLE_PERMISSIONS has the deprecated permission cluster:steer: use cluster:manage instead',
     ]);
   });
@@ -219,7 +219,7 @@ describe('settings', () => {
     ['DATA_DIRECTORY', 'DATA_DIR'],
   ])('have a warning about the misspelt name %s', (name, setting) => {
     const warning = `${name} is not a setting: did you mean ${setting}?`;
-    expect(checkNames({ [name]: '' })).toEqual([warning]);
+    expect(warnOfSettingNames({ [name]: '' })).toEqual([warning]);
     expect(problemsOf({ [name]: 'x', RATE_LIMIT: 'x' })).toContain(warning);
   });
 
@@ -237,8 +237,8 @@ describe('settings', () => {
       'GATEWAY_PORT EMPLOYEE_GATEWAY_PORT EMPLOYEE_GATEWAY_SERVICE_HOST HTTP_TIMEOUT TIMEOUT MAX_REQUESTS TARANTOOL_URI LOG_FILE ' +
       'TT_CONFIG NODE_ENV NODE_OPTIONS LOGLEVEL_ROOT DATABASE_URL REDIS_HOST JWT_SECRET SSH_AUTH_SOCK XDG_DATA_DIRS MAIL ' +
       'OTEL_SERVICE_NAME OTEL_EXPORTER_OTLP_HEADERS OTEL_EXPORTER_OTLP_METRICS_ENDPOINT npm_config_port EDITOR PAGER';
-    expect(checkNames(Object.fromEntries(names.split(' ').map((name) => [name, 'x'])))).toEqual([]);
-    expect(checkNames({ CORS_ORIGIN: 'x', CORS_ORIGINS: 'https://a.example' })).toEqual([]);
+    expect(warnOfSettingNames(Object.fromEntries(names.split(' ').map((name) => [name, 'x'])))).toEqual([]);
+    expect(warnOfSettingNames({ CORS_ORIGIN: 'x', CORS_ORIGINS: 'https://a.example' })).toEqual([]);
   });
 
   test.each([

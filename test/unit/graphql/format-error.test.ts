@@ -3,7 +3,7 @@ import { GraphQLError } from 'graphql';
 import { AuthorizationError } from 'type-graphql';
 import { describe, expect, test } from 'vitest';
 import { BadInputError } from '../../../src/base/errors.js';
-import { formatError, internalCauseOf } from '../../../src/graphql/errors/format-error.js';
+import { formatError, findInternalCause } from '../../../src/graphql/errors/format-error.js';
 import {
   IdempotencyKeyReusedError,
   IdsExhaustedError,
@@ -98,7 +98,7 @@ describe('a public error', () => {
     expect(formatted.extensions).toEqual(extensions);
     expect(formatted.path).toEqual(['employee']);
     expect(JSON.stringify(formatted)).not.toContain('hunter2');
-    expect(internalCauseOf(error)).toBeUndefined();
+    expect(findInternalCause(error)).toBeUndefined();
   });
 
   test('of graphql-js keeps its message', () => {
@@ -139,7 +139,7 @@ describe('an unknown error', () => {
   ])('is masked, and its cause is available for the log: %s', (_name, cause) => {
     const error = thrownByResolver(cause);
     expect(format(error)).toEqual({ ...masked, path: ['employee'] });
-    expect(internalCauseOf(error)).toBe(cause);
+    expect(findInternalCause(error)).toBe(cause);
   });
 
   test.each([new Error(secret), secret, null, undefined, 7, { message: secret }])(

@@ -1,17 +1,17 @@
 import { getOperationAST, parse } from 'graphql';
 import { describe, expect, test } from 'vitest';
-import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
+import { buildClusterFieldPermissions } from '../../../src/auth/field-permissions.js';
 import {
   createMaxRequiredPermissions,
   createOperationAuthorizer,
 } from '../../../src/graphql/authorization/operation-authorization.js';
-import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
+import { buildPermissionTable } from '../../../src/graphql/authorization/permission-table.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { identityWith } from '../../support/fakes/identities.js';
 import { declare, spaces } from '../../support/spaces.js';
 
 const schema = buildGatewaySchema(spaces, []);
-const validated = fieldPermissionsOf(schema, clusterPermissionsOf(spaces));
+const validated = buildPermissionTable(schema, buildClusterFieldPermissions(spaces));
 const maxRequiredPermissions = createMaxRequiredPermissions(schema, validated);
 const authorize = createOperationAuthorizer(schema, validated);
 
@@ -59,7 +59,7 @@ test('a filter in a variable needs the permission of a private field three space
     customers: { fields: [id, { name: 'debt', type: 'unsigned', permission: 'debts:read' }] },
   });
   const chainSchema = buildGatewaySchema(chain, []);
-  const permissions = fieldPermissionsOf(chainSchema, clusterPermissionsOf(chain));
+  const permissions = buildPermissionTable(chainSchema, buildClusterFieldPermissions(chain));
   const asked = {
     ...operationIn('query ($f: LineFilter) { lines(filter: $f) { totalCount } }'),
     variables: { f: { order: { customer: { debt: { gt: 0 } } } } },
@@ -106,7 +106,7 @@ describe('a permission is needed through every path', () => {
   const relatedSchema = buildGatewaySchema(related, []);
   const check = createOperationAuthorizer(
     relatedSchema,
-    fieldPermissionsOf(relatedSchema, clusterPermissionsOf(related)),
+    buildPermissionTable(relatedSchema, buildClusterFieldPermissions(related)),
   );
 
   test.each([

@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeText } from '../../../src/http/decode-text.js';
+import { decodeRequestBody } from '../../../src/http/decode-text.js';
 
 const charsets = ['', 'utf-8', 'us-ascii', 'iso-8859-1', 'utf-16', 'utf-16le', 'shift_jis', 'klingon'];
 
 test('bytes that are not of the character set are refused, never replaced', () => {
   fc.assert(
     fc.property(fc.uint8Array(), fc.constantFrom(...charsets), (bytes, charset) => {
-      const text = decodeText(Buffer.from(bytes), `application/json; charset=${charset}`);
+      const text = decodeRequestBody(Buffer.from(bytes), `application/json; charset=${charset}`);
       const isReplaced = typeof text === 'string' && text.includes('\uFFFD');
       // The character itself can be sent, as any other.
       if (isReplaced)
@@ -26,12 +26,16 @@ test('any text in UTF-8 or UTF-16 is decoded', () => {
   fc.assert(
     fc.property(fc.string({ unit: characters }), (value) => {
       const text = JSON.stringify(value);
-      expect(decodeText(Buffer.from(text), 'application/json')).toBe(text);
-      expect(decodeText(Buffer.from(text, 'utf16le'), 'application/json; charset=utf-16le')).toBe(text);
+      expect(decodeRequestBody(Buffer.from(text), 'application/json')).toBe(text);
+      expect(decodeRequestBody(Buffer.from(text, 'utf16le'), 'application/json; charset=utf-16le')).toBe(
+        text,
+      );
     }),
   );
 });
 
 test('windows-1252 has the euro sign and quotation marks', () => {
-  expect(decodeText(Buffer.from([0x80, 0x93, 0xfc]), 'application/json; charset=windows-1252')).toBe('€“ü');
+  expect(decodeRequestBody(Buffer.from([0x80, 0x93, 0xfc]), 'application/json; charset=windows-1252')).toBe(
+    '€“ü',
+  );
 });

@@ -18,7 +18,7 @@ test('each of many values keeps its first line while the index grows', () => {
   const ids = Array.from({ length: 5_000 }, (_, at) => at + 1);
   expect(ids.filter((id) => index.add([id], id) !== id)).toEqual([]);
   expect(ids.filter((id) => index.add([id], 99_999) !== id)).toEqual([]);
-  expect(index.lineOf([5_001])).toBeNull();
+  expect(index.findLine([5_001])).toBeNull();
 });
 
 test.each([
@@ -35,5 +35,5 @@ test.each([
 test('the parts of a key do not run together', () => {
   const index = indexOf('exact', 'name');
   index.add(['ab', 'c'], 1);
-  expect(index.lineOf(['a', 'bc'])).toBeNull();
+  expect(index.findLine(['a', 'bc'])).toBeNull();
 });

@@ -3,12 +3,12 @@ import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
 import {
   beginsWithHeader,
-  coveredFields,
-  firstCellsOf,
+  findOverwrittenFields,
+  readFirstLineCells,
   guessFields,
   isHeader,
-  withHeader,
-  withIds,
+  prependHeaderLine,
+  prependIdColumn,
 } from '../../../web/console/view/import-export/pasted-rows.js';
 import { spaces } from '../../support/spaces.js';
 
@@ -21,7 +21,7 @@ test.each([
   ['\n\n\ta\t\n', ['', 'a', '']],
   ['"two\nlines\t""x"""\t5" disk\n', ['"two\nlines\t""x"""', '5" disk']],
   ['', ['']],
-])('the first cells of %j', (text, cells) => expect(firstCellsOf(text)).toEqual(cells));
+])('the first cells of %j', (text, cells) => expect(readFirstLineCells(text)).toEqual(cells));
 
 test.each([
   [['Name', 'SALARY ', 'Remark'], true],
@@ -39,7 +39,7 @@ test.each([
 ])('%j has the columns %s', (cells, names) => expect(guessFields(cells, fields).join()).toBe(names));
 
 test('a column without a field is skipped by a name of its own', () => {
-  expect(withHeader('1\tx\t5', ['id', '', 'salary'])).toEqual({
+  expect(prependHeaderLine('1\tx\t5', ['id', '', 'salary'])).toEqual({
     text: 'id\t#2\tsalary\n1\tx\t5',
     skipped: ['#2'],
   });
@@ -50,13 +50,13 @@ test.each([
   ['2\t5', 'salary', null],
   ['2\t5', 'id', null],
 ])('%j on a cell of %s covers %j', (text, name, covered) =>
-  expect(coveredFields(text, fields, name)).toEqual(covered),
+  expect(findOverwrittenFields(text, fields, name)).toEqual(covered),
 );
 
 test('a single line is no header', () => expect(beginsWithHeader('Name\n', fields)).toBe(false));
 
 test('empty lines and line breaks in cells do not shift values to other rows', () => {
-  expect(withIds('\r\n"a\nb"\r\n\r\nc\t\r\n', ['1', '2', '3', '=4', '5'])).toBe(
+  expect(prependIdColumn('\r\n"a\nb"\r\n\r\nc\t\r\n', ['1', '2', '3', '=4', '5'])).toBe(
     `1\t\n2\t"a\nb"\n3\t\n'=4\tc\t`,
   );
 });

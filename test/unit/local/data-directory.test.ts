@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { findObstacle } from '../../../src/node-setup/data-directory.js';
+import { findDataDirectoryProblem } from '../../../src/node-setup/data-directory.js';
 
 const complete = Buffer.concat([Buffer.from('SNAP\n0.13\n\n'), Buffer.from([0xd5, 0x10, 0xad, 0xed])]);
 const cut = complete.subarray(0, -1);
@@ -21,7 +21,7 @@ async function obstacleFor(
   files: Readonly<Record<string, Buffer | string>>,
 ): Promise<string | null> {
   for (const [name, content] of Object.entries(files)) await writeFile(join(directory, name), content);
-  return findObstacle(directory, engine);
+  return findDataDirectoryProblem(directory, engine);
 }
 
 describe('a data directory is valid', () => {

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
-import { describeDeclarationProblems, renderSummary, type Summary } from '../../../src/local/messages.js';
+import {
+  describeDeclarationProblems,
+  renderStartupSummary,
+  type StartupSummary,
+} from '../../../src/local/messages.js';
 import type { NodeView } from '../../../src/replicaset/view.js';
-import { plain } from '../../../src/base/terminal.js';
+import { paintWithoutColors } from '../../../src/base/terminal.js';
 
 const node = (name: string, port: number): NodeView => ({
   name,
@@ -13,7 +17,7 @@ const node = (name: string, port: number): NodeView => ({
   clocksAhead: null,
 });
 
-const summary: Summary = {
+const summary: StartupSummary = {
   url: 'http://127.0.0.1:4000',
   views: [
     {
@@ -34,7 +38,7 @@ const summary: Summary = {
 };
 
 test('the summary of a start has the URLs, the nodes and the leader', () => {
-  expect(renderSummary(summary, plain)).toBe(`Ready after 1.2 s
+  expect(renderStartupSummary(summary, paintWithoutColors)).toBe(`Ready after 1.2 s
 
   Console     http://127.0.0.1:4000/
   GraphiQL    http://127.0.0.1:4000/graphiql
@@ -53,7 +57,7 @@ Ctrl-C stops everything; the data stays in /srv/.data`);
 
 test('the summary without a gateway has no URLs', () => {
   const tarantool = { path: '/opt/tarantool', version: '3.3.0', engine: 'tarantool3' } as const;
-  const text = renderSummary({ ...summary, url: null, tarantool }, plain);
+  const text = renderStartupSummary({ ...summary, url: null, tarantool }, paintWithoutColors);
   expect(text).toMatch(/^Ready after 1\.2 s\n\n {2}Nodes/);
   expect(text).toMatch(/Tarantool {2}3\.3\.0 \(\/opt\/tarantool\)$/m);
 });
@@ -71,10 +75,10 @@ Change the declaration, or correct any rows that are named: the leader then cont
 });
 
 test('the summary of a start names the settings for pages that are off, in place of their URLs', () => {
-  const withoutPages = renderSummary({ ...summary, pages: [] }, plain);
+  const withoutPages = renderStartupSummary({ ...summary, pages: [] }, paintWithoutColors);
   expect(withoutPages).toContain('set WEB_UIS=on and INTROSPECTION=on');
   expect(withoutPages).not.toMatch(/4000\/(graphiql|playground|\n)/);
-  expect(renderSummary({ ...summary, pages: ['console'] }, plain)).toMatch(
+  expect(renderStartupSummary({ ...summary, pages: ['console'] }, paintWithoutColors)).toMatch(
     /Console +http.*\n +GraphiQL +off: add graphiql to WEB_UIS/,
   );
 });

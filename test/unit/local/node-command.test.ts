@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nodeCommand } from '../../../src/node-setup/node-command.js';
+import { buildNodeCommand } from '../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 
 const application = `${packageRoot}cluster/instances.enabled/employees`;
@@ -9,20 +9,20 @@ const place = { name: 'paris', configPath: '/etc/employees.yaml', dataDir: '/srv
 
 describe('the command of a node', () => {
   test('passes the configuration to Tarantool 3', () => {
-    const command = nodeCommand(tarantool3, place, {});
+    const command = buildNodeCommand(tarantool3, place, {});
     expect(command.program).toBe('/opt/tarantool');
     expect(command.args).toEqual(['--name', 'paris', '--config', '/etc/employees.yaml']);
     expect(command.cwd).toBe(application);
   });
 
   test('starts our Lua script on Tarantool 2', () => {
-    const { args } = nodeCommand(tarantool2, place, {});
+    const { args } = buildNodeCommand(tarantool2, place, {});
     const script = `${application}/tarantool2/start.lua`;
     expect(args).toEqual([script, '--name', 'paris', '--config', '/etc/employees.yaml']);
   });
 
   test('uses a directory for each node', () => {
-    const { environment, logPath } = nodeCommand(tarantool3, place, {});
+    const { environment, logPath } = buildNodeCommand(tarantool3, place, {});
     expect(environment).toEqual({
       TT_WAL_DIR: '/srv/data/paris',
       TT_SNAPSHOT_DIR: '/srv/data/paris',
@@ -34,29 +34,31 @@ describe('the command of a node', () => {
   });
 
   test('passes the environment without variables that override the configuration', () => {
-    const { environment } = nodeCommand(tarantool3, place, { PATH: '/bin', TT_IPROTO_LISTEN: '3301' });
+    const { environment } = buildNodeCommand(tarantool3, place, { PATH: '/bin', TT_IPROTO_LISTEN: '3301' });
     expect(environment['PATH']).toBe('/bin');
     expect(environment).not.toHaveProperty('TT_IPROTO_LISTEN');
   });
 
   test('does not pass the password of the gateway', () => {
     const secret = { TARANTOOL_PASSWORD: 'hidden', TARANTOOL_PASSWORD_FILE: '/run/secrets/hidden' };
-    expect(JSON.stringify(nodeCommand(tarantool3, place, secret))).not.toContain('hidden');
+    expect(JSON.stringify(buildNodeCommand(tarantool3, place, secret))).not.toContain('hidden');
   });
 
   test.each(['my shop', 'bücher', 'c#', 'a:b', '[old]'])(
     'keeps the console socket out of the folder %s',
     (folder) => {
-      const { environment } = nodeCommand(tarantool3, { ...place, dataDir: `/srv/${folder}` }, {});
+      const { environment } = buildNodeCommand(tarantool3, { ...place, dataDir: `/srv/${folder}` }, {});
       expect(environment['TT_CONSOLE_SOCKET']).toMatch(/\/tarantool-\w+\.sock$/);
     },
   );
 
   test('uses another path for each console socket whose path would be too long', () => {
     const deep = { ...place, dataDir: `/srv/${'d'.repeat(100)}` };
-    const socket = nodeCommand(tarantool3, deep, {}).environment['TT_CONSOLE_SOCKET'] ?? '';
+    const socket = buildNodeCommand(tarantool3, deep, {}).environment['TT_CONSOLE_SOCKET'] ?? '';
     expect(Buffer.byteLength(socket)).toBeLessThanOrEqual(107);
-    const other = nodeCommand(tarantool3, { ...deep, name: 'lyon' }, {}).environment['TT_CONSOLE_SOCKET'];
+    const other = buildNodeCommand(tarantool3, { ...deep, name: 'lyon' }, {}).environment[
+      'TT_CONSOLE_SOCKET'
+    ];
     expect(other).not.toBe(socket);
   });
 });

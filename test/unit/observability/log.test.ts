@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { expect, test } from 'vitest';
-import { createLog, makeReadable } from '../../../src/observability/log.js';
+import { createLog, createPrettyDestination } from '../../../src/observability/log.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 
 function open() {
@@ -44,7 +44,10 @@ test('a thrown value that is not an Error is logged as it is', () => {
 
 test('on a terminal a line has the time, the level, the message, and then the details', async () => {
   const written: string[] = [];
-  const log = createLog({ logLevel: 'info' }, await makeReadable({ write: (text) => written.push(text) }));
+  const log = createLog(
+    { logLevel: 'info' },
+    await createPrettyDestination({ write: (text) => written.push(text) }),
+  );
   log.warn({ node: 'instance001' }, 'instance001 is unreachable');
   log.debug('Below the level');
   const [first = '', second = ''] = written.join('').split('\n');

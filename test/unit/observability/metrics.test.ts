@@ -6,11 +6,11 @@ import { z } from 'zod';
 import { deprecatedMetrics } from '../../../src/base/deprecated-names.js';
 import { errorCodes } from '../../../src/graphql/errors/error-codes.js';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
-import type { Transport } from '../../../src/graphql/transport.js';
+import type { OperationTransport } from '../../../src/graphql/transport.js';
 import type { FinishedCall } from '../../../src/observability/cluster-source.js';
 import { createMetrics, type Metrics } from '../../../src/observability/metrics.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { clusterSourceOf } from '../../../src/shards/cluster-source.js';
+import { createClusterSource } from '../../../src/shards/cluster-source.js';
 import { NodeError } from '../../../src/tarantool/errors.js';
 import { ChangingShards } from '../../support/fakes/changing-shards.js';
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
@@ -46,13 +46,13 @@ beforeEach(() => {
   now = 0;
   replicaSet = new FakeReplicaSet(clock);
   calls.clear();
-  metrics = createMetrics(clusterSourceOf(unsharded(measured(replicaSet))), options);
+  metrics = createMetrics(createClusterSource(unsharded(measured(replicaSet))), options);
 });
 
 function useSharding() {
   metrics.stop();
   const shards = new ChangingShards({ a: measured(replicaSet) });
-  metrics = createMetrics(clusterSourceOf(shards), options);
+  metrics = createMetrics(createClusterSource(shards), options);
   return shards;
 }
 afterEach(() => metrics.stop());
@@ -279,7 +279,7 @@ describe('metrics of health', () => {
   });
 });
 
-const begin = (transport: Transport): OperationTracker =>
+const begin = (transport: OperationTransport): OperationTracker =>
   new OperationTracker({
     transport,
     requestId: '1',

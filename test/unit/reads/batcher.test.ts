@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import type { ReadCall } from '../../../src/records/protocol/reads.js';
 import type { ReadMode } from '../../../src/records/query/read-mode.js';
 import { Batcher, type PendingRead } from '../../../src/records/store/batcher.js';
-import type { Operation } from '../../../src/records/store/operation.js';
+import type { StoreOperation } from '../../../src/records/store/operation.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { leaderMode, nodeMode, replicaMode } from '../../support/read-modes.js';
@@ -22,7 +22,8 @@ beforeEach(() => {
   });
 });
 
-const read = (id: number, operation: Operation, mode = leaderMode) => batcher.read(id, id, mode, operation);
+const read = (id: number, operation: StoreOperation, mode = leaderMode) =>
+  batcher.read(id, id, mode, operation);
 const { signal } = new AbortController();
 
 test('reads of one turn of the event loop share a call, with the latest deadline; equal ones are sent once', async () => {

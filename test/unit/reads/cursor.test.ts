@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { parsePageRequest, type PageArgs } from '../../../src/records/api/page.js';
 import { findSpace, type SpaceField } from '../../../src/records/model/space.js';
-import { decodeCursor, encodeCursor, fingerprintOf } from '../../../src/records/query/cursor.js';
-import type { Key } from '../../../src/records/query/order.js';
+import { decodeCursor, encodeCursor, fingerprintFilter } from '../../../src/records/query/cursor.js';
+import type { RowSortKey } from '../../../src/records/query/order.js';
 import { spaces } from '../../support/spaces.js';
 import { fieldWith, orderBy, spaceWith } from '../spaces/declared.js';
 
-const filterFingerprint = fingerprintOf({});
+const filterFingerprint = fingerprintFilter({});
 const scope = (field: SpaceField) => ({ order: orderBy(field), filterFingerprint });
 const [id] = spaceWith({ name: 'value', type: 'string' }).fields;
 const forged = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
 
 describe('a cursor', () => {
-  test.each<[Key, SpaceField]>([
+  test.each<[RowSortKey, SpaceField]>([
     [[1], id],
     [[Number.MAX_SAFE_INTEGER], id],
     [['Ñandú "x" 💼', 7], fieldWith({ type: 'string' })],
@@ -37,7 +37,7 @@ describe('a cursor', () => {
     expect(() => decodeCursor(cursor, scope(fieldWith({ type: 'string' })), 'before')).toThrow(
       'before must be a cursor from the same order',
     );
-    const filtered = { order: orderBy(id), filterFingerprint: fingerprintOf({ value: { eq: 'x' } }) };
+    const filtered = { order: orderBy(id), filterFingerprint: fingerprintFilter({ value: { eq: 'x' } }) };
     expect(() => decodeCursor(cursor, filtered, 'after')).toThrow(
       'after must be a cursor from the same filter',
     );
@@ -73,7 +73,7 @@ describe('a cursor', () => {
   });
 });
 
-test.each<[args: PageArgs, cursor: string, key: Key]>([
+test.each<[args: PageArgs, cursor: string, key: RowSortKey]>([
   [{}, 'WyJpZCIsIlJCTnZvMVd6Iiw3XQ', [7]],
   [{ filter: {} }, 'WyJpZCIsIlJCTnZvMVd6Iiw3XQ', [7]],
   [

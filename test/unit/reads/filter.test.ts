@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchesNothing, withEqual } from '../../../src/records/query/filter.js';
+import { matchesNothing, withEqualCondition } from '../../../src/records/query/filter.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { fieldTypes } from '../../../src/records/values/field-types.js';
 import { spaceWith } from '../spaces/declared.js';
@@ -73,7 +73,10 @@ test.each<[object, field: string, reason: string]>([
 
 test('the condition of a relation is added to those of the client, whatever their operators', () => {
   const filter = { id: { new_operator: 7 }, size: { gt: 1 } };
-  expect(withEqual(filter, things.fields[0], 7)).toEqual({ ...filter, id: { new_operator: 7, eq: 7 } });
+  expect(withEqualCondition(filter, things.fields[0], 7)).toEqual({
+    ...filter,
+    id: { new_operator: 7, eq: 7 },
+  });
 });
 
 test('field types with the same scalar have the same operators: they share a filter input', () => {

@@ -2,14 +2,19 @@ import { expect, test } from 'vitest';
 import { FilterTooExpensiveError } from '../../../src/records/model/errors.js';
 import { parseRows, type Row } from '../../../src/records/model/row.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
-import { everyRow, matcherOf, type RowFilter } from '../../../src/records/query/filter.js';
+import { everyRow, createRowMatcher, type RowFilter } from '../../../src/records/query/filter.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { leaderMode } from '../../../src/records/query/read-mode.js';
-import { firstRows, type Read, type ReadKind, type Results } from '../../../src/records/query/read.js';
-import type { Step } from '../../../src/records/query/write.js';
+import {
+  createFirstRowsRead,
+  type Read,
+  type ReadKind,
+  type ReadResults,
+} from '../../../src/records/query/read.js';
+import type { WriteStep } from '../../../src/records/query/write.js';
 import { Join } from '../../../src/records/store/joins/join.js';
-import { Reach } from '../../../src/records/store/joins/reach.js';
-import { solveRules } from '../../../src/records/store/sharded/write-rules.js';
+import { NodeReach } from '../../../src/records/store/joins/reach.js';
+import { rewriteRulesForOneShard } from '../../../src/records/store/sharded/write-rules.js';
 import { declare } from '../../support/spaces.js';
 
 /* Which rows the gateway reads to test a relation. test/long/reads/music-shop has real nodes. */
@@ -20,7 +25,7 @@ const spaces = declare({
   sales: { sharding_key: ['id'], fields: [number('id'), number('song_id', { references: 'songs' })] },
 });
 const [songs, sales] = [findSpace('songs', spaces), findSpace('sales', spaces)];
-const reach = new Reach(spaces, { isPlain: false });
+const reach = new NodeReach(spaces, { isSelectOnly: false });
 
 const rowsOf = (space: Space, length: number, valueOf: (id: number) => number) =>
   parseRows(
@@ -39,14 +44,14 @@ class Nodes {
   sent = 0;
   refuses = (_read: Read): boolean => false;
 
-  read<Kind extends ReadKind>(read: Read<Kind>): Promise<Results[Kind]>;
-  async read(read: Read): Promise<Results[ReadKind]> {
+  read<Kind extends ReadKind>(read: Read<Kind>): Promise<ReadResults[Kind]>;
+  async read(read: Read): Promise<ReadResults[ReadKind]> {
     const { space, filter, rule = everyRow } = read;
     const all = stored.get(space) ?? [];
     if (read.kind === 'row') return all[Number(read.id) - 1] ?? null;
     if (this.refuses(read))
       throw new FilterTooExpensiveError({ space: space.name, fields: [], can_index: true, is_order: false });
-    const [matches, isVisible] = [matcherOf(space, filter), matcherOf(space, rule)];
+    const [matches, isVisible] = [createRowMatcher(space, filter), createRowMatcher(space, rule)];
     if (read.kind !== 'page') {
       const count = all.filter((row) => matches(row) && isVisible(row)).length;
       return read.kind === 'count' ? count : [{ by: [], count, sum: [], average: [], min: [], max: [] }];
@@ -76,7 +81,7 @@ const salesWith = (filter: object) => ({
 });
 const upTo = (lte: number) => ({ song: { year: { lte } } });
 const firstIds = async (nodes: Nodes, filter: object) =>
-  (await nodes.join().page(firstRows(salesWith(filter), 3))).rows.map(({ id }) => id);
+  (await nodes.join().readPage(createFirstRowsRead(salesWith(filter), 3))).rows.map(({ id }) => id);
 
 test('few rows look up their related rows, however many of those match', async () => {
   const nodes = new Nodes();
@@ -113,7 +118,7 @@ test('inside or, that many are tested row by row', async () => {
 test.each([30, 1_100, 5_000])('groups have each row once, with %i related rows', async (count) => {
   const grouping = { by: [], sum: [], min: [], max: [], offsets: [] };
   const join = new Nodes().join();
-  expect(await join.groups({ ...salesWith(upTo(count)), kind: 'groups', grouping })).toMatchObject([
+  expect(await join.readGroups({ ...salesWith(upTo(count)), kind: 'groups', grouping })).toMatchObject([
     { count: 2 * count },
   ]);
 });
@@ -137,15 +142,15 @@ test.each([upTo(6_000), { not: upTo(10) }])(
   'the rule %j of a write denies a row whose reference has changed since',
   async (given) => {
     const nodes = new Nodes();
-    const step: Step = { kind: 'remove', space: sales, path: 'input', id: 1, expected: {} };
+    const step: WriteStep = { kind: 'remove', space: sales, path: 'input', id: 1, expected: {} };
     const rule: RowFilter = parseFilter(sales, given, spaces);
-    const { write } = await solveRules({ read: {}, write: [[rule]] }, [step], {
+    const { write } = await rewriteRulesForOneShard({ read: {}, write: [[rule]] }, [step], {
       spaces,
       reach,
       join: nodes.join(),
       store: nodes,
     });
-    const matches = matcherOf(sales, write[0]?.[0] ?? everyRow);
+    const matches = createRowMatcher(sales, write[0]?.[0] ?? everyRow);
     expect(
       parseRows(sales, [
         [1, 6_000],

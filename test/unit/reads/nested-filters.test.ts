@@ -4,7 +4,7 @@ import { parsePageRequest } from '../../../src/records/api/page.js';
 import { Row } from '../../../src/records/model/row.js';
 import { findSpace } from '../../../src/records/model/space.js';
 import { encodeCursor } from '../../../src/records/query/cursor.js';
-import { matcherOf, needsBudget } from '../../../src/records/query/filter.js';
+import { createRowMatcher, needsBudget } from '../../../src/records/query/filter.js';
 import type { OrderBy } from '../../../src/records/query/order.js';
 import { parseFilter } from '../../../src/records/query/parse-filter.js';
 import { spaces as library } from '../../support/library.js';
@@ -75,7 +75,7 @@ test.each<[object, number[], hasBudget: boolean]>([
 ])('%j matches the changes of %j', (given, ids, hasBudget) => {
   const rows = [new Row([1, 1, 'a']), new Row([2, 2, 'b']), new Row([3, null, 'c'])];
   const filter = parseFilter(things, given, null);
-  expect(rows.filter((row) => matcherOf(things, filter)(row)).map(({ id }) => id)).toEqual(ids);
+  expect(rows.filter((row) => createRowMatcher(things, filter)(row)).map(({ id }) => id)).toEqual(ids);
   expect(needsBudget(things, filter)).toBe(hasBudget);
 });
 

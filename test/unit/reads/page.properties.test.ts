@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seed } from '../../support/setup/seed.js';
-import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
+import { parsePageRequest, readConnection, type PageArgs } from '../../../src/records/api/page.js';
 import { compareValues, FakeRecords, type Row } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
@@ -99,7 +99,7 @@ function readerOf(all: readonly Row[], examinedPerCall = 500) {
   records.examinedPerCall = examinedPerCall;
   const open = storesOn(new FakeReplicaSet(clock, records), clock);
   return (args: PageArgs) =>
-    readPage(parsePageRequest(things, args), open({ deadlineAt: clock.now() + 1 }), leaderMode);
+    readConnection(parsePageRequest(things, args), open({ deadlineAt: clock.now() + 1 }), leaderMode);
 }
 
 const pageSize = fc.integer({ min: 1, max: 7 });

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import { parsePageRequest, readPage, type PageArgs } from '../../../src/records/api/page.js';
+import { parsePageRequest, readConnection, type PageArgs } from '../../../src/records/api/page.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { FakeReplicaSet } from '../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
@@ -16,7 +16,7 @@ const things = spaceWith(
 const [, , boxId] = things.fields;
 
 let replicaSet: FakeReplicaSet;
-let read: (args: PageArgs, boxOf?: number) => ReturnType<typeof readPage>;
+let read: (args: PageArgs, boxOf?: number) => ReturnType<typeof readConnection>;
 
 beforeEach(() => {
   const clock = new ManualClock();
@@ -26,7 +26,7 @@ beforeEach(() => {
   read = (args, id) => {
     const reference = id === undefined || boxId === undefined ? null : { field: boxId, id };
     const request = parsePageRequest(things, args, { refersTo: reference });
-    return readPage(request, open({ deadlineAt: clock.now() + 1000 }), leaderMode);
+    return readConnection(request, open({ deadlineAt: clock.now() + 1000 }), leaderMode);
   };
 });
 

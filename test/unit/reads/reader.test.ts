@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ScanTooLongError, ScanUnfinishedError } from '../../../src/records/model/errors.js';
-import type { Scan } from '../../../src/records/protocol/reads.js';
+import type { ScanRequest } from '../../../src/records/protocol/reads.js';
 import type { RowFilter } from '../../../src/records/query/filter.js';
-import { firstRows, rowById, type Read } from '../../../src/records/query/read.js';
+import { createFirstRowsRead, createRowRead, type Read } from '../../../src/records/query/read.js';
 import type { Store } from '../../../src/records/store/store.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
@@ -20,7 +20,7 @@ const things = spaceWith(
   { name: 'price', type: 'decimal', default: 1.5 },
 );
 const rows = Array.from({ length: 50 }, (_, index) => [index + 1, (index + 1) % 5] as const);
-const byId = firstRows({ space: things, filter: {}, mode: leaderMode }, 10);
+const byId = createFirstRowsRead({ space: things, filter: {}, mode: leaderMode }, 10);
 const linearizableMode = { ...leaderMode, assurance: 'linearizable' } as const;
 const none: RowFilter = { size: { gt: 4 } };
 
@@ -51,7 +51,7 @@ function respondWith(...replies: readonly Reply[]): void {
 describe('rows by id', () => {
   test('are read 500 at a time; null for those that do not exist', async () => {
     const ids = Array.from({ length: 1001 }, (_, index) => 1001 - index);
-    const found = await Promise.all(ids.map((id) => store.read(rowById(things, id, leaderMode))));
+    const found = await Promise.all(ids.map((id) => store.read(createRowRead(things, id, leaderMode))));
     expect(found.map((row) => row?.id)).toEqual(ids.map((id) => (id <= 50 ? id : undefined)));
     const asked = replicaSet.calls.map(({ argument }) => Object(argument).ids.length);
     expect(asked).toEqual([500, 500, 1]);
@@ -59,7 +59,7 @@ describe('rows by id', () => {
 
   test('are null if they do not match the rule of their read', async () => {
     const reads = [2, 3, 52].map((id) => ({
-      ...rowById(things, id, leaderMode),
+      ...createRowRead(things, id, leaderMode),
       rule: { size: { eq: 2 } },
     }));
     expect(await Promise.all(reads.map((read) => store.read(read)))).toMatchObject([{ id: 2 }, null, null]);
@@ -73,7 +73,7 @@ describe('rows by id', () => {
         [8, 3, 10n ** 17n, 'blue', '2', 'new'],
       ],
     });
-    const found = await Promise.all([7, 8].map((id) => store.read(rowById(things, id, leaderMode))));
+    const found = await Promise.all([7, 8].map((id) => store.read(createRowRead(things, id, leaderMode))));
     expect(found).toMatchObject([
       { id: 7, size: 3, weight: null, colour: 'red', price: '1.5' },
       // GraphQL's Float takes no bigint.
@@ -91,7 +91,9 @@ describe('rows that are too large for one reply', () => {
     const call = records.call.bind(records);
     records.call = (fn, argument, now) =>
       Object(argument).ids.length > 2 ? tooLarge : call(fn, argument, now);
-    const found = await Promise.all([1, 2, 3, 4, 5].map((id) => store.read(rowById(things, id, leaderMode))));
+    const found = await Promise.all(
+      [1, 2, 3, 4, 5].map((id) => store.read(createRowRead(things, id, leaderMode))),
+    );
     expect(found.map((row) => row?.id)).toEqual([1, 2, 3, 4, 5]);
   });
 
@@ -99,7 +101,7 @@ describe('rows that are too large for one reply', () => {
     const { records } = replicaSet;
     const call = records.call.bind(records);
     records.call = (fn, argument, now) =>
-      Object(argument).some(({ limit }: Scan) => limit === 10) ? tooLarge : call(fn, argument, now);
+      Object(argument).some(({ limit }: ScanRequest) => limit === 10) ? tooLarge : call(fn, argument, now);
     const [large, small] = await Promise.allSettled([scan(), scan({ limit: 2 })]);
     expect(large).toMatchObject({ reason: limited('replyBytes', 1000) });
     expect(small).toMatchObject({ status: 'fulfilled' });
@@ -222,7 +224,7 @@ describe('each read sends its consistency and bookmark', () => {
     [{ ...replicaMode, bookmark }, sent],
     [{ ...nodeMode('instance002'), bookmark }, sent],
   ])('%j', async (mode, options) => {
-    await store.read(rowById(things, 1, mode));
+    await store.read(createRowRead(things, 1, mode));
     await scan({}, mode);
     await countOf({}, mode);
     const expected = { target: mode.target, ...operation, options };

@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
 import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import {
-  type DeclarationProblem,
+  type ReportedDeclarationProblem,
   type NodeStatus,
   parseNodeStatus,
 } from '../../../src/tarantool/node-status.js';
@@ -10,24 +10,24 @@ import { FakeCluster } from './fake-cluster.js';
 import { statusReply } from './fake-node.js';
 import { followerOf, leaderOf } from './notation.js';
 
-const unknownDepartment: DeclarationProblem = {
+const unknownDepartment: ReportedDeclarationProblem = {
   space: 'employees',
   path: 'spaces.employees.fields[4]',
   message: 'department_id of rows 7, 9 and 12 refers to no row of departments',
 };
-const equalTitles: DeclarationProblem = {
+const equalTitles: ReportedDeclarationProblem = {
   space: 'rooms',
   path: 'spaces.rooms.fields[1]',
   message: 'title is unique, but rows 1 and 2 have equal values',
 };
 const both = [unknownDepartment, equalTitles];
 
-const withProblems = (status: NodeStatus, ...declarationProblems: readonly DeclarationProblem[]) => ({
+const withProblems = (status: NodeStatus, ...declarationProblems: readonly ReportedDeclarationProblem[]) => ({
   ...status,
   ...(declarationProblems.length > 0 && { declarationProblems }),
 });
 
-const parseProblems = (...problems: readonly DeclarationProblem[]) =>
+const parseProblems = (...problems: readonly ReportedDeclarationProblem[]) =>
   parseNodeStatus(statusReply(withProblems(leaderOf('a', 1), ...problems))).declarationProblems;
 
 describe('the status of a node', () => {

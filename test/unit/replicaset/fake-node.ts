@@ -1,10 +1,10 @@
 import type { NodeConnection } from '../../../src/replicaset/routes/route.js';
-import { NodeError, type NodeErrorCode, type Outcome } from '../../../src/tarantool/errors.js';
-import type { NodeStatus, ReplicationStream } from '../../../src/tarantool/node-status.js';
+import { NodeError, type NodeErrorCode, type FailureOutcome } from '../../../src/tarantool/errors.js';
+import type { NodeStatus, ReplicationStreamStatus } from '../../../src/tarantool/node-status.js';
 import type { NodePhase } from '../../../src/tarantool/node.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
 
-const streamReply = (given: ReplicationStream | null) =>
+const streamReply = (given: ReplicationStreamStatus | null) =>
   given && { status: given.status, lag: given.lagSeconds, idle: given.idleSeconds, message: given.message };
 
 /** A reply of `replicaset.status`. */
@@ -47,7 +47,7 @@ export interface FakeCall {
   readonly args: readonly unknown[];
   readonly deadlineAt: number;
   readonly answer: (reply: Reply) => void;
-  readonly fail: (code: NodeErrorCode, outcome?: Outcome) => void;
+  readonly fail: (code: NodeErrorCode, outcome?: FailureOutcome) => void;
 }
 
 /**
@@ -128,7 +128,7 @@ export class FakeConnection implements NodeConnection {
     for (const call of this.calls.splice(0)) call.fail('CONNECTION_LOST', 'unknown');
   }
 
-  #error(code: NodeErrorCode, outcome: Outcome, cause?: Error): NodeError {
+  #error(code: NodeErrorCode, outcome: FailureOutcome, cause?: Error): NodeError {
     return new NodeError(code, { outcome, node: this.name, message: `${this.name}: ${code}`, cause });
   }
 }

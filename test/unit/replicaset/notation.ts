@@ -1,4 +1,4 @@
-import type { NodeStatus, ReplicationLink } from '../../../src/tarantool/node-status.js';
+import type { NodeStatus, ReplicationLinkStatus } from '../../../src/tarantool/node-status.js';
 import type { Observation } from '../../../src/replicaset/reducer.js';
 import type { LeadershipEvent, ReplicaSetView } from '../../../src/replicaset/view.js';
 
@@ -32,7 +32,7 @@ export function followerOf(leader: string, name: string, { term = 1, lagSeconds 
   return statusOf(name, { term, leader, replication: [upstream(leader, { lagSeconds })] });
 }
 
-export function upstream(peer: string, { status = 'follow', lagSeconds = 0 } = {}): ReplicationLink {
+export function upstream(peer: string, { status = 'follow', lagSeconds = 0 } = {}): ReplicationLinkStatus {
   return { peer, upstream: { status, lagSeconds, idleSeconds: 0, message: null }, downstream: null };
 }
 

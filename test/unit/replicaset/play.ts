@@ -1,9 +1,9 @@
-import type { Moment, Observation } from '../../../src/replicaset/reducer.js';
+import type { ObservationTime, Observation } from '../../../src/replicaset/reducer.js';
 import {
   changeMembers,
-  initialState,
+  createReplicaSetState,
   reduceReplicaSet,
-  type Reduction,
+  type ReplicaSetReduction,
   type ReplicaSetState,
 } from '../../../src/replicaset/reducer.js';
 import type { LeadershipEvent, NodeView } from '../../../src/replicaset/view.js';
@@ -26,7 +26,7 @@ export class Play {
 
   constructor(nodes = 3) {
     const names = Array.from({ length: nodes }, (_, index) => String(index + 1));
-    this.state = initialState(
+    this.state = createReplicaSetState(
       names.map((name) => ({ name, uri: `${name}:3301` })),
       new Date(0),
     );
@@ -59,18 +59,18 @@ export class Play {
     }
     if (!word.startsWith('~')) return this.observe(parseNews(word, this.state.revision));
     const late = parseNews(word.slice(1), -1);
-    this.observe({ ...late, asOf: (this.state.observedAt.get(late.node) ?? 0) - 1 });
+    this.observe({ ...late, asOf: (this.state.revisionByNode.get(late.node) ?? 0) - 1 });
   }
 
   observe(observation: Observation): void {
     this.#become(reduceReplicaSet(deepFreeze(this.state), deepFreeze(observation), this.#moment()));
   }
 
-  #moment(): Moment {
+  #moment(): ObservationTime {
     return { now: this.#now, date: new Date(this.#now) };
   }
 
-  #become({ state, event }: Reduction): void {
+  #become({ state, event }: ReplicaSetReduction): void {
     this.state = state;
     if (event !== null) this.events.push(event);
   }

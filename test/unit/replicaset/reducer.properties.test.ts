@@ -119,7 +119,7 @@ describe('the reducer, with any observations', () => {
       const play = new Play(nodes);
       for (const word of words) play.step(word);
       const before = play.state;
-      const heard = [...before.observedAt.keys()];
+      const heard = [...before.revisionByNode.keys()];
       for (const node of heard) play.step(`~${node}:L${term} ~${node}:X ~${node}:R`);
       expect(play.state).toBe(before);
     });

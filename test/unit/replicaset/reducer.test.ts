@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { initialState, reduceReplicaSet } from '../../../src/replicaset/reducer.js';
+import { createReplicaSetState, reduceReplicaSet } from '../../../src/replicaset/reducer.js';
 import { parseNews } from './notation.js';
 import { Play } from './play.js';
 import { scenarios } from './scenarios.js';
@@ -26,7 +26,7 @@ describe('the reducer', () => {
     const viewAfter = (news: readonly string[]) =>
       news.reduce(
         (state, text) => reduceReplicaSet(state, parseNews(text, state.revision), moment).state,
-        initialState(members, moment.date),
+        createReplicaSetState(members, moment.date),
       ).view;
     expect(viewAfter(['1:F5>0', '2:F5>0'])).toMatchObject({ quorum: 2, state: 'electing', term: 5 });
     expect(viewAfter(['1:F5>0', '4:F5>0', '5:F5>0'])).toMatchObject({
@@ -94,7 +94,7 @@ describe('the reducer', () => {
   it('works with any names of nodes', () => {
     const names = ['constructor', '__proto__', 'Köln 1'];
     const nodes = names.map((name) => ({ name, uri: name }));
-    let state = initialState(nodes, new Date(0));
+    let state = createReplicaSetState(nodes, new Date(0));
     for (const node of names) {
       const observation = { kind: 'unreachable', node, asOf: state.revision, problem: 'refused' } as const;
       ({ state } = reduceReplicaSet(state, observation, { now: 0, date: new Date(0) }));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { relationNameOf } from '../../../src/records/model/space.js';
-import { fieldTypeOf } from '../../../src/records/values/field-types.js';
+import { getRelationName } from '../../../src/records/model/space.js';
+import { getFieldType } from '../../../src/records/values/field-types.js';
 import { declare } from '../../support/spaces.js';
 import { fieldWith } from './declared.js';
 
@@ -11,7 +11,7 @@ const id = { name: 'id', type: 'unsigned' };
 
 const limited = (keys: object) => {
   const field = fieldWith(keys);
-  return [field.min, field.max, fieldTypeOf(field).scalar.name];
+  return [field.min, field.max, getFieldType(field).scalar.name];
 };
 
 test('a field has the limits and the scalar of its type, unless it declares others', () => {
@@ -67,7 +67,7 @@ test('references make relations both ways; a second one to the same space has a 
       ],
     },
   });
-  expect(employees?.fields.slice(1).map(relationNameOf)).toEqual(['room', 'summerRoom', 'mentor']);
+  expect(employees?.fields.slice(1).map(getRelationName)).toEqual(['room', 'summerRoom', 'mentor']);
   expect(rooms?.referrers.map(({ graphqlName }) => graphqlName)).toEqual([
     'employees',
     'employeesBySummerRoom',

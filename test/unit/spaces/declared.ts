@@ -1,5 +1,5 @@
 import type { Space, SpaceField } from '../../../src/records/model/space.js';
-import { ordersBy, type Order } from '../../../src/records/query/order.js';
+import { listOrdersByField, type Order } from '../../../src/records/query/order.js';
 import { declare } from '../../support/spaces.js';
 
 /** A declared space with these fields behind its id. */
@@ -19,7 +19,7 @@ export function fieldWith(keys: object): SpaceField {
 /** The order by such a field, or by the id. */
 export function orderBy(field: SpaceField): Order {
   const space = spaceWith();
-  const [order] = ordersBy(space, field.isKey ? space.key[0] : { ...field, isIndexed: true });
+  const [order] = listOrdersByField(space, field.isKey ? space.key[0] : { ...field, isIndexed: true });
   if (order === undefined) throw new Error('There is no order');
   return order;
 }

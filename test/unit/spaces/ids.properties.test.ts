@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatId, keyOfId, parseId } from '../../../src/records/model/ids.js';
-import { idOf, rowClassOf } from '../../../src/records/model/row.js';
+import { formatId, toCanonicalIdKey, parseId } from '../../../src/records/model/ids.js';
+import { readRowId, getRowClass } from '../../../src/records/model/row.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
 import { decodeCursor, encodeCursor } from '../../../src/records/query/cursor.js';
-import { keyOf, keyOrderOf } from '../../../src/records/query/order.js';
+import { readSortKey, getPrimaryKeyOrder } from '../../../src/records/query/order.js';
 import { declare } from '../../support/spaces.js';
 
 function keyedBy(types: string): Space {
@@ -44,16 +44,16 @@ test.each([...types, 'string+string', types.join('+')])(
   'a key of %s survives its id and its cursor',
   (kind) => {
     const space = keyedBy(kind);
-    const scope = { order: keyOrderOf(space), filterFingerprint: '' };
+    const scope = { order: getPrimaryKeyOrder(space), filterFingerprint: '' };
     fc.assert(
       fc.property(fc.tuple(...space.key.flatMap(({ type }) => values[type] ?? [])), (parts) => {
-        const row = new (rowClassOf(space))(parts);
+        const row = new (getRowClass(space))(parts);
         const id = parseId(space, String(row.id), 'id');
-        expect(id).toEqual(idOf(space, row));
+        expect(id).toEqual(readRowId(space, row));
         expect(
           [id].flat().map((part, index) => (typeof parts[index] === 'bigint' ? BigInt(part ?? '') : part)),
         ).toEqual(parts);
-        expect(decodeCursor(encodeCursor(keyOf(row, scope.order), scope), scope, 'after')).toEqual(
+        expect(decodeCursor(encodeCursor(readSortKey(row, scope.order), scope), scope, 'after')).toEqual(
           [id].flat(),
         );
       }),
@@ -69,8 +69,8 @@ test('the parts of an id are joined by colons', () => {
 
 test('equal decimals name the same row, and similar texts do not', () => {
   const space = keyedBy('decimal+string');
-  expect(keyOfId(space, ['1.50', 'a'])).toBe(keyOfId(space, ['1.5', 'a']));
-  expect(keyOfId(space, ['1.5', 'a '])).not.toBe(keyOfId(space, ['1.5', 'a']));
+  expect(toCanonicalIdKey(space, ['1.50', 'a'])).toBe(toCanonicalIdKey(space, ['1.5', 'a']));
+  expect(toCanonicalIdKey(space, ['1.5', 'a '])).not.toBe(toCanonicalIdKey(space, ['1.5', 'a']));
 });
 
 test.each([

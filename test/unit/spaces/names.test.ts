@@ -1,28 +1,28 @@
 import { isObjectType } from 'graphql';
 import { expect, test } from 'vitest';
-import { clusterPermissionsOf } from '../../../src/auth/field-permissions.js';
-import { fieldPermissionsOf } from '../../../src/graphql/authorization/permission-table.js';
+import { buildClusterFieldPermissions } from '../../../src/auth/field-permissions.js';
+import { buildPermissionTable } from '../../../src/graphql/authorization/permission-table.js';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
-import { builtInNames, graphqlNamesOf, namesOf } from '../../../src/records/model/names.js';
-import { singularOf } from '../../../src/records/model/plurals.js';
+import { builtInNames, listSpaceGraphqlNames, deriveSpaceNames } from '../../../src/records/model/names.js';
+import { singularize } from '../../../src/records/model/plurals.js';
 import { typeNames } from '../../../src/records/values/field-types.js';
 import { likeVersion0_3, singulars } from '../../support/plurals.js';
 import { declare } from '../../support/spaces.js';
 
 test.each(singulars)('the singular of %s is %s', (name, singular) => {
-  expect(singularOf(name)).toBe(singular);
+  expect(singularize(name)).toBe(singular);
 });
 
 test.each(likeVersion0_3)('the singular of %s is the one of version 0.3.0', (name) => {
   const inVersion0_3 = /[^aeiou]ies$/.test(name)
     ? `${name.slice(0, -3)}y`
     : name.replace(/(?<=ss|x|[cs]h)es$|s$/, '');
-  expect(singularOf(name)).toBe(inVersion0_3);
+  expect(singularize(name)).toBe(inVersion0_3);
 });
 
 test('the names of a space come from its name and its singular', () => {
-  expect(namesOf({ plural: 'office_rooms', singular: 'office_room' })).toEqual({
+  expect(deriveSpaceNames({ plural: 'office_rooms', singular: 'office_room' })).toEqual({
     changed: 'officeRoomChanged',
     changedRow: 'officeRoom',
     one: 'officeRoom',
@@ -91,7 +91,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     ...['Input', 'Item', 'Payload'].flatMap((suffix) =>
       ['Update', 'Remove', 'Upsert'].map((verb) => `${verb}Things${suffix}`),
     ),
-    ...spaces.flatMap(({ names: own }) => graphqlNamesOf(own)),
+    ...spaces.flatMap(({ names: own }) => listSpaceGraphqlNames(own)),
   ];
   expect(names.toSorted()).toEqual(expected.toSorted());
 });
@@ -126,7 +126,9 @@ test.each([
     type,
     '[Topology!]!',
   ]);
-  expect(Object.fromEntries(fieldPermissionsOf(schema, clusterPermissionsOf(spaces)))).toMatchObject({
+  expect(
+    Object.fromEntries(buildPermissionTable(schema, buildClusterFieldPermissions(spaces))),
+  ).toMatchObject({
     'Query.topologies': [`${name}:read`],
     'Query.topologies_': ['cluster:read'],
   });

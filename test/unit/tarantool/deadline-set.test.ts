@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { DeadlineSet } from '../../../src/tarantool/deadline-set.js';
-import type { Indexed } from '../../../src/tarantool/swap-remove-set.js';
+import type { SwapRemoveMember } from '../../../src/tarantool/swap-remove-set.js';
 
-interface Member extends Indexed {
+interface Member extends SwapRemoveMember {
   readonly name: string;
   readonly deadlineAt: number;
 }

@@ -5,7 +5,7 @@ import {
   FrameError,
   FrameSplitter,
   checkGreeting,
-  isWhole,
+  isWholeFrame,
   maxFrameLength,
 } from '../../../src/tarantool/frames.js';
 
@@ -43,7 +43,7 @@ describe('the frame splitter', () => {
         const splitter = new FrameSplitter({ maxFrameLength: 100 });
         const ends = [...cuts.toSorted((a, b) => a - b), stream.length];
         const got = ends.flatMap((end, index) => splitter.push(stream.subarray(ends[index - 1] ?? 0, end)));
-        expect(got.slice(1).map(isWhole)).toEqual(packets.map((length) => length < 100));
+        expect(got.slice(1).map(isWholeFrame)).toEqual(packets.map((length) => length < 100));
         expect(got.slice(1)).toEqual(frames.map((each) => (each.length > 105 ? each.subarray(0, 69) : each)));
       }),
     );

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkDecodedSize } from '../../../src/tarantool/decoded-size.js';
 import { readHeader } from '../../../src/tarantool/frame-header.js';
-import { decodeReply, encodeCall, syncOf } from '../../../src/tarantool/iproto.js';
+import { decodeReply, encodeCall, readRequestSync } from '../../../src/tarantool/iproto.js';
 import { replyFrame } from '../../support/fakes/fake-tarantool.js';
 import { decode, encode } from '../../support/fakes/msgpack.js';
 
@@ -39,7 +39,7 @@ test('every argument of a call reaches the node', () => {
   fc.assert(
     fc.property(sync, fc.array(value, { maxLength: 3 }), (number, args) => {
       const frame = encodeCall(number, 'echo', args);
-      expect(syncOf(frame)).toBe(number);
+      expect(readRequestSync(frame)).toBe(number);
       expect(frame.length - 5).toBe(frame.readUInt32BE(1));
       const { value: body } = decode(frame, decode(frame, 5).end);
       const sent = body instanceof Map ? body.get(0x21) : null;

@@ -17,7 +17,7 @@ test('a SwapRemoveSet has the members that were added and not deleted, in any or
         if (adds) model.add(name);
         else model.delete(name);
         expect(roster.size).toBe(model.size);
-        expect(new Set(roster.all().map((each) => each.name))).toEqual(model);
+        expect(new Set(roster.toArray().map((each) => each.name))).toEqual(model);
       }
     }),
   );

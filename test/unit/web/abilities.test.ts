@@ -1,18 +1,22 @@
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { extend, type Members } from '../../../src/records/api/feature.js';
-import { filterFieldsOf } from '../../../web/console/state/conditions.js';
-import { inputsOf, parseForm } from '../../../web/console/state/record-form.js';
-import { examplesFor } from '../../../web/examples.js';
+import { applySchemaAdditions, type SchemaMembers } from '../../../src/records/api/feature.js';
+import { listFilterFields } from '../../../web/console/state/conditions.js';
+import { listEditableFields, parseForm } from '../../../web/console/state/record-form.js';
+import { buildEditorExamples } from '../../../web/examples.js';
 import { spaces } from './console-spaces.js';
 
 /* What the console offers follows from the schema alone. */
 
 /** For a client that may use all but these members of the schema. */
 function describeWithout(...coordinates: readonly string[]) {
-  const members: Members = Object.fromEntries(coordinates.map((each) => [each, { requires: ['missing'] }]));
-  const schema = extend(buildGatewaySchema(spaces), [{ typeDefs: '', members }], { assumeValidSDL: true });
+  const members: SchemaMembers = Object.fromEntries(
+    coordinates.map((each) => [each, { requires: ['missing'] }]),
+  );
+  const schema = applySchemaAdditions(buildGatewaySchema(spaces), [{ typeDefs: '', members }], {
+    assumeValidSDL: true,
+  });
   const all = describeSpaces({ spaces, schema }, { has: (permission) => permission !== 'missing' });
   const [departments, people] = all;
   if (departments === undefined || people === undefined) throw new Error('A space cannot be read');
@@ -27,7 +31,7 @@ test('each mutation is offered by itself', () => {
     isReadOnly: false,
     can: { add: false, update: true, remove: true, removeMany: false },
   });
-  expect(examplesFor(all).map(({ name }) => name)).not.toContain('Add a person');
+  expect(buildEditorExamples(all).map(({ name }) => name)).not.toContain('Add a person');
 });
 
 test('absent mutations, and those of a read-only cluster, are not offered', () => {
@@ -43,7 +47,9 @@ test('absent mutations, and those of a read-only cluster, are not offered', () =
 
 test('a form has only the inputs that the client may set', () => {
   const { people } = describeWithout('AddPersonInput.account', 'UpdatePersonInput.salary');
-  const [added, updated] = [null, row].map((each) => inputsOf(people, each).map(({ name }) => name));
+  const [added, updated] = [null, row].map((each) =>
+    listEditableFields(people, each).map(({ name }) => name),
+  );
   expect(added).toEqual(['name', 'salary', 'isActive', 'hiredAt', 'departmentId']);
   expect(updated).toEqual(['name', 'isActive', 'account', 'hiredAt', 'departmentId']);
 });
@@ -60,7 +66,7 @@ test('a readable field can be neither compared nor filtered by', () => {
   );
   const edits = { salary: { text: '1', seen: null } };
   expect(parseForm(people, { row, edits }).input).toEqual({ id: '1', salary: 1, expected: {} });
-  expect(filterFieldsOf(people, all).map(({ path }) => path)).toEqual([
+  expect(listFilterFields(people, all).map(({ path }) => path)).toEqual([
     'id',
     'isActive',
     'account',

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { findSpace } from '../../../src/records/model/space.js';
-import { copiedCell } from '../../../web/console/state/copied-text.js';
+import { formatClipboardCell } from '../../../web/console/state/copied-text.js';
 import { read } from '../import-export/read/reading.js';
 import { personSpace, spaces } from './console-spaces.js';
 
@@ -17,7 +17,7 @@ test.each([
 ])('the %s %j is copied as %j', (name, value, text) => {
   const copied = fields
     .filter((field) => field.name === name)
-    .map((field) => copiedCell({ id: '1', [name]: value }, field));
+    .map((field) => formatClipboardCell({ id: '1', [name]: value }, field));
   expect(copied).toEqual([text]);
 });
 
@@ -27,7 +27,10 @@ test.each(["'=1", '#HIDDEN', '＝1'])(
     const columns = personSpace('salaries:read').fields;
     const hiredAt = '2026-01-31T12:00:00.000Z';
     const row = { id: '1', name, isActive: false, hiredAt, departmentId: '77', department: { title: '21' } };
-    const lines = [columns.map((field) => field.name), columns.map((field) => copiedCell(row, field))];
+    const lines = [
+      columns.map((field) => field.name),
+      columns.map((field) => formatClipboardCell(row, field)),
+    ];
     const { values } = await read(
       findSpace('people', spaces),
       lines.map((line) => line.join('\t')).join('\n'),

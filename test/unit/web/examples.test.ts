@@ -2,7 +2,7 @@ import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { examplesFor } from '../../../web/examples.js';
+import { buildEditorExamples } from '../../../web/examples.js';
 import { spaces as library } from '../../support/library.js';
 import { declare, spaces as shipped } from '../../support/spaces.js';
 import { describeWithout, spaces } from './console-spaces.js';
@@ -26,20 +26,20 @@ test.each([
   ['an enum', tasks, ['List tasks', 'Add a task', 'Live tasks', 'Watch tasks', 'Watch the leader']],
 ])('the examples for %s are valid for the schema', (_name, declared, names) => {
   const schema = buildGatewaySchema(declared);
-  const examples = examplesFor(describeSpaces({ spaces: declared, schema }, { has: () => true }));
+  const examples = buildEditorExamples(describeSpaces({ spaces: declared, schema }, { has: () => true }));
   expect(examples.map(({ name }) => name)).toEqual(names);
   for (const { query } of examples) expect(validate(schema, parse(query))).toEqual([]);
 });
 
 test('without a readable space there is only the example for the cluster', () => {
-  const examples = examplesFor(describeWithout('people:read', 'departments:read'));
+  const examples = buildEditorExamples(describeWithout('people:read', 'departments:read'));
   expect(examples.map(({ name }) => name)).toEqual(['Watch the leader']);
 });
 
 test('the examples are valid with any key, with JSON, and without mutations', () => {
   const schema = buildGatewaySchema(library);
   const examples = describeSpaces({ spaces: library, schema }, { has: () => true }).flatMap((space) =>
-    examplesFor([space]),
+    buildEditorExamples([space]),
   );
   expect(examples.flatMap(({ query }) => validate(schema, parse(query)))).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatDuration, formatLag, formatUptime, splitDuration } from '../../../web/console/state/format.js';
-import { shorten } from '../../../web/console/state/messages.js';
+import { formatTimeSpan, formatLag, formatUptime, splitDuration } from '../../../web/console/state/format.js';
+import { truncateMiddle } from '../../../web/console/state/messages.js';
 
 test.each([
   [-3, '0 ms'],
@@ -15,7 +15,7 @@ test.each([
   [7_500_000, '2 h 5 min'],
   [273_600_000, '3 d 4 h'],
 ])('a duration of %s ms is %s', (ms, text) => {
-  expect(formatDuration(ms)).toBe(text);
+  expect(formatTimeSpan(ms)).toBe(text);
 });
 
 test('splitDuration separates the number from its unit', () => {
@@ -43,7 +43,7 @@ test.each([
 });
 
 test('a long name is shortened in its middle', () => {
-  expect(shorten('instance001', 11)).toBe('instance001');
-  expect(shorten('storage-east-1a-replica-003', 12)).toBe('storag…a-003');
-  expect(shorten('😀'.repeat(20), 5)).toBe('😀😀…😀😀');
+  expect(truncateMiddle('instance001', 11)).toBe('instance001');
+  expect(truncateMiddle('storage-east-1a-replica-003', 12)).toBe('storag…a-003');
+  expect(truncateMiddle('😀'.repeat(20), 5)).toBe('😀😀…😀😀');
 });

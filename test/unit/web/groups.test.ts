@@ -1,7 +1,12 @@
 import { parse, validate } from 'graphql';
 import { expect, test } from 'vitest';
-import { formatAddress, parseAddress } from '../../../web/console/state/address.js';
-import { barsOf, groupingOf, groupsOperation, rowsOfGroup } from '../../../web/console/state/groups.js';
+import { formatConsoleAddress, parseConsoleAddress } from '../../../web/console/state/address.js';
+import {
+  layOutBars,
+  resolveGroupingChoice,
+  buildGroupsQuery,
+  buildGroupRowsAddress,
+} from '../../../web/console/state/groups.js';
 import { personSpace, schema } from './console-spaces.js';
 
 const space = personSpace();
@@ -10,15 +15,19 @@ test('every offered key and measure makes a valid query', () => {
   const measures = ['', ...space.groups.numbers.flatMap(({ name }) => [`sum-${name}`, `average-${name}`])];
   expect([space.groups.keys.length, measures.length]).toEqual([9, 5]);
   for (const [index, { name }] of space.groups.keys.entries()) {
-    const address = parseAddress(`#groups=${name}&measure=${measures[index % measures.length]}&rank=size`);
-    expect(validate(schema, parse(groupsOperation(space, groupingOf(space, address)).text))).toEqual([]);
+    const address = parseConsoleAddress(
+      `#groups=${name}&measure=${measures[index % measures.length]}&rank=size`,
+    );
+    expect(
+      validate(schema, parse(buildGroupsQuery(space, resolveGroupingChoice(space, address)).text)),
+    ).toEqual([]);
   }
 });
 
 test('a field that needs a permission is neither key nor measure, also if the address names it', () => {
-  const grouping = groupingOf(
+  const grouping = resolveGroupingChoice(
     personSpace('salaries:read'),
-    parseAddress('#groups=SALARY&measure=sum-SALARY'),
+    parseConsoleAddress('#groups=SALARY&measure=sum-SALARY'),
   );
   expect(JSON.stringify(grouping)).not.toMatch(/salary/i);
   expect(grouping.measure).toBe('count');
@@ -38,23 +47,24 @@ test.each([
   ['NAME&match=any&salary-gt=1&salary-lt=9', { name: 'Ada' }, null],
   ['ACCOUNT', { account: null, 'account is invalid': true }, null],
 ])('by %s, the group %j leads to %s', (groups, by, expected) => {
-  const address = parseAddress(`#groups=${groups}`);
-  const { key } = groupingOf(space, address);
-  const rows = key && rowsOfGroup({ by: { id: '', ...by }, count: 1 }, { key, space, address });
-  expect(rows && decodeURIComponent(formatAddress(rows))).toBe(expected);
+  const address = parseConsoleAddress(`#groups=${groups}`);
+  const { key } = resolveGroupingChoice(space, address);
+  const rows = key && buildGroupRowsAddress({ by: { id: '', ...by }, count: 1 }, { key, space, address });
+  expect(rows && decodeURIComponent(formatConsoleAddress(rows))).toBe(expected);
 });
 
 test('bars begin at zero, also for negative values', () => {
-  expect(barsOf([30, -10, Infinity])).toEqual([
+  expect(layOutBars([30, -10, Infinity])).toEqual([
     { x: 25, width: 75 },
     { x: 0, width: 25 },
     { x: 25, width: 0 },
   ]);
-  expect(barsOf([0])).toEqual([{ x: 0, width: 0 }]);
+  expect(layOutBars([0])).toEqual([{ x: 0, width: 0 }]);
 });
 
 test('a unique number is not summed by default', () => {
   expect(
-    groupingOf({ ...space, upsertKeys: [['id'], ['salary']] }, parseAddress('#groups=*')).number?.name,
+    resolveGroupingChoice({ ...space, upsertKeys: [['id'], ['salary']] }, parseConsoleAddress('#groups=*'))
+      .number?.name,
   ).toBe('ACCOUNT');
 });

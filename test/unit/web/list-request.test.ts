@@ -1,19 +1,26 @@
 import { describe, expect, test } from 'vitest';
-import { type Address, formatAddress, parseAddress } from '../../../web/console/state/address.js';
-import { filterFieldsOf, problemOfCondition } from '../../../web/console/state/conditions.js';
-import { readOptionsOf, variablesOf } from '../../../web/console/state/list-request.js';
-import { searchesOf } from '../../../web/console/state/search.js';
+import {
+  type ConsoleAddress,
+  formatConsoleAddress,
+  parseConsoleAddress,
+} from '../../../web/console/state/address.js';
+import { listFilterFields, findConditionProblem } from '../../../web/console/state/conditions.js';
+import { buildReadVariable, buildListVariables } from '../../../web/console/state/list-request.js';
+import { listSearchStrategies } from '../../../web/console/state/search.js';
 import { describeWithout, personSpace } from './console-spaces.js';
 
 const [space, spaces] = [personSpace(), describeWithout()];
-const first = parseAddress('');
+const first = parseConsoleAddress('');
 const variablesAt = (fragment: string) =>
-  variablesOf({ space, spaces, address: parseAddress(fragment) }, searchesOf(space)[0]);
+  buildListVariables(
+    { space, spaces, address: parseConsoleAddress(fragment) },
+    listSearchStrategies(space)[0],
+  );
 
 test('an address keeps any text and repeated conditions, and omits defaults', () => {
   const filter = [' R&D + 5% #ü=', ''].map((text) => ({ path: 'name', operator: 'ne', text }));
-  expect(parseAddress(formatAddress({ ...first, filter }))).toEqual({ ...first, filter });
-  expect(formatAddress({ ...first, space: 'people' })).toBe('#space=people');
+  expect(parseConsoleAddress(formatConsoleAddress({ ...first, filter }))).toEqual({ ...first, filter });
+  expect(formatConsoleAddress({ ...first, space: 'people' })).toBe('#space=people');
 });
 
 test('the first request reads the first page, ordered by id', () => {
@@ -27,14 +34,16 @@ test('the first request reads the first page, ordered by id', () => {
 test('the search box uses a declared search by words', () => {
   const filters = spaces.flatMap((each) =>
     each.many === 'departments'
-      ? variablesOf({ space: each, spaces, address: { ...first, search: 'night tra' } }, searchesOf(each)[0])
-          .filter
+      ? buildListVariables(
+          { space: each, spaces, address: { ...first, search: 'night tra' } },
+          listSearchStrategies(each)[0],
+        ).filter
       : [],
   );
   expect(filters).toEqual([{ search: 'night tra' }]);
 });
 
-const readFrom = (source: Partial<Address>) => readOptionsOf({ ...first, ...source }, 'bookmark');
+const readFrom = (source: Partial<ConsoleAddress>) => buildReadVariable({ ...first, ...source }, 'bookmark');
 
 describe('the bookmark of the last mutation', () => {
   test('is sent with reads from followers', () => {
@@ -49,7 +58,7 @@ describe('the bookmark of the last mutation', () => {
 });
 
 const pathsWithout = (permission: string) =>
-  filterFieldsOf(personSpace(permission), describeWithout(permission))
+  listFilterFields(personSpace(permission), describeWithout(permission))
     .map(({ path }) => path)
     .join(' ');
 
@@ -79,8 +88,8 @@ test.each([
 });
 
 test('a condition that cannot be sent has a message', () => {
-  const { filter } = parseAddress('#salary-lte=abc&departmentId-eq=Research&name-empty');
-  expect(filter.map((each) => problemOfCondition(filterFieldsOf(space, spaces), each))).toEqual([
+  const { filter } = parseConsoleAddress('#salary-lte=abc&departmentId-eq=Research&name-empty');
+  expect(filter.map((each) => findConditionProblem(listFilterFields(space, spaces), each))).toEqual([
     'Must be an integer.',
     'Choose one from the list, or enter its id.',
     'The filter name-empty does not exist, or needs a permission.',

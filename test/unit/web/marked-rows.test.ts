@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Page } from '../../../web/console/graphql/records.js';
+import type { ListPage } from '../../../web/console/graphql/records.js';
 import { expireMarks, holdRows, type MarkedRow, markRows } from '../../../web/console/state/marked-rows.js';
 
 /** Three rows of a list that has a row for each letter. */
-function pageOf(list: string, end: 'first' | 'last' = 'first'): Page {
+function pageOf(list: string, end: 'first' | 'last' = 'first'): ListPage {
   const rows = Array.from(list, (id) => ({ id }));
   const hasMore = rows.length > 3;
   return {
@@ -39,7 +39,7 @@ test.each([
 });
 
 test('at most ten rows stay after they are gone', () => {
-  let [rows, before]: [readonly MarkedRow[], Page] = [[], pageOf('')];
+  let [rows, before]: [readonly MarkedRow[], ListPage] = [[], pageOf('')];
   for (const id of 'abcdefghijklmnop') {
     rows = markRows(rows, { before, after: pageOf(id), isBackward: false, now: 0 });
     before = pageOf(id);

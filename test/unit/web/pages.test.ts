@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseAddress } from '../../../web/console/state/address.js';
-import { pagesOf, windowOf } from '../../../web/console/state/pages.js';
+import { parseConsoleAddress } from '../../../web/console/state/address.js';
+import { buildPagerLinks, buildPagingArguments } from '../../../web/console/state/pages.js';
 
 test.each([
   ['#page=3&size=25', { first: 25, offset: 50 }],
@@ -10,12 +10,12 @@ test.each([
   ['#before=c', { last: 50, before: 'c' }],
   ['#before=end', { last: 50 }],
 ])('the address %s reads %j', (fragment, expected) => {
-  expect(windowOf(parseAddress(fragment))).toEqual(expected);
+  expect(buildPagingArguments(parseConsoleAddress(fragment))).toEqual(expected);
 });
 
 const pageInfo = { hasNextPage: true, hasPreviousPage: true, startCursor: 'start', endCursor: 'stop' };
 const pagesAt = (fragment: string, totalCount?: number) =>
-  pagesOf(parseAddress(fragment), {
+  buildPagerLinks(parseConsoleAddress(fragment), {
     nodes: [],
     answeredBy: null,
     pageInfo,

@@ -1,22 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { problemWithText } from '../../../src/records/values/texts.js';
-import type { Row } from '../../../web/console/graphql/records.js';
+import { findTextProblem } from '../../../src/records/values/texts.js';
+import type { ApiRow } from '../../../web/console/graphql/records.js';
 import { ApiError } from '../../../web/console/graphql/response.js';
 import {
   type Edits,
-  inputsOf,
+  listEditableFields,
   parseForm,
-  problemsOf,
-  textOf,
-  withText,
+  assignErrorsToInputs,
+  getFormText,
+  withEditedText,
 } from '../../../web/console/state/record-form.js';
-import { formatValue, nameOf, parseValue } from '../../../web/console/state/values.js';
+import { formatValue, formatRowName, parseInputText } from '../../../web/console/state/values.js';
 import { personSpace } from './console-spaces.js';
 
 const space = personSpace();
 const withoutSalaries = personSpace('salaries:read');
 
-const ada: Row = {
+const ada: ApiRow = {
   id: '1',
   name: 'Ada',
   salary: 6000,
@@ -33,20 +33,24 @@ const failure = (code: string, facts: { field?: string; reason?: string } = {}) 
 describe('an error of the gateway is displayed', () => {
   test('at its field', () => {
     const error = failure('BAD_USER_INPUT', { field: 'input.salary', reason: 'must be an integer' });
-    expect(problemsOf(inputsOf(space, null), error)).toEqual({ salary: 'Must be an integer.' });
+    expect(assignErrorsToInputs(listEditableFields(space, null), error)).toEqual({
+      salary: 'Must be an integer.',
+    });
   });
 
   test('without the options of a declaration, which its user cannot change', () => {
-    const reason = problemWithText('a\tb', { min: null, max: null, isMultiline: false }) ?? '';
+    const reason = findTextProblem('a\tb', { min: null, max: null, isMultiline: false }) ?? '';
     const error = failure('BAD_USER_INPUT', { field: 'input.name', reason });
-    expect(problemsOf(inputsOf(space, null), error)).toEqual({ name: 'Must not contain a tab.' });
+    expect(assignErrorsToInputs(listEditableFields(space, null), error)).toEqual({
+      name: 'Must not contain a tab.',
+    });
   });
 
   test.each([undefined, 'input.id', 'input.expected', 'input.idempotencyKey', 'first'])(
     'above the buttons if its field is not in the form (%s)',
     (field) => {
       const error = failure('PERSON_CHANGED', field === undefined ? {} : { field });
-      expect(problemsOf(inputsOf(space, null), error)).toEqual({
+      expect(assignErrorsToInputs(listEditableFields(space, null), error)).toEqual({
         '': 'This person was changed in the meantime.',
       });
     },
@@ -54,11 +58,11 @@ describe('an error of the gateway is displayed', () => {
 });
 
 /** The result of a form after these texts were typed. */
-function typeInto(row: Row | null, texts: Readonly<Record<string, string>>, described = space) {
+function typeInto(row: ApiRow | null, texts: Readonly<Record<string, string>>, described = space) {
   let edits: Edits = {};
   for (const field of described.fields) {
     const text = texts[field.name];
-    if (text !== undefined) edits = withText({ row, edits }, { field, text });
+    if (text !== undefined) edits = withEditedText({ row, edits }, { field, text });
   }
   return parseForm(described, { row, edits });
 }
@@ -72,7 +76,7 @@ test('numbers are displayed as they can be typed', () => {
   const numbers = space.fields.filter(({ name }) => ['salary', 'account'].includes(name));
   const displayed = numbers.map((field) => formatValue(ada, field));
   expect(displayed).toEqual(['6000', '1152921504606846976']);
-  expect(numbers.map((field, index) => parseValue(displayed[index] ?? '', field))).toEqual([
+  expect(numbers.map((field, index) => parseInputText(displayed[index] ?? '', field))).toEqual([
     ada['salary'],
     ada['account'],
   ]);
@@ -83,8 +87,8 @@ test('of a long text, lists and the names of buttons have the beginning, and the
   const row = { ...ada, name };
   const beginning = `${'😀'.repeat(100)}…`;
   expect(space.fields.map((field) => formatValue(row, field))).toContain(beginning);
-  expect(nameOf(space, row)).toBe(beginning);
-  expect(space.fields.map((field) => textOf({ row, edits: {} }, field))).toContain(name);
+  expect(formatRowName(space, row)).toBe(beginning);
+  expect(space.fields.map((field) => getFormText({ row, edits: {} }, field))).toContain(name);
 });
 
 test('only the types of values are checked before a request is sent', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { boxWidth, layOutRelations, leftOf } from '../../../web/console/state/relations-layout.js';
+import { boxWidth, layOutRelations, getLeftEdge } from '../../../web/console/state/relations-layout.js';
 import { shop } from '../../support/browser/shop.js';
 import { declare } from '../../support/spaces.js';
 
@@ -22,7 +22,7 @@ test('boxes are inside the drawing, and neither another box nor an arrow covers 
     })),
   );
   expect(lanes).not.toEqual([]);
-  const all = [...boxes.map((box) => ({ left: leftOf(box), y: box.y, height: box.height })), ...lanes];
+  const all = [...boxes.map((box) => ({ left: getLeftEdge(box), y: box.y, height: box.height })), ...lanes];
   for (const one of all) {
     const touching = all.filter(
       ({ left, y, height: own }) => left === one.left && y <= one.y + one.height && one.y <= y + own,

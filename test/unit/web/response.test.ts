@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ApiError, type GraphQLResponse, readResponse } from '../../../web/console/graphql/response.js';
+import { ApiError, type ApiResponse, readResponse } from '../../../web/console/graphql/response.js';
 
 const data = { employee: { name: 'Ada' } };
 const bad = {
@@ -7,7 +7,7 @@ const bad = {
   extensions: { code: 'BAD_USER_INPUT', field: 'id', reason: 'must be valid' },
 };
 
-const errorOf = (response: GraphQLResponse<unknown>): unknown => {
+const errorOf = (response: ApiResponse<unknown>): unknown => {
   try {
     return { returned: readResponse(response) };
   } catch (error) {

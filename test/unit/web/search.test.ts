@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { filterOfText, searchesOf } from '../../../web/console/state/search.js';
+import { buildSearchTextFilter, listSearchStrategies } from '../../../web/console/state/search.js';
 import { declare } from '../../support/spaces.js';
 
 const id = { name: 'id', type: 'unsigned' };
@@ -42,7 +42,7 @@ test('a declared label has the fields that the user may read, and must name fiel
 
 function filterFor(words: string, things: object, missing = '') {
   const space = describeThings(things, missing);
-  return filterOfText(space, searchesOf(space)[0], words);
+  return buildSearchTextFilter(space, listSearchStrategies(space)[0], words);
 }
 
 test('a private text is no part of the search by words, and is searched only with its permission', () => {

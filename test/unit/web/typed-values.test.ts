@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { parseValue, problemOf } from '../../../web/console/state/values.js';
+import { parseInputText, explainInvalidText } from '../../../web/console/state/values.js';
 
 /* What people type into the inputs of the console, on any keyboard. */
 
@@ -19,10 +19,10 @@ test.each([
   ['５０００．５', '5000.5'],
   ['5000.125', '5000.125'],
 ])('%j is the decimal %s', (typed, text) => {
-  expect(parseValue(typed, { input: 'decimal' })).toBe(text);
-  expect(parseValue(typed, { input: 'float' })).toBe(Number(text));
-  expect(parseValue(typed, { input: 'integer' })).toBeNull();
-  expect(parseValue(typed, { input: 'bigInteger' })).toBeNull();
+  expect(parseInputText(typed, { input: 'decimal' })).toBe(text);
+  expect(parseInputText(typed, { input: 'float' })).toBe(Number(text));
+  expect(parseInputText(typed, { input: 'integer' })).toBeNull();
+  expect(parseInputText(typed, { input: 'bigInteger' })).toBeNull();
 });
 
 test.each([
@@ -41,15 +41,15 @@ test.each([
   ['5,0', 5],
   ['007', 7],
 ])('%j is the integer %d', (typed, value) => {
-  expect(parseValue(typed, { input: 'integer' })).toBe(value);
-  expect(parseValue(typed, { input: 'float' })).toBe(value);
-  expect(parseValue(typed, { input: 'bigInteger' })).toBe(String(value));
-  expect(Number(parseValue(typed, { input: 'decimal' }))).toBe(value);
+  expect(parseInputText(typed, { input: 'integer' })).toBe(value);
+  expect(parseInputText(typed, { input: 'float' })).toBe(value);
+  expect(parseInputText(typed, { input: 'bigInteger' })).toBe(String(value));
+  expect(Number(parseInputText(typed, { input: 'decimal' }))).toBe(value);
 });
 
 test('5e3 is 5000', () => {
-  expect(parseValue('5e3', { input: 'integer' })).toBe(5000);
-  expect(parseValue('5e3', { input: 'decimal' })).toBe('5e3');
+  expect(parseInputText('5e3', { input: 'integer' })).toBe(5000);
+  expect(parseInputText('5e3', { input: 'decimal' })).toBe('5e3');
 });
 
 test.each([
@@ -57,31 +57,21 @@ test.each([
   ['5,000', '5000 or 5.0000', '5000 or 5'],
   ['-12,345', '-12345 or -12.3450', '-12345'],
 ])('%j has two meanings: the message names those that the field can have', (typed, numbers, integers) => {
-  for (const input of numberInputs) expect(parseValue(typed, { input })).toBeNull();
+  for (const input of numberInputs) expect(parseInputText(typed, { input })).toBeNull();
   for (const input of ['float', 'decimal'] as const)
-    expect(problemOf({ input }, typed)).toBe(`Can have two meanings: enter ${numbers}.`);
+    expect(explainInvalidText({ input }, typed)).toBe(`Can have two meanings: enter ${numbers}.`);
   for (const input of ['integer', 'bigInteger'] as const)
-    expect(problemOf({ input }, typed)).toBe(`Enter it without a separator: ${integers}.`);
+    expect(explainInvalidText({ input }, typed)).toBe(`Enter it without a separator: ${integers}.`);
 });
 
-test.each([
-  '',
-  ' ',
-  'abc',
-  '50 00',
-  '1.2.3',
-  '5,00,00',
-  '5²',
-  '5.-',
-  '5,–',
-  '--5',
-  '0x10',
-  '1/2',
-])('%j is no number', (typed) => {
-  for (const input of numberInputs) expect(parseValue(typed, { input })).toBeNull();
-  expect(problemOf({ input: 'integer' }, typed)).toBe('Must be an integer.');
-  expect(problemOf({ input: 'decimal' }, typed)).toBe('Must be a number.');
-});
+test.each(['', ' ', 'abc', '50 00', '1.2.3', '5,00,00', '5²', '5.-', '5,–', '--5', '0x10', '1/2'])(
+  '%j is no number',
+  (typed) => {
+    for (const input of numberInputs) expect(parseInputText(typed, { input })).toBeNull();
+    expect(explainInvalidText({ input: 'integer' }, typed)).toBe('Must be an integer.');
+    expect(explainInvalidText({ input: 'decimal' }, typed)).toBe('Must be a number.');
+  },
+);
 
 test('a number in the notation of any country is that number, or there is a message', () => {
   const locales = ['en', 'de', 'fr', 'de-CH', 'sv', 'pt-BR', 'ja'];
@@ -93,7 +83,7 @@ test('a number in the notation of any country is that number, or there is a mess
       (locale, digits, places) => {
         const value = digits / 10 ** places;
         const typed = value.toLocaleString(locale, { minimumFractionDigits: places });
-        expect([value, null]).toContain(parseValue(typed, { input: 'float' }));
+        expect([value, null]).toContain(parseInputText(typed, { input: 'float' }));
       },
     ),
     { numRuns: 500 },
@@ -106,14 +96,14 @@ describe('a time', () => {
     ['2026-01-31 12:00:05', '2026-01-31T12:00:05.000Z'],
     ['2026-01-31T12:00:05.123456', '2026-01-31T12:00:05.123456Z'],
   ])('%s', (typed, value) => {
-    expect(parseValue(typed, { input: 'time' })).toBe(value);
+    expect(parseInputText(typed, { input: 'time' })).toBe(value);
   });
 
   test.each(['', '01.02.2026 12:00', '2/1/2026', '2026-02-30T12:00', '2026-01-31', '12:00'])(
     'is not %j',
     (typed) => {
-      expect(parseValue(typed, { input: 'time' })).toBeNull();
-      expect(problemOf({ input: 'time' }, typed)).toMatch(/^Must be a date with a time/);
+      expect(parseInputText(typed, { input: 'time' })).toBeNull();
+      expect(explainInvalidText({ input: 'time' }, typed)).toMatch(/^Must be a date with a time/);
     },
   );
 });

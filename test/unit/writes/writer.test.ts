@@ -1,9 +1,15 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { IdempotencyKeyReusedError, IdsExhaustedError } from '../../../src/records/model/errors.js';
 import { findSpace, type Space } from '../../../src/records/model/space.js';
-import type { Attempt } from '../../../src/records/protocol/writes.js';
+import type { WriteAttempt } from '../../../src/records/protocol/writes.js';
 import { decodeBookmark } from '../../../src/records/query/bookmark.js';
-import type { FieldValues, Origin, Step, Write, Written } from '../../../src/records/query/write.js';
+import type {
+  FieldValues,
+  WriteOrigin,
+  WriteStep,
+  Write,
+  CommittedWrite,
+} from '../../../src/records/query/write.js';
 import { createWriter } from '../../../src/records/store/writer.js';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../src/replicaset/errors.js';
 import type { Reply } from '../../../src/tarantool/reply.js';
@@ -28,7 +34,7 @@ const desks = findSpace('desks', spaces);
 
 let clock: ManualClock;
 let replicaSet: FakeReplicaSet;
-let write: (given: Write, attempt: Attempt) => Promise<Written>;
+let write: (given: Write, attempt: WriteAttempt) => Promise<CommittedWrite>;
 
 beforeEach(() => {
   clock = new ManualClock();
@@ -50,12 +56,12 @@ const callWith = (idempotencyKey: string, repeatableBy: string | null = null) =>
   permissions: { has: () => true },
   author: { subject: 'ann', operation: 'test' },
 });
-const writeOf = (origin: Origin, space: Space, steps: readonly Step[]) => ({
+const writeOf = (origin: WriteOrigin, space: Space, steps: readonly WriteStep[]) => ({
   origin,
   spaces: [space],
   steps,
 });
-const add = (space: Space, ...rows: readonly Step<'add'>['values'][]) =>
+const add = (space: Space, ...rows: readonly WriteStep<'add'>['values'][]) =>
   writeOf(
     { kind: 'list' },
     space,

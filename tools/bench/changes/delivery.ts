@@ -40,11 +40,14 @@ export async function measureDelivery(
     count: rounds * latenciesPerRound,
     intervalMs: latencyIntervalMs,
   });
-  const latenciesMs = await terminal.during('Measuring the latency', timing);
-  const alone = await terminal.during('Sending changes', measureAudience(context, one, rounds));
+  const latenciesMs = await terminal.showProgress('Measuring the latency', timing);
+  const alone = await terminal.showProgress('Sending changes', measureAudience(context, one, rounds));
   await one.stop();
-  const all = await terminal.during(`Opening ${subscribers} subscriptions`, subscribe(context, subscribers));
-  const together = await terminal.during('Sending changes', measureAudience(context, all, rounds));
+  const all = await terminal.showProgress(
+    `Opening ${subscribers} subscriptions`,
+    subscribe(context, subscribers),
+  );
+  const together = await terminal.showProgress('Sending changes', measureAudience(context, all, rounds));
   return { latenciesMs, audiences: [alone, together] };
 }
 

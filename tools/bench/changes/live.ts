@@ -59,7 +59,7 @@ export async function measureLive(
     releases,
   );
   const before = await readUsage(live.gateway.pid);
-  const lists = await terminal.during(
+  const lists = await terminal.showProgress(
     `Opening ${count} live lists`,
     LiveLists.open(live.gateway.url, count, releases),
   );
@@ -72,8 +72,8 @@ export async function measureLive(
   };
   // First: the next steps fill the log of one cluster, whose leader must then remove an entry for each write.
   const writes = await compareOn(mutation, ({ gateway }) => gateway);
-  const refreshes = await terminal.during('Changing all lists', timeRefreshes(live, lists, plan));
-  const latencyMs = await terminal.during('Measuring the latency', timeChanges(live, lists, plan));
+  const refreshes = await terminal.showProgress('Changing all lists', timeRefreshes(live, lists, plan));
+  const latencyMs = await terminal.showProgress('Measuring the latency', timeChanges(live, lists, plan));
   const reads = await compareOn(workloads[0], (variant) => withBacklog(variant, count));
   const compression = [await measureCompression(false), await measureCompression(true)];
   return { lists: count, bytesPerList, latencyMs, ...refreshes, writes, reads, compression };

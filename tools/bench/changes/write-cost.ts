@@ -33,7 +33,7 @@ export async function measureWriteCost(
       ...options,
       directory: join(options.directory, `writes-${index}`),
     });
-    targets.push(await output.terminal.during(`Starting a cluster (${variant.name})`, starting));
+    targets.push(await output.terminal.showProgress(`Starting a cluster (${variant.name})`, starting));
   }
   const measurements = await compare(targets, { ...plan, workloads: [mutation] }, output);
   return summarize(measurements, variants[0].name).map((results) => cpu.complete(results));

@@ -71,7 +71,7 @@ export async function measureFiles(
     ],
   ];
   for (const [name, run] of Object.entries(parts))
-    table.push([name, ...(await terminal.during(name, observe(run, gateway, options)))]);
+    table.push([name, ...(await terminal.showProgress(name, observe(run, gateway, options)))]);
   return `\n${alignColumns(table).join('\n')}`;
 }
 

@@ -1,4 +1,4 @@
-import { prefix } from '../../../src/observability/prometheus.js';
+import { metricPrefix } from '../../../src/observability/prometheus.js';
 import type { CheckedRequest } from '../check-response.js';
 
 export const ownOperations = `
@@ -29,7 +29,7 @@ export const ownMutations = Object.fromEntries(
 export async function readRepetitions(metricsAddress: string): Promise<(mutation: string) => number> {
   const lines = (await (await fetch(`http://${metricsAddress}/metrics`)).text()).split('\n');
   return (mutation) => {
-    const series = `${prefix}mutation_repetitions_total{operation="${mutation}"} `;
+    const series = `${metricPrefix}mutation_repetitions_total{operation="${mutation}"} `;
     return Number(lines.find((line) => line.startsWith(series))?.slice(series.length) ?? 0);
   };
 }

@@ -1,7 +1,7 @@
 import type { OperationCost } from '../../../src/observability/expensive-operations.js';
 import { toGatewayUrl } from '../../gateway-url.js';
 import { buildAuthorizationHeader } from '../../socket-client.js';
-import { tokenState } from '../../token-store.js';
+import { getTokenState } from '../../token-store.js';
 
 export type { OperationCost };
 
@@ -11,7 +11,7 @@ const timeoutMs = 10_000;
 export async function fetchExpensiveOperations(): Promise<readonly OperationCost[] | null> {
   try {
     const response = await fetch(toGatewayUrl('operations.json'), {
-      headers: buildAuthorizationHeader(tokenState().token),
+      headers: buildAuthorizationHeader(getTokenState().token),
       signal: AbortSignal.timeout(timeoutMs),
     });
     const { operations }: { operations?: readonly OperationCost[] } = await response.json();

@@ -3,7 +3,7 @@
 import type { ImportEvent } from '../../../src/import-export/import/report.js';
 import { toGatewayUrl } from '../../gateway-url.js';
 import { buildAuthorizationHeader } from '../../socket-client.js';
-import { rejectToken, tokenState } from '../../token-store.js';
+import { rejectToken, getTokenState } from '../../token-store.js';
 import { ApiError, createNoResponseError, readResponse } from '../graphql/response.js';
 
 /** Detects dead connections. The limit is long, because the gateway sends nothing while it receives a file or waits for a leader. */
@@ -30,7 +30,7 @@ async function* fetchChunks(
   { name, parameters, signal }: FileRequest,
   init: Pick<RequestInit, 'method' | 'body'> & { headers?: Record<string, string> } = {},
 ) {
-  const { token } = tokenState();
+  const { token } = getTokenState();
   const connection = new AbortController();
   let silenceTimer = setTimeout(() => connection.abort(), silenceLimitMs);
 
@@ -68,7 +68,7 @@ async function* fetchChunks(
  * Resolves to a complete export. Rejects with ApiError, or with the signal's reason. If the gateway broke off the export and explained
  * why in the last line, the error has that message.
  */
-export async function download(
+export async function downloadExport(
   request: FileRequest,
   onProgress: (receivedBytes: number) => void,
 ): Promise<Blob> {
@@ -94,7 +94,7 @@ export async function download(
  * Uploads a file to import or to check, and yields the events that the gateway reports. Requests with the same idempotency key write
  * each row once. Rejects with ApiError, or with the signal's reason.
  */
-export async function* upload(
+export async function* uploadImport(
   request: FileRequest,
   body: Blob,
   idempotencyKey: string,

@@ -3,12 +3,12 @@
  * sends a new result whenever the rows change. Where a live query fails or is not possible, the HTTP query is polled.
  */
 
-import { backoffMs } from '../../socket-client.js';
-import type { Subscription } from '../graphql/operations.js';
-import type { Page } from '../graphql/records.js';
+import { computeSocketBackoffMs } from '../../socket-client.js';
+import type { SubscriptionPayload } from '../graphql/operations.js';
+import type { ListPage } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
-import type { Address } from '../state/address.js';
-import type { ListRequest } from '../state/list-request.js';
+import type { ConsoleAddress } from '../state/address.js';
+import type { ConsoleListRequest } from '../state/list-request.js';
 import { describeInterruption } from '../state/messages.js';
 import { type ListQueryResult, readListPage, toListPage } from './read-page.js';
 import { runSubscription } from './transports.js';
@@ -40,7 +40,7 @@ interface QueryObserver<Value> {
 /** The value that an HTTP query has returned, and how to get its updates. */
 export interface InitialRead<Value, Result> {
   readonly value: Value;
-  readonly liveQuery: Subscription;
+  readonly liveQuery: SubscriptionPayload;
   /** Converts a result of the live query to the next value. */
   readonly toValue: (result: Result) => Value;
 }
@@ -49,20 +49,20 @@ export interface InitialRead<Value, Result> {
 type Reader<Value, Result> = (signal: AbortSignal) => Promise<InitialRead<Value, Result>>;
 
 /** Reads one page of a list, and keeps it up to date. */
-export function followPage(request: ListRequest, observer: QueryObserver<Page>): Promise<void> {
-  async function read(signal: AbortSignal): Promise<InitialRead<Page, ListQueryResult>> {
+export function followPage(request: ConsoleListRequest, observer: QueryObserver<ListPage>): Promise<void> {
+  async function read(signal: AbortSignal): Promise<InitialRead<ListPage, ListQueryResult>> {
     const { page, liveQuery } = await readListPage(request, signal);
     return { value: page, liveQuery, toValue: (result) => toListPage(result, page.search) };
   }
-  return follow(request.address, read, observer);
+  return followQuery(request.address, read, observer);
 }
 
 /**
  * Reads a value, and keeps it up to date until the signal aborts or a read ends in a hidden tab. `source` is the node or the consistency
  * that the user has chosen. Only reads from the leader use a live query.
  */
-export async function follow<Value, Result>(
-  source: Pick<Address, 'node' | 'read'>,
+export async function followQuery<Value, Result>(
+  source: Pick<ConsoleAddress, 'node' | 'read'>,
   reader: Reader<Value, Result>,
   observer: QueryObserver<Value>,
 ): Promise<void> {
@@ -101,7 +101,7 @@ export async function follow<Value, Result>(
       liveQueryFailures += 1;
     }
 
-    const reconnectDelayMs = backoffMs(liveQueryFailures, Math.random());
+    const reconnectDelayMs = computeSocketBackoffMs(liveQueryFailures, Math.random());
     const pauseMs = Math.max(nextReadAt - performance.now(), reconnectDelayMs);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }

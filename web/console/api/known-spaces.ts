@@ -10,8 +10,8 @@ export function setKnownSpaces(spaces: readonly SpaceDescription[]): void {
   readableSpaces = spaces;
 }
 
-export const knownSpaces = (): readonly SpaceDescription[] => readableSpaces;
+export const getKnownSpaces = (): readonly SpaceDescription[] => readableSpaces;
 
 /** Finds a space by its plural name, such as `employees`. Undefined if the user may read no such space. */
-export const knownSpace = (pluralName: string | undefined): SpaceDescription | undefined =>
+export const findKnownSpace = (pluralName: string | undefined): SpaceDescription | undefined =>
   readableSpaces.find((space) => space.many === pluralName);

@@ -1,9 +1,9 @@
-import { backoff } from '../../socket-client.js';
+import { waitBeforeReconnect } from '../../socket-client.js';
 import { Ping, type Snapshot, Snapshots } from '../graphql/operations.js';
 import { ApiError } from '../graphql/response.js';
 import type { LiveState } from '../state/live-state.js';
 import { describeError } from '../state/messages.js';
-import { query } from './query.js';
+import { queryGateway } from './query.js';
 import { runSubscription } from './transports.js';
 
 /** The gateway sends a snapshot every second. If four are missing, the gateway is frozen or the connection is dead. */
@@ -34,7 +34,7 @@ export async function watchCluster(update: UpdateState, signal: AbortSignal): Pr
     if (hasClosedAfterResults || document.hidden) update({ link: 'connecting' });
     else update({ link: 'lost', problem: await diagnoseFailure(endReason) });
 
-    await backoff(failures);
+    await waitBeforeReconnect(failures);
   }
 }
 
@@ -44,7 +44,7 @@ export async function watchCluster(update: UpdateState, signal: AbortSignal): Pr
  */
 async function diagnoseFailure(endReason: 'silent' | ApiError): Promise<string> {
   try {
-    await query(Ping, {}, AbortSignal.timeout(silenceLimitMs));
+    await queryGateway(Ping, {}, AbortSignal.timeout(silenceLimitMs));
   } catch (error) {
     return error instanceof ApiError ? describeError(error) : 'Gateway unreachable.';
   }

@@ -1,41 +1,41 @@
 /* Controls the database processes of a development cluster, so that a developer can try a failover from the console. */
 
 import { toGatewayUrl } from '../../gateway-url.js';
-import { pageHeaders } from '../../page-headers.js';
+import { loadPageHeaders } from '../../page-headers.js';
 import { buildAuthorizationHeader } from '../../socket-client.js';
-import { tokenState } from '../../token-store.js';
+import { getTokenState } from '../../token-store.js';
 
-export type LocalAction = 'kill' | 'freeze' | 'resume' | 'start';
+export type NodeProcessAction = 'kill' | 'freeze' | 'resume' | 'start';
 
 /** The process of a node that `npm start` started together with the gateway. */
-export interface LocalNode {
+export interface LocalNodeInfo {
   readonly name: string;
   readonly state: 'running' | 'frozen' | 'ended';
 }
 
 /** True if the gateway controls local processes. Reads a header instead of trying the endpoint, because browsers log a 404 as an error. */
 export async function hasLocalNodes(): Promise<boolean> {
-  const headers = await pageHeaders();
+  const headers = await loadPageHeaders();
   return headers?.has('x-local-nodes') === true;
 }
 
 /** Resolves to the state of all processes, or to null if the request fails. */
-export async function listLocalNodes(): Promise<readonly LocalNode[] | null> {
-  const headers = buildAuthorizationHeader(tokenState().token);
+export async function listLocalNodes(): Promise<readonly LocalNodeInfo[] | null> {
+  const headers = buildAuthorizationHeader(getTokenState().token);
   const response = await fetch(toGatewayUrl('local/nodes'), { headers }).catch(() => null);
   if (response === null || !response.ok) return null;
-  const { nodes }: { nodes: readonly LocalNode[] } = await response.json();
+  const { nodes }: { nodes: readonly LocalNodeInfo[] } = await response.json();
   return nodes;
 }
 
 /** Resolves to the new state of all processes. Rejects with an Error whose message is shown to the user. */
-export async function actOnNode(name: string, action: LocalAction): Promise<readonly LocalNode[]> {
+export async function actOnNode(name: string, action: NodeProcessAction): Promise<readonly LocalNodeInfo[]> {
   const url = toGatewayUrl(`local/nodes/${encodeURIComponent(name)}/${action}`);
-  const headers = { 'x-local-control': '1', ...buildAuthorizationHeader(tokenState().token) };
+  const headers = { 'x-local-control': '1', ...buildAuthorizationHeader(getTokenState().token) };
   const response = await fetch(url, { method: 'POST', headers }).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');
 
-  const body: { nodes?: readonly LocalNode[]; problem?: string } = await response.json();
+  const body: { nodes?: readonly LocalNodeInfo[]; problem?: string } = await response.json();
   if (body.nodes === undefined) throw new Error(body.problem ?? 'Request rejected');
   return body.nodes;
 }

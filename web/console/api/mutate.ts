@@ -1,6 +1,6 @@
-import type { Mutation } from '../graphql/records.js';
+import type { MutationOperation } from '../graphql/records.js';
 import { ApiError, createNoResponseError } from '../graphql/response.js';
-import { query } from './query.js';
+import { queryGateway } from './query.js';
 
 const retryForMs = 60_000;
 const retryDelayMs = 400;
@@ -11,21 +11,21 @@ let bookmark: string | null = null;
  * Returns the bookmark of the last mutation of this page, or null before the first mutation. A read that passes the bookmark sees that
  * write, even on a replica.
  */
-export const lastBookmark = (): string | null => bookmark;
+export const getLastBookmark = (): string | null => bookmark;
 
 /**
  * Sends an operation with one mutation. Retryable errors and missing responses are retried with the same idempotency key,
  * so that it is applied once. Rejects with ApiError, or with the signal's reason.
  */
 export async function mutate<Payload>(
-  operation: Mutation<Payload>,
+  operation: MutationOperation<Payload>,
   input: { readonly idempotencyKey: string },
   signal: AbortSignal,
 ): Promise<Payload> {
   const retryUntil = performance.now() + retryForMs;
   for (;;) {
     try {
-      const { written } = await query(operation, { input }, signal);
+      const { written } = await queryGateway(operation, { input }, signal);
       if (written === null) throw createNoResponseError('The response has no payload');
       if (typeof written === 'object' && 'bookmark' in written) bookmark = String(written.bookmark);
       return written;
@@ -42,9 +42,12 @@ export async function mutate<Payload>(
  * Sends an input that is known to be invalid, to learn all of its problems. Resolves to the validation error of the gateway, or to null
  * after any other outcome.
  */
-export async function inputErrorOf(operation: Mutation<unknown>, input: object): Promise<ApiError | null> {
+export async function fetchInputError(
+  operation: MutationOperation<unknown>,
+  input: object,
+): Promise<ApiError | null> {
   try {
-    await query(operation, { input });
+    await queryGateway(operation, { input });
     return null;
   } catch (error) {
     const isValidationError = error instanceof ApiError && error.code === 'BAD_USER_INPUT';
@@ -53,7 +56,7 @@ export async function inputErrorOf(operation: Mutation<unknown>, input: object):
 }
 
 /** True if the error proves that the mutation was not applied. After other errors, this attempt or an earlier one may have been applied. */
-export const isRefusal = ({ retryable, code }: ApiError): boolean =>
+export const isDefiniteRefusal = ({ retryable, code }: ApiError): boolean =>
   !retryable && !['UNAUTHENTICATED', 'FORBIDDEN', 'INTERNAL_SERVER_ERROR'].includes(code);
 
 /** Returns a key with 128 random bits. `crypto.randomUUID` is missing on pages loaded over plain HTTP from another host. */

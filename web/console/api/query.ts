@@ -1,8 +1,8 @@
 import { toGatewayUrl } from '../../gateway-url.js';
 import { buildAuthorizationHeader } from '../../socket-client.js';
-import { rejectToken, tokenState } from '../../token-store.js';
-import { type Operation, Ping } from '../graphql/operations.js';
-import { ApiError, type GraphQLResponse, createNoResponseError, readResponse } from '../graphql/response.js';
+import { rejectToken, getTokenState } from '../../token-store.js';
+import { type TypedOperation, Ping } from '../graphql/operations.js';
+import { ApiError, type ApiResponse, createNoResponseError, readResponse } from '../graphql/response.js';
 
 export const endpoint = toGatewayUrl('graphql');
 
@@ -13,12 +13,12 @@ const timeoutMs = 60_000;
  * Runs a GraphQL operation over HTTP with the stored access token, and marks the token as rejected if the gateway does not accept it.
  * Rejects with ApiError, or with the signal's reason.
  */
-export async function query<Result, Variables>(
-  { text, name }: Operation<Result, Variables>,
+export async function queryGateway<Result, Variables>(
+  { text, name }: TypedOperation<Result, Variables>,
   variables: Variables,
   signal?: AbortSignal,
 ): Promise<Result> {
-  const { token } = tokenState();
+  const { token } = getTokenState();
   const response = await post<Result>({ query: text, operationName: name, variables }, { token, signal });
   try {
     return readResponse(response);
@@ -48,10 +48,7 @@ interface PostOptions {
 }
 
 /** Resolves to the parsed body, which can contain GraphQL errors. Rejects if no JSON arrives, or the signal aborts. */
-async function post<Result>(
-  request: object,
-  { token, signal }: PostOptions,
-): Promise<GraphQLResponse<Result>> {
+async function post<Result>(request: object, { token, signal }: PostOptions): Promise<ApiResponse<Result>> {
   try {
     const signals = [AbortSignal.timeout(timeoutMs)];
     if (signal !== undefined) signals.push(signal);

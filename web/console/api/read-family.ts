@@ -1,33 +1,33 @@
-import { liveText } from '../graphql/records.js';
+import { toLiveQueryText } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
-import { type Family, familyOperation } from '../graphql/row-queries.js';
-import { fromAddress } from '../state/address.js';
-import { childListsOf } from '../state/child-forms.js';
-import { type ListRequest, readOptionsOf } from '../state/list-request.js';
+import { type RowFamily, buildFamilyQuery } from '../graphql/row-queries.js';
+import { unescapeRowId } from '../state/address.js';
+import { findChildLists } from '../state/child-forms.js';
+import { type ConsoleListRequest, buildReadVariable } from '../state/list-request.js';
 import type { InitialRead } from './follow-page.js';
-import { query } from './query.js';
+import { queryGateway } from './query.js';
 
 /**
  * Reads the row that the URL names, together with its children: the rows that refer to it. If the gateway refuses the query, tries again
  * without counting the children, and then without the children. Rejects with ApiError, or with the signal's reason.
  */
 export async function readFamily(
-  { spaces, space, address }: ListRequest,
+  { spaces, space, address }: ConsoleListRequest,
   signal: AbortSignal,
-): Promise<InitialRead<Family, Family>> {
-  const childLists = childListsOf(space, spaces);
-  const variables = { id: fromAddress(address.row), read: readOptionsOf(address, null) };
+): Promise<InitialRead<RowFamily, RowFamily>> {
+  const childLists = findChildLists(space, spaces);
+  const variables = { id: unescapeRowId(address.row), read: buildReadVariable(address, null) };
   const operations = [
-    familyOperation(space, childLists, { isCounted: true }),
-    familyOperation(space, childLists, { isCounted: false }),
-    familyOperation(space, [], { isCounted: false }),
+    buildFamilyQuery(space, childLists, { isCounted: true }),
+    buildFamilyQuery(space, childLists, { isCounted: false }),
+    buildFamilyQuery(space, [], { isCounted: false }),
   ];
 
   let lastRefusal: unknown;
   for (const operation of operations) {
     try {
-      const value = await query(operation, variables, signal);
-      const liveQuery = { query: liveText(operation), variables };
+      const value = await queryGateway(operation, variables, signal);
+      const liveQuery = { query: toLiveQueryText(operation), variables };
       return { value, liveQuery, toValue: (result) => result };
     } catch (error) {
       const isRefused = error instanceof ApiError && !error.retryable;

@@ -1,24 +1,24 @@
-import type { Operation, Subscription } from '../graphql/operations.js';
+import type { TypedOperation, SubscriptionPayload } from '../graphql/operations.js';
 import {
-  listOperation,
-  liveText,
-  type Page,
-  type Row,
-  rowOperation,
-  type Search,
+  buildListQuery,
+  toLiveQueryText,
+  type ListPage,
+  type ApiRow,
+  buildRowQuery,
+  type SearchStrategy,
 } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
-import { fromAddress } from '../state/address.js';
-import { type ListRequest, readOptionsOf, variablesOf } from '../state/list-request.js';
-import { searchesOf } from '../state/search.js';
-import { lastBookmark } from './mutate.js';
-import { query } from './query.js';
+import { unescapeRowId } from '../state/address.js';
+import { type ConsoleListRequest, buildReadVariable, buildListVariables } from '../state/list-request.js';
+import { listSearchStrategies } from '../state/search.js';
+import { getLastBookmark } from './mutate.js';
+import { queryGateway } from './query.js';
 
 /** The data of a query for a page of rows, or for one row by its id. `row` is null if the id does not exist. */
-export type ListQueryResult = { readonly page: Page } | { readonly row: Row | null };
+export type ListQueryResult = { readonly page: ListPage } | { readonly row: ApiRow | null };
 
 /** Converts either kind of result to a page. `search` records how the text of the search box was matched. */
-export function toListPage(result: ListQueryResult, search: Search | undefined): Page {
+export function toListPage(result: ListQueryResult, search: SearchStrategy | undefined): ListPage {
   if ('page' in result) return search === undefined ? result.page : { ...result.page, search };
 
   const nodes = result.row === null ? [] : [result.row];
@@ -29,26 +29,30 @@ export function toListPage(result: ListQueryResult, search: Search | undefined):
  * Resolves to the page of rows that the URL (`request.address`) selects, and to the subscription that keeps the page up to date. If the
  * gateway refuses the query as too expensive, cheaper variants are tried. Rejects with ApiError, or with the signal's reason.
  */
-export async function readListPage(request: ListRequest, signal: AbortSignal) {
+export async function readListPage(request: ConsoleListRequest, signal: AbortSignal) {
   const { space, address } = request;
 
   async function runQuery<Variables>(
-    operation: Operation<ListQueryResult, Variables>,
+    operation: TypedOperation<ListQueryResult, Variables>,
     baseVariables: Variables,
-    search?: Search,
+    search?: SearchStrategy,
   ) {
-    const variables = { ...baseVariables, read: readOptionsOf(address, lastBookmark()) };
-    const liveQuery: Subscription = { query: liveText(operation), variables };
-    const result = await query(operation, variables, signal);
+    const variables = { ...baseVariables, read: buildReadVariable(address, getLastBookmark()) };
+    const liveQuery: SubscriptionPayload = { query: toLiveQueryText(operation), variables };
+    const result = await queryGateway(operation, variables, signal);
     return { page: toListPage(result, search), liveQuery };
   }
 
-  if (address.id !== '') return runQuery(rowOperation(space), { id: fromAddress(address.id) });
+  if (address.id !== '') return runQuery(buildRowQuery(space), { id: unescapeRowId(address.id) });
 
   let refusal: unknown;
   for (const { search, isCounted } of listQueryVariants(request)) {
     try {
-      return await runQuery(listOperation(space, { isCounted }), variablesOf(request, search), search);
+      return await runQuery(
+        buildListQuery(space, { isCounted }),
+        buildListVariables(request, search),
+        search,
+      );
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
 
@@ -66,18 +70,18 @@ export async function readListPage(request: ListRequest, signal: AbortSignal) {
 }
 
 interface QueryVariant {
-  readonly search: Search;
+  readonly search: SearchStrategy;
   /** True if the query asks for the total number of rows. */
   readonly isCounted: boolean;
 }
 
-const withCount = (search: Search): QueryVariant => ({ search, isCounted: true });
-const withoutCount = (search: Search): QueryVariant => ({ search, isCounted: false });
+const withCount = (search: SearchStrategy): QueryVariant => ({ search, isCounted: true });
+const withoutCount = (search: SearchStrategy): QueryVariant => ({ search, isCounted: false });
 
 /** Returns the variants of the list query, in the order in which to try them. */
-function listQueryVariants({ space, address }: ListRequest): readonly QueryVariant[] {
+function listQueryVariants({ space, address }: ConsoleListRequest): readonly QueryVariant[] {
   // The most thorough search comes first, and the cheapest last. Without a search text they would all send the same query.
-  const allSearches = searchesOf(space);
+  const allSearches = listSearchStrategies(space);
   const searches = address.search.trim() === '' ? [allSearches[0]] : allSearches;
 
   // With a full-text index, the count is given up before any of the searched fields.

@@ -1,8 +1,8 @@
 import { createClient } from 'graphql-ws';
 import { buildAuthorizationHeader, isTokenRejection } from '../../socket-client.js';
-import { rejectToken, tokenState } from '../../token-store.js';
-import type { Subscription } from '../graphql/operations.js';
-import { ApiError, type GraphQLResponse, readResponse } from '../graphql/response.js';
+import { rejectToken, getTokenState } from '../../token-store.js';
+import type { SubscriptionPayload } from '../graphql/operations.js';
+import { ApiError, type ApiResponse, readResponse } from '../graphql/response.js';
 import { endpoint } from './query.js';
 
 /** A WebSocket without a result in this time counts as blocked. */
@@ -23,7 +23,7 @@ type EndReason = 'silent' | 'closed' | ApiError;
  * server-sent events if the WebSocket delivers nothing and the tab is visible.
  */
 export async function runSubscription<Result>(
-  subscription: Subscription,
+  subscription: SubscriptionPayload,
   listener: Listener<Result>,
 ): Promise<EndReason> {
   const openSocket = (signal: AbortSignal) => subscribeOverSocket<Result>(subscription, signal);
@@ -36,7 +36,7 @@ export async function runSubscription<Result>(
 
 /** Opens a connection, and passes its results to the listener until it ends, fails or is silent for too long. Never rejects. */
 async function forwardResults<Result>(
-  open: (signal: AbortSignal) => AsyncGenerator<GraphQLResponse<Result>>,
+  open: (signal: AbortSignal) => AsyncGenerator<ApiResponse<Result>>,
   { onResult, silenceLimitMs, signal }: Listener<Result>,
   firstResultLimitMs: number,
 ): Promise<EndReason> {
@@ -66,10 +66,10 @@ async function forwardResults<Result>(
 }
 
 async function* subscribeOverSocket<Result>(
-  subscription: Subscription,
+  subscription: SubscriptionPayload,
   signal: AbortSignal,
-): AsyncGenerator<GraphQLResponse<Result>> {
-  const { token } = tokenState();
+): AsyncGenerator<ApiResponse<Result>> {
+  const { token } = getTokenState();
   const client = createClient({
     url: endpoint.href.replace(/^http/, 'ws'),
     connectionParams: buildAuthorizationHeader(token),
@@ -88,15 +88,15 @@ async function* subscribeOverSocket<Result>(
 
 /** Yields responses from server-sent events. Ends in a hidden tab: all tabs of a browser share six HTTP/1.1 connections to a host. */
 async function* subscribeOverEventStream<Result>(
-  subscription: Subscription,
+  subscription: SubscriptionPayload,
   signal: AbortSignal,
-): AsyncGenerator<GraphQLResponse<Result>> {
+): AsyncGenerator<ApiResponse<Result>> {
   const response = await fetch(`${endpoint.href}/stream`, {
     method: 'POST',
     headers: {
       'content-type': 'application/json',
       accept: 'text/event-stream',
-      ...buildAuthorizationHeader(tokenState().token),
+      ...buildAuthorizationHeader(getTokenState().token),
     },
     body: JSON.stringify(subscription),
     signal,

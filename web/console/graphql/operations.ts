@@ -4,7 +4,7 @@
  */
 
 /** A GraphQL operation with the types of its result and variables. */
-export interface Operation<Result, Variables> {
+export interface TypedOperation<Result, Variables> {
   readonly name: string;
   readonly text: string;
   /** Carries the type parameters for inference. Never set at run time. */
@@ -26,10 +26,10 @@ export interface LinkState {
 }
 
 /** Why a node is sick, which means running but too slow. `STARVED` is a lack of CPU time. */
-export type SicknessReason = 'SLOW_DISK' | 'STARVED';
+export type NodeSicknessReason = 'SLOW_DISK' | 'STARVED';
 
 export interface SicknessState {
-  readonly reason: SicknessReason;
+  readonly reason: NodeSicknessReason;
   /** How long the node has been sick. */
   readonly seconds: number;
   /** What keeps a sick leader from resigning; null if nothing does. */
@@ -86,7 +86,7 @@ export interface TopologyState {
 }
 
 /** A change of leadership in a replica set, as the gateway has observed it. */
-export interface Change {
+export interface LeadershipHistoryEntry {
   readonly shard: string | null;
   readonly sequence: number;
   readonly kind: 'CURRENT' | 'ELECTED' | 'LOST';
@@ -98,7 +98,7 @@ export interface Change {
   /** The node through which the gateway reaches the leader; null for a direct connection. */
   readonly via: string | null;
   /** The sickness that made `previousLeader` resign; null if the change had another cause. */
-  readonly reason: SicknessReason | null;
+  readonly reason: NodeSicknessReason | null;
   readonly leader: { readonly name: string } | null;
   readonly previousLeader: { readonly name: string } | null;
 }
@@ -108,7 +108,7 @@ export interface Snapshot {
   /** The state of each replica set. */
   readonly topologies: readonly TopologyState[];
   /** The changes of leadership, oldest first. */
-  readonly history: readonly Change[];
+  readonly history: readonly LeadershipHistoryEntry[];
   readonly at: string;
 }
 
@@ -125,20 +125,20 @@ const topologySelection = `{
 const changeSelection =
   '{ shard sequence kind term at leaderlessMs isElection via reason leader { name } previousLeader { name } }';
 
-export const Snapshots: Operation<{ readonly snapshot: Snapshot }, never> = {
+export const Snapshots: TypedOperation<{ readonly snapshot: Snapshot }, never> = {
   name: 'Snapshots',
   text: `subscription Snapshots { snapshot: topologySnapshots { at topologies ${topologySelection} history ${changeSelection} } }`,
 };
 
-export const TransferLeadership: Operation<object, { readonly to: string }> = {
+export const TransferLeadership: TypedOperation<object, { readonly to: string }> = {
   name: 'TransferLeadership',
   text: 'mutation TransferLeadership($to: String!) { transferLeadership(to: $to) { term } }',
 };
 
-export const Ping: Operation<object, object> = { name: 'Ping', text: 'query Ping { __typename }' };
+export const Ping: TypedOperation<object, object> = { name: 'Ping', text: 'query Ping { __typename }' };
 
 /** The request that starts a subscription over a WebSocket or an event stream. */
-export interface Subscription {
+export interface SubscriptionPayload {
   readonly query: string;
   readonly variables?: Record<string, unknown>;
 }

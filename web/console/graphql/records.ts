@@ -4,35 +4,35 @@
  */
 
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import type { Operation } from './operations.js';
+import type { TypedOperation } from './operations.js';
 import { toInvalidMarkKey } from './response.js';
 
-export type Value = string | number | boolean | null;
+export type CellValue = string | number | boolean | null;
 
 /** The values of a row by the names of their fields, and the rows that it refers to. */
-export interface Row {
+export interface ApiRow {
   readonly id: string;
-  readonly [name: string]: Value | Readonly<Record<string, Value>>;
+  readonly [name: string]: CellValue | Readonly<Record<string, CellValue>>;
 }
 
 /** Returns a value of a row. Null if the value is null, is an object, or is missing because the user may not read it. */
-export function getScalarValue(row: Row, name: string): Value {
+export function getScalarValue(row: ApiRow, name: string): CellValue {
   const value = row[name] ?? null;
   return typeof value === 'object' ? null : value;
 }
 
 /** Returns the value of a field, serialized if the field holds JSON. Null if there is no value, or the user may not read it. */
-export function fieldValueOf(row: Row, { name, input }: FieldDescription): Value {
+export function getCellValue(row: ApiRow, { name, input }: FieldDescription): CellValue {
   if (input === 'json' && row[name] != null) return JSON.stringify(row[name]);
   return getScalarValue(row, name);
 }
 
 /** True if the gateway has reported that the stored value does not fit the type of the field. */
-export const hasInvalidStoredValue = (row: Row, { name }: FieldDescription): boolean =>
+export const hasInvalidStoredValue = (row: ApiRow, { name }: FieldDescription): boolean =>
   toInvalidMarkKey(name) in row;
 
 /** Where and how the text of the search box is looked for. */
-export interface Search {
+export interface SearchStrategy {
   /** `words` is full-text search. */
   readonly operator: 'words' | 'contains' | 'startsWith';
   readonly fields: readonly FieldDescription[];
@@ -40,8 +40,8 @@ export interface Search {
   readonly exact?: readonly FieldDescription[];
 }
 
-export interface Page {
-  readonly nodes: readonly Row[];
+export interface ListPage {
+  readonly nodes: readonly ApiRow[];
   /** Missing for a row that was read by its id. */
   readonly pageInfo?: {
     readonly hasNextPage: boolean;
@@ -54,17 +54,20 @@ export interface Page {
   /** The node that has served the read; null if unknown. */
   readonly answeredBy: string | null;
   /** The strategy with which the console has requested this page. */
-  readonly search?: Search;
+  readonly search?: SearchStrategy;
 }
 
-export interface Written {
+export interface WritePayload {
   /** A token that makes a later read see this write, even on a replica. */
   readonly bookmark: string;
   /** The affected row. Missing for mutations of several rows. */
-  readonly row?: Row;
+  readonly row?: ApiRow;
 }
 
-export type Mutation<Payload> = Operation<{ readonly written: Payload | null }, { readonly input: object }>;
+export type MutationOperation<Payload> = TypedOperation<
+  { readonly written: Payload | null },
+  { readonly input: object }
+>;
 
 /** Returns the GraphQL selection of `id` and of all fields that the user may read. */
 export function buildRowSelection({ fields }: SpaceDescription): string {
@@ -79,10 +82,10 @@ function buildFieldSelection({ name, relation }: FieldDescription): string {
 }
 
 /** Builds the query for one page of rows. `isCounted` also asks for the total number of matching rows. */
-export function listOperation(
+export function buildListQuery(
   space: SpaceDescription,
   { isCounted = true } = {},
-): Operation<{ readonly page: Page }, object> {
+): TypedOperation<{ readonly page: ListPage }, object> {
   const { type, types, many } = space;
   const variableTypes = {
     first: 'Int',
@@ -107,12 +110,13 @@ export function listOperation(
 }
 
 /** Inserts `@live` after the variable definitions, which the query must have. The gateway then sends a new result whenever it changes. */
-export const liveText = ({ text }: { readonly text: string }): string => text.replace(') {', ') @live {');
+export const toLiveQueryText = ({ text }: { readonly text: string }): string =>
+  text.replace(') {', ') @live {');
 
 /** Builds the query for one row by its id. */
-export function rowOperation(
+export function buildRowQuery(
   space: SpaceDescription,
-): Operation<{ readonly row: Row | null }, { readonly id: string; readonly read?: object }> {
+): TypedOperation<{ readonly row: ApiRow | null }, { readonly id: string; readonly read?: object }> {
   const name = `${space.type}Now`;
   return {
     name,
@@ -121,10 +125,10 @@ export function rowOperation(
 }
 
 /** Builds the mutation of one row, such as `addEmployee`. */
-export function writeOperation(
+export function buildRowMutation(
   kind: 'add' | 'update' | 'remove',
   space: SpaceDescription,
-): Mutation<Written & { readonly row: Row }> {
+): MutationOperation<WritePayload & { readonly row: ApiRow }> {
   const field = `${kind}${space.type}`;
   const name = `${field.charAt(0).toUpperCase()}${field.slice(1)}`;
   return {
@@ -134,13 +138,19 @@ export function writeOperation(
 }
 
 /** Builds the mutation that updates several rows atomically. */
-export const updateManyOperation = ({ types, updateMany }: SpaceDescription): Mutation<Written> => ({
+export const buildUpdateManyMutation = ({
+  types,
+  updateMany,
+}: SpaceDescription): MutationOperation<WritePayload> => ({
   name: `Update${types}`,
   text: `mutation Update${types}($input: ${updateMany.input}!) { written: ${updateMany.name}(input: $input) { bookmark } }`,
 });
 
 /** Builds the mutation that removes several rows atomically. */
-export const removeManyOperation = ({ types, removeMany }: SpaceDescription): Mutation<Written> => ({
+export const buildRemoveManyMutation = ({
+  types,
+  removeMany,
+}: SpaceDescription): MutationOperation<WritePayload> => ({
   name: `Remove${types}`,
   text: `mutation Remove${types}($input: ${removeMany.input}!) { written: ${removeMany.name}(input: $input) { bookmark } }`,
 });

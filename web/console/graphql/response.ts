@@ -25,7 +25,7 @@ export class ApiError extends Error {
   }
 }
 
-export interface GraphQLResponse<Result> {
+export interface ApiResponse<Result> {
   readonly data?: Result | null | undefined;
   readonly errors?: readonly ResponseError[] | undefined;
 }
@@ -43,7 +43,7 @@ export const toInvalidMarkKey = (fieldName: string): string => `${fieldName} is 
  * Returns the data of a response. An invalid stored value does not fail the whole response: its row in `data` gets a mark instead.
  * @throws ApiError for the first other error, or if there is no data
  */
-export function readResponse<Result>({ data, errors = [] }: GraphQLResponse<Result>): Result {
+export function readResponse<Result>({ data, errors = [] }: ApiResponse<Result>): Result {
   for (const error of errors) {
     const { path = [], extensions } = error;
     const row = findAtPath(data, path.slice(0, -1));

@@ -1,6 +1,6 @@
 import type { SpaceDescription } from '../../spaces.js';
-import type { Operation } from './operations.js';
-import { type Page, type Row, buildRowSelection } from './records.js';
+import type { TypedOperation } from './operations.js';
+import { type ListPage, type ApiRow, buildRowSelection } from './records.js';
 
 /*
  * Builds the GraphQL queries for the suggestions of a reference input, and for the detail page of a row. The children of a row are the
@@ -10,9 +10,9 @@ import { type Page, type Row, buildRowSelection } from './records.js';
 export const maxSuggestions = 10;
 
 /** Builds the query for the rows that the input of a reference suggests. */
-export const searchOperation = (
+export const buildSuggestionsQuery = (
   space: SpaceDescription,
-): Operation<{ readonly page: Pick<Page, 'nodes'> }, { readonly filter: object }> => ({
+): TypedOperation<{ readonly page: Pick<ListPage, 'nodes'> }, { readonly filter: object }> => ({
   name: 'Search',
   text: `query Search($filter: ${space.type}Filter) { page: ${space.many}(first: ${maxSuggestions}, filter: $filter) { nodes { ${buildRowSelection(space)} } } }`,
 });
@@ -27,27 +27,27 @@ export interface ChildList {
   readonly reference: string;
 }
 
-export interface Children {
-  readonly nodes: readonly Row[];
+export interface ChildRowsPage {
+  readonly nodes: readonly ApiRow[];
   readonly pageInfo: { readonly hasNextPage: boolean };
   /** The number of all children in the list. Missing if the cluster cannot count them. */
   readonly totalCount?: number;
 }
 
 /** A row, and its first children by the names of their lists. Both are null if there is no such row. */
-export interface Family {
-  readonly row: Row | null;
-  readonly children?: Readonly<Record<string, Children | null>> | null;
+export interface RowFamily {
+  readonly row: ApiRow | null;
+  readonly children?: Readonly<Record<string, ChildRowsPage | null>> | null;
 }
 
 const maxChildrenPerList = 10;
 
 /** Builds the query for a row and the first children in each list. `isCounted` also asks for the length of each list. */
-export function familyOperation(
+export function buildFamilyQuery(
   space: SpaceDescription,
   lists: readonly ChildList[],
   { isCounted }: { readonly isCounted: boolean },
-): Operation<Family, { readonly id: string; readonly read: object }> {
+): TypedOperation<RowFamily, { readonly id: string; readonly read: object }> {
   const totalCount = isCounted ? 'totalCount' : '';
   const listSelections = lists.map((list) => {
     const nodes = `nodes { ${buildRowSelection(list.space)} }`;
@@ -64,28 +64,28 @@ export function familyOperation(
 }
 
 /** A recorded change of a row. An added row has no `before`, and a removed row has no `after`. */
-export interface PastChange {
+export interface RowHistoryEntry {
   readonly kind: 'ADDED' | 'UPDATED' | 'REMOVED';
   readonly at: string;
   /** The user who made the change; null if unknown. */
   readonly subject: string | null;
   readonly operation: string | null;
   readonly transaction: string;
-  readonly before: Row | null;
-  readonly after: Row | null;
+  readonly before: ApiRow | null;
+  readonly after: ApiRow | null;
 }
 
-export interface History {
-  readonly nodes: readonly PastChange[];
+export interface RowHistoryPage {
+  readonly nodes: readonly RowHistoryEntry[];
   readonly nextCursor: string | null;
   /** The time since which changes are kept. */
   readonly reachesBackTo: string;
 }
 
 /** Builds the query for one page of the recorded changes of a row. */
-export function historyOperation(
+export function buildHistoryQuery(
   space: SpaceDescription,
-): Operation<{ readonly page: History }, { readonly id: string; readonly after: string | null }> {
+): TypedOperation<{ readonly page: RowHistoryPage }, { readonly id: string; readonly after: string | null }> {
   const row = buildRowSelection(space);
   const change = `kind at subject operation transaction before { ${row} } after { ${row} }`;
   const page = `nodes { ${change} } nextCursor reachesBackTo`;

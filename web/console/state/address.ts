@@ -4,7 +4,7 @@
  */
 
 /** One condition of the filter. In the URL it is `path-operator=text`, such as `department.title-eq=Sales`. */
-export interface Condition {
+export interface AddressCondition {
   readonly path: string;
   readonly operator: string;
   /** The operand as the user typed it. */
@@ -12,7 +12,7 @@ export interface Condition {
 }
 
 /** Returns the name of the URL parameter of a condition. */
-export const formatConditionKey = ({ path, operator }: Condition): string =>
+export const formatConditionKey = ({ path, operator }: AddressCondition): string =>
   operator === '' ? path : `${path}-${operator}`;
 
 /** All URL parameters other than conditions, with their default values. An empty string means that nothing is chosen. */
@@ -55,7 +55,7 @@ const defaults = {
   remove: '',
 };
 
-export type Address = Readonly<typeof defaults> & { readonly filter: readonly Condition[] };
+export type ConsoleAddress = Readonly<typeof defaults> & { readonly filter: readonly AddressCondition[] };
 
 /** The changes to an address that go to the first page. */
 export const firstPage = { page: '1', after: '', before: '' };
@@ -67,9 +67,9 @@ export const ungrouped = { ...firstPage, groups: '', measure: '', rank: '' };
 export const allRows = { ...newList, search: '', match: 'all', filter: [] };
 
 /** Parses a fragment with its leading `#`. Every unknown parameter becomes a condition, so that a typo is reported, not ignored. */
-export function parseAddress(fragment: string): Address {
+export function parseConsoleAddress(fragment: string): ConsoleAddress {
   const choices: Record<string, string> = {};
-  const filter: Condition[] = [];
+  const filter: AddressCondition[] = [];
   for (const [key, value] of new URLSearchParams(fragment.slice(1))) {
     if (!Object.hasOwn(defaults, key)) filter.push(parseCondition(key, value));
     else if (value !== '') choices[key] = value;
@@ -77,13 +77,13 @@ export function parseAddress(fragment: string): Address {
   return { ...defaults, ...choices, filter };
 }
 
-function parseCondition(key: string, text: string): Condition {
+function parseCondition(key: string, text: string): AddressCondition {
   const [path = '', ...operatorParts] = key.split('-');
   return { path, operator: operatorParts.join('-'), text };
 }
 
 /** Returns the fragment with its leading `#`. Parameters that have their default value are omitted. */
-export function formatAddress({ filter, ...choices }: Address): string {
+export function formatConsoleAddress({ filter, ...choices }: ConsoleAddress): string {
   const defaultValues = new Map(Object.entries(defaults));
   const changedChoices = Object.entries(choices).filter(([key, value]) => value !== defaultValues.get(key));
 
@@ -93,10 +93,11 @@ export function formatAddress({ filter, ...choices }: Address): string {
 }
 
 /** Returns a string that changes whenever the user types in the search box or edits a condition. */
-export const typedIn = ({ search, filter }: Address): string => JSON.stringify([search, filter]);
+export const serializeSearchAndFilter = ({ search, filter }: ConsoleAddress): string =>
+  JSON.stringify([search, filter]);
 
 /** Returns the address of the first page of a space. Keeps only the source of reads and the page size. */
-export const inSpace = ({ read, node, size }: Address, space: string): Address => ({
+export const buildSpaceAddress = ({ read, node, size }: ConsoleAddress, space: string): ConsoleAddress => ({
   ...defaults,
   filter: [],
   read,
@@ -106,10 +107,10 @@ export const inSpace = ({ read, node, size }: Address, space: string): Address =
 });
 
 /** Escapes a row id with a leading `~` where needed: in an address, the empty string means no row, and `new` means a new row. */
-export function toAddress(id: string): string {
+export function escapeRowId(id: string): string {
   const needsEscape = id === '' || id === 'new' || id.startsWith('~');
   return needsEscape ? `~${id}` : id;
 }
 
 /** Reverses `escapeRowId`. */
-export const fromAddress = (text: string): string => text.replace(/^~/, '');
+export const unescapeRowId = (text: string): string => text.replace(/^~/, '');

@@ -2,10 +2,10 @@ import type { SpaceDescription } from '../../spaces.js';
 import type { ChildList } from '../graphql/row-queries.js';
 import {
   type Edits,
-  type Form,
+  type RowFormState,
   type FormProblems,
-  inputsOf,
-  invalidInputOf,
+  listEditableFields,
+  buildInvalidInput,
   parseForm,
 } from './record-form.js';
 
@@ -24,7 +24,7 @@ export const maxNewChildren = 100;
  * Returns the lists of children that a row of `parentSpace` has in the spaces (tables) that the user may read. With `mutationKind`,
  * returns only the lists to which that mutation of the parent can add children.
  */
-export function childListsOf(
+export function findChildLists(
   parentSpace: SpaceDescription,
   readableSpaces: readonly SpaceDescription[],
   mutationKind?: 'add' | 'update',
@@ -46,21 +46,21 @@ export interface FamilyForm {
   /** The space of the parent. */
   readonly space: SpaceDescription;
   /** The form of the parent. Its `row` is null if the parent is new. */
-  readonly form: Form;
+  readonly form: RowFormState;
   readonly lists: readonly ChildList[];
   readonly children: ChildEdits;
 }
 
 /** The form of one row of a family. */
-export interface Part {
+export interface PrefixedForm {
   /** The path of the row in the mutation input, as errors of the gateway write it: `lines[2].`. Empty for the parent. */
   readonly prefix: string;
   readonly space: SpaceDescription;
-  readonly form: Form;
+  readonly form: RowFormState;
 }
 
 /** Returns a form for each new child in one list. */
-export function partsOfList(family: FamilyForm, { name, space }: ChildList): readonly Part[] {
+export function listChildForms(family: FamilyForm, { name, space }: ChildList): readonly PrefixedForm[] {
   // A new parent takes its children as `lines: [...]`, an existing parent as `lines: { add: [...] }`.
   const listPath = family.form.row === null ? name : `${name}.add`;
   const newChildren = family.children[name] ?? [];
@@ -72,12 +72,12 @@ export function partsOfList(family: FamilyForm, { name, space }: ChildList): rea
 }
 
 /** Returns the paths at which the form can show a problem. A child as a whole comes after its inputs, which are more specific. */
-export function placesOf(family: FamilyForm): readonly { readonly name: string }[] {
-  const locations: { readonly name: string }[] = inputsOf(family.space, family.form.row);
+export function listProblemLocations(family: FamilyForm): readonly { readonly name: string }[] {
+  const locations: { readonly name: string }[] = listEditableFields(family.space, family.form.row);
 
-  const childForms = family.lists.flatMap((list) => partsOfList(family, list));
+  const childForms = family.lists.flatMap((list) => listChildForms(family, list));
   for (const { prefix, space, form } of childForms) {
-    for (const field of inputsOf(space, form.row)) locations.push({ name: prefix + field.name });
+    for (const field of listEditableFields(space, form.row)) locations.push({ name: prefix + field.name });
 
     const prefixWithoutDot = prefix.slice(0, -1);
     locations.push({ name: prefixWithoutDot });
@@ -86,7 +86,7 @@ export function placesOf(family: FamilyForm): readonly { readonly name: string }
 }
 
 /** Returns the edits without the children in which the user has typed nothing. */
-export function withoutBlanks(children: ChildEdits): ChildEdits {
+export function dropBlankChildren(children: ChildEdits): ChildEdits {
   const editedChildren: Record<string, readonly Edits[]> = {};
   for (const [listName, newChildren] of Object.entries(children)) {
     editedChildren[listName] = newChildren.filter((edits) => Object.keys(edits).length > 0);
@@ -107,11 +107,11 @@ export function parseFamily(family: FamilyForm): ParsedFamily {
   let isRefused = false;
 
   /** Returns the input for one row. If the row has problems, the input is made invalid on purpose where that is possible. */
-  function parseAndRecordProblems({ prefix, space, form }: Part): object {
+  function parseAndRecordProblems({ prefix, space, form }: PrefixedForm): object {
     const parsed = parseForm(space, form);
     for (const [name, problem] of Object.entries(parsed.problems)) problems[prefix + name] = problem;
 
-    const invalidInput = invalidInputOf(space, parsed);
+    const invalidInput = buildInvalidInput(space, parsed);
     if (invalidInput === null) return parsed.input;
     isRefused = true;
     return invalidInput;
@@ -120,7 +120,7 @@ export function parseFamily(family: FamilyForm): ParsedFamily {
   const isParentNew = family.form.row === null;
   const listInputs: Record<string, object> = {};
   for (const list of family.lists) {
-    const childInputs = partsOfList(family, list).map(parseAndRecordProblems);
+    const childInputs = listChildForms(family, list).map(parseAndRecordProblems);
     if (childInputs.length === 0) continue;
     listInputs[list.name] = isParentNew ? childInputs : { add: childInputs };
   }

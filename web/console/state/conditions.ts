@@ -1,7 +1,12 @@
-import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { type Condition, formatConditionKey } from './address.js';
-import { inputOf } from './inputs.js';
-import { fieldTitle, parseValue, problemOf } from './values.js';
+import {
+  camelCaseToTitle,
+  camelCaseToWords,
+  type FieldDescription,
+  type SpaceDescription,
+} from '../../spaces.js';
+import { type AddressCondition, formatConditionKey } from './address.js';
+import { getInputKind } from './inputs.js';
+import { formatFieldTitle, parseInputText, explainInvalidText } from './values.js';
 
 /*
  * Lists the fields and operators by which a user can filter the rows of a space (a table), and converts conditions to GraphQL filters.
@@ -48,7 +53,7 @@ function listOperators(field: FieldDescription): readonly Operator[] {
   );
   const handledNames = new Set([...omittedOperators, ...labeled.map(({ name }) => name)]);
   const otherNames = field.operators.filter((name) => !handledNames.has(name));
-  return [...labeled, ...otherNames.map((name) => ({ name, label: wordsOf(name) }))];
+  return [...labeled, ...otherNames.map((name) => ({ name, label: camelCaseToWords(name) }))];
 }
 
 /** Returns the filterable fields of the space itself, without those of related rows. */
@@ -57,7 +62,7 @@ function listDirectFields({ fields }: SpaceDescription): readonly FilterField[] 
     .filter((field) => field.operators.length > 0)
     .map((field) => ({
       path: field.name,
-      title: fieldTitle(field),
+      title: formatFieldTitle(field),
       field,
       operators: listOperators(field),
     }));
@@ -77,12 +82,12 @@ function listRelatedFields(
     .map((relatedField) => ({
       ...relatedField,
       path: `${relation.name}.${relatedField.path}`,
-      title: `${titleOf(relation.name)} › ${relatedField.title}`,
+      title: `${camelCaseToTitle(relation.name)} › ${relatedField.title}`,
     }));
 }
 
 /** Returns all fields by which the user can filter a space: first its own fields, then the fields of related rows. */
-export function filterFieldsOf(
+export function listFilterFields(
   space: SpaceDescription,
   readableSpaces: readonly SpaceDescription[],
 ): readonly FilterField[] {
@@ -91,7 +96,7 @@ export function filterFieldsOf(
 }
 
 /** Returns the searchable text fields of related rows that the table shows in place of ids, such as `department.title`. */
-export function relatedLabelsOf(
+export function listRelatedLabelFields(
   space: SpaceDescription,
   readableSpaces: readonly SpaceDescription[],
 ): readonly FilterField[] {
@@ -99,19 +104,19 @@ export function relatedLabelsOf(
     if (relation === null) return [];
     return relation.labelFields.map((name) => `${relation.name}.${name}`);
   });
-  return filterFieldsOf(space, readableSpaces).filter(
+  return listFilterFields(space, readableSpaces).filter(
     ({ path, field }) => labelPaths.includes(path) && field.operators.includes('contains'),
   );
 }
 
 /** Creates a condition with the default operator for the type of the field, and no value yet. */
-export function newCondition({ path, field }: FilterField): Condition {
-  const { operator } = inputOf(field);
+export function newCondition({ path, field }: FilterField): AddressCondition {
+  const { operator } = getInputKind(field);
   return { path, operator: field.operators.includes(operator) ? operator : 'eq', text: '' };
 }
 
 /** Looks up the field and the operator that a condition names. Null if either is not available to the user. */
-export function resolveCondition(fields: readonly FilterField[], condition: Condition) {
+export function resolveCondition(fields: readonly FilterField[], condition: AddressCondition) {
   const filterField = fields.find(({ path }) => path === condition.path);
   if (filterField === undefined) return null;
 
@@ -120,21 +125,27 @@ export function resolveCondition(fields: readonly FilterField[], condition: Cond
 }
 
 /** Returns the message that says what is wrong with a condition. Null if the condition is valid, or has no value yet. */
-export function problemOfCondition(fields: readonly FilterField[], condition: Condition): string | null {
+export function findConditionProblem(
+  fields: readonly FilterField[],
+  condition: AddressCondition,
+): string | null {
   const resolved = resolveCondition(fields, condition);
   if (resolved === null)
     return `The filter ${formatConditionKey(condition)} does not exist, or needs a permission.`;
   if (condition.text === '') return null;
 
   const isValid = buildConditionFilter(fields, condition) !== null;
-  return isValid ? null : problemOf(resolved.field, condition.text);
+  return isValid ? null : explainInvalidText(resolved.field, condition.text);
 }
 
 /** The `filter` argument of a list, such as `{ department: { title: { eq: 'Sales' } } }`. */
-export type Filter = Readonly<Record<string, object | string>>;
+export type FilterVariable = Readonly<Record<string, object | string>>;
 
 /** Converts a condition to a GraphQL filter. Null if its field or operator is unknown, or it has no valid value. */
-export function buildConditionFilter(fields: readonly FilterField[], condition: Condition): Filter | null {
+export function buildConditionFilter(
+  fields: readonly FilterField[],
+  condition: AddressCondition,
+): FilterVariable | null {
   const resolved = resolveCondition(fields, condition);
   if (resolved === null) return null;
 
@@ -142,12 +153,12 @@ export function buildConditionFilter(fields: readonly FilterField[], condition: 
   if (isNull !== undefined) return nestUnderPath(condition.path, { isNull });
   if (condition.text === '') return null;
 
-  const operand = parseValue(condition.text, resolved.field);
+  const operand = parseInputText(condition.text, resolved.field);
   return operand === null ? null : nestUnderPath(condition.path, { [name]: operand });
 }
 
 /** Returns `{ a: comparison }` for the path `a`, and `{ a: { b: comparison } }` for the path `a.b`. */
-function nestUnderPath(path: string, comparison: object): Filter {
+function nestUnderPath(path: string, comparison: object): FilterVariable {
   const [key = '', relatedKey] = path.split('.');
   if (relatedKey === undefined) return { [key]: comparison };
   return { [key]: { [relatedKey]: comparison } };

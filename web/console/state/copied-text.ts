@@ -1,18 +1,24 @@
 import type { FieldDescription } from '../../spaces.js';
-import { fieldValueOf, hasInvalidStoredValue, type Row } from '../graphql/records.js';
-import { declaredText, formatValue, inputText, isNumber, relatedLabel } from './values.js';
+import { getCellValue, hasInvalidStoredValue, type ApiRow } from '../graphql/records.js';
+import {
+  toDeclaredText,
+  formatValue,
+  formatInputText,
+  hasNumberInput,
+  formatRelatedLabel,
+} from './values.js';
 
 /* Formats table cells for the clipboard, as tab-separated text that spreadsheets and the import of the gateway can read. */
 
 /** Returns the text that a cell displays, without truncation. Empty if the cell has no value. */
-export function wholeText(row: Row, field: FieldDescription): string {
-  const value = fieldValueOf(row, field);
+export function formatUntruncatedValue(row: ApiRow, field: FieldDescription): string {
+  const value = getCellValue(row, field);
   if (value === null) return '';
 
   const displayedText = formatValue(row, field);
   const isTruncated = displayedText.endsWith('…');
   if (!isTruncated) return displayedText;
-  return relatedLabel(row, field) ?? String(value);
+  return formatRelatedLabel(row, field) ?? String(value);
 }
 
 /**
@@ -23,7 +29,7 @@ export function wholeText(row: Row, field: FieldDescription): string {
 const formulaOrMarkerPattern = /^'*(?:[\t\r\n]|\s*[-=+@－＝＋＠]|#HIDDEN$|#INCOMPLETE)/;
 
 /** Escapes and quotes a text so that an import reads it back unchanged. An empty text is quoted, because an empty cell means null. */
-export function cellOfText(text: string): string {
+export function escapeClipboardCell(text: string): string {
   const escaped = formulaOrMarkerPattern.test(text) ? `'${text}` : text;
   const hasSeparator = /[\t\n\r]/.test(escaped);
   const needsQuotes = escaped === '' || escaped.startsWith('"') || hasSeparator;
@@ -31,30 +37,30 @@ export function cellOfText(text: string): string {
 }
 
 /** Formats a cell as an export does, so that pasting it back changes nothing. A reference is written as its id. */
-export function copiedCell(row: Row, field: FieldDescription): string {
-  const value = fieldValueOf(row, field);
+export function formatClipboardCell(row: ApiRow, field: FieldDescription): string {
+  const value = getCellValue(row, field);
   if (value === null) {
     // The marker tells an import to keep the stored value.
     const mayHideStoredValue = !field.isReadable || field.hasReadRule || hasInvalidStoredValue(row, field);
     return mayHideStoredValue ? '#HIDDEN' : '';
   }
 
-  if (isNumber(field)) return String(value);
-  return cellOfText(declaredText(String(value), field));
+  if (hasNumberInput(field)) return String(value);
+  return escapeClipboardCell(toDeclaredText(String(value), field));
 }
 
 /** The MIME type of a second copy of the text, which marks it as copied from the console. A paste then knows that `1.250` has a decimal point. */
-export const ownCopyType = 'text/x-employee-gateway';
+export const consoleCopyType = 'text/x-employee-gateway';
 
 /** The MIME type under which the clipboard holds the unescaped values, for pasting into inputs of the console. */
 export const copiedValuesType = 'text/x-employee-gateway-values';
 
 /** Returns the value of a cell as it would be typed into an input. Empty if the value is null or hidden. */
-export function copiedValue(row: Row, field: FieldDescription): string {
-  const value = fieldValueOf(row, field);
+export function formatClipboardValue(row: ApiRow, field: FieldDescription): string {
+  const value = getCellValue(row, field);
   if (value === null) return '';
-  return field.input === 'time' ? inputText(row, field) : declaredText(String(value), field);
+  return field.input === 'time' ? formatInputText(row, field) : toDeclaredText(String(value), field);
 }
 
-export const copiedText = (rows: readonly (readonly string[])[]): string =>
+export const joinClipboardCells = (rows: readonly (readonly string[])[]): string =>
   rows.map((cells) => cells.join('\t')).join('\n');

@@ -1,5 +1,5 @@
 /** Formats a duration with at most two units: `14 ms`, `1.9 s`, `4 min 10 s`, `2 h 5 min`, `3 d 4 h`. */
-export function formatDuration(ms: number): string {
+export function formatTimeSpan(ms: number): string {
   if (ms < 1_000) return `${Math.max(0, Math.round(ms))} ms`;
   // Longer durations would be rounded to `10.0 s`.
   if (ms < 9_950) return `${(ms / 1_000).toFixed(1)} s`;
@@ -22,14 +22,14 @@ const formatRemainder = (value: number, unit: string): string => (value === 0 ? 
 /** Formats a duration as a whole number of its largest unit, such as `2 h`. The minimum is `1 s`. */
 export function formatUptime(seconds: number): string {
   const wholeSeconds = Math.max(1, Math.round(seconds));
-  const duration = formatDuration(wholeSeconds * 1_000).replace('.0', '');
+  const duration = formatTimeSpan(wholeSeconds * 1_000).replace('.0', '');
   const [value, largestUnit] = duration.split(' ');
   return `${value} ${largestUnit}`;
 }
 
 /** Splits a formatted duration after its first number, which the page shows in a larger font: `4` and `min 10 s`. */
 export function splitDuration(ms: number): { readonly value: string; readonly unit: string } {
-  const [value = '', ...rest] = formatDuration(ms).split(' ');
+  const [value = '', ...rest] = formatTimeSpan(ms).split(' ');
   return { value, unit: rest.join(' ') };
 }
 
@@ -38,7 +38,7 @@ export function formatLag(seconds: number): string {
   const ms = Math.abs(seconds) * 1_000;
   if (ms < 0.1) return '0 ms';
   if (ms < 10) return `${ms.toFixed(1)} ms`;
-  return formatDuration(ms);
+  return formatTimeSpan(ms);
 }
 
 const timeFormat = new Intl.DateTimeFormat('en-GB', {
@@ -62,5 +62,5 @@ const countFormat = new Intl.NumberFormat('en-GB');
 export const formatCount = (value: number): string => countFormat.format(value);
 
 /** Returns `1 row` or `2,000 rows`. */
-export const counted = (count: number, noun: string): string =>
+export const formatCountWithNoun = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;

@@ -1,9 +1,9 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import type { Operation } from '../graphql/operations.js';
-import { hasInvalidStoredValue, type Row, type Value, getScalarValue } from '../graphql/records.js';
-import { type Address, type Condition, ungrouped } from './address.js';
-import { filterFieldsOf, buildConditionFilter } from './conditions.js';
-import { fieldTitle, formatValue, inputText, isNumber } from './values.js';
+import type { TypedOperation } from '../graphql/operations.js';
+import { hasInvalidStoredValue, type ApiRow, type CellValue, getScalarValue } from '../graphql/records.js';
+import { type ConsoleAddress, type AddressCondition, ungrouped } from './address.js';
+import { listFilterFields, buildConditionFilter } from './conditions.js';
+import { formatFieldTitle, formatValue, formatInputText, hasNumberInput } from './values.js';
 
 /*
  * The logic of the Groups view, which aggregates the rows of a space (a table) like GROUP BY, and draws a bar for each group.
@@ -15,18 +15,18 @@ export const groupsPerPage = 100;
 /** An item whose field name is replaced by the description of the field, and that has a title to display. */
 type WithField<Item> = Omit<Item, 'field'> & { readonly field: FieldDescription; readonly title: string };
 /** A field to group by. If `period` is not null, dates are grouped by their year, month or day. */
-export type GroupKey = WithField<SpaceDescription['groups']['keys'][number]>;
+export type GroupKeyChoice = WithField<SpaceDescription['groups']['keys'][number]>;
 /** A field that has a sum and an average. */
 export type NumberField = WithField<SpaceDescription['groups']['numbers'][number]>;
 /** The aggregate that the bars show. */
 export type Measure = 'count' | 'sum' | 'average';
 
 /** The keys and number fields that a space offers, and the current choice among them. */
-export interface Grouping {
-  readonly keys: readonly GroupKey[];
+export interface GroupingChoice {
+  readonly keys: readonly GroupKeyChoice[];
   readonly numbers: readonly NumberField[];
   /** The chosen key; undefined if the space offers no key. */
-  readonly key: GroupKey | undefined;
+  readonly key: GroupKeyChoice | undefined;
   /** The field whose sum and average are shown; undefined if no field is suitable. */
   readonly number: NumberField | undefined;
   readonly measure: Measure;
@@ -34,26 +34,26 @@ export interface Grouping {
   readonly rank: 'value' | 'size';
 }
 
-export interface Totals {
+export interface GroupTotals {
   readonly count: number;
-  readonly sum?: { readonly value: Value };
-  readonly average?: { readonly value: Value };
+  readonly sum?: { readonly value: CellValue };
+  readonly average?: { readonly value: CellValue };
 }
 
-export interface Group extends Totals {
+export interface AggregatedGroup extends GroupTotals {
   /** The value of the key that the rows of the group share, under the `graphqlName` of the key. */
-  readonly by: Row;
+  readonly by: ApiRow;
 }
 
-export interface Groups {
+export interface GroupsQueryResult {
   /** The totals over all rows, as a single group. */
-  readonly all: readonly Totals[];
+  readonly all: readonly GroupTotals[];
   /** Missing if there is no key to group by. */
-  readonly groups?: readonly Group[];
+  readonly groups?: readonly AggregatedGroup[];
 }
 
 /** Resolves the choices of an address against a space. Missing and unknown choices get defaults. */
-export function groupingOf(space: SpaceDescription, address: Address): Grouping {
+export function resolveGroupingChoice(space: SpaceDescription, address: ConsoleAddress): GroupingChoice {
   const keys = attachFields(space.groups.keys, space).map(withPeriodInTitle);
   const requestedKey = keys.find(({ name }) => name === address.groups);
   const key = requestedKey ?? keys.find(hasFewValues) ?? keys[0];
@@ -79,33 +79,33 @@ function attachFields<Item extends { readonly field: string }>(
 ): WithField<Item>[] {
   return items.flatMap((item) => {
     const field = space.fields.find(({ name }) => name === item.field);
-    return field === undefined ? [] : [{ ...item, field, title: fieldTitle(field) }];
+    return field === undefined ? [] : [{ ...item, field, title: formatFieldTitle(field) }];
   });
 }
 
-const withPeriodInTitle = (key: GroupKey): GroupKey =>
+const withPeriodInTitle = (key: GroupKeyChoice): GroupKeyChoice =>
   key.period === null ? key : { ...key, title: `${key.title}: ${key.period}` };
 
 /** True if the key probably yields few groups, which makes it a good default. */
-function hasFewValues({ field, period }: GroupKey): boolean {
+function hasFewValues({ field, period }: GroupKeyChoice): boolean {
   const isEnumOrReference = field.values !== null || field.relation !== null;
   return isEnumOrReference || field.input === 'boolean' || period === 'month';
 }
 
 /** Returns the requested order of the groups. By default, dates and numbers are ordered by value, and other keys by size. */
-function chooseRank(requestedRank: string, key: GroupKey | undefined): Grouping['rank'] {
+function chooseRank(requestedRank: string, key: GroupKeyChoice | undefined): GroupingChoice['rank'] {
   if (requestedRank === 'value') return 'value';
   if (requestedRank !== '' || key === undefined) return 'size';
 
-  const hasNaturalOrder = ['day', 'time'].includes(key.field.input) || isNumber(key.field);
+  const hasNaturalOrder = ['day', 'time'].includes(key.field.input) || hasNumberInput(key.field);
   return hasNaturalOrder ? 'value' : 'size';
 }
 
 /** Builds the query for the totals of all rows, and for one page of groups. */
-export function groupsOperation(
+export function buildGroupsQuery(
   { type, many }: SpaceDescription,
-  grouping: Grouping,
-): Operation<{ readonly list: Groups }, object> {
+  grouping: GroupingChoice,
+): TypedOperation<{ readonly list: GroupsQueryResult }, object> {
   const { key, number } = grouping;
   const offsetVariable = key === undefined ? '' : '$offset: Int';
   const variables = `$filter: ${type}Filter, $read: ReadOptions, ${offsetVariable}`;
@@ -127,7 +127,7 @@ function buildTotalsSelection(number: NumberField | undefined): string {
 }
 
 /** Selects one group more than a page shows, to learn whether there is a next page. */
-function buildGroupsSelection(key: GroupKey, { number, measure, rank }: Grouping): string {
+function buildGroupsSelection(key: GroupKeyChoice, { number, measure, rank }: GroupingChoice): string {
   const orderOperand = measure === 'count' ? 'true' : number?.name;
   const orderBy = rank === 'value' ? '' : `orderBy: { ${measure}: ${orderOperand}, direction: DESC }`;
   const groupArguments = `by: [${key.name}], first: ${groupsPerPage + 1}, offset: $offset, ${orderBy}`;
@@ -138,10 +138,10 @@ function buildGroupsSelection(key: GroupKey, { number, measure, rank }: Grouping
 }
 
 /** True if the stored value that the rows of the group share does not fit the type of the field. */
-const hasInvalidKey = (group: Group, key: GroupKey): boolean =>
+const hasInvalidKey = (group: AggregatedGroup, key: GroupKeyChoice): boolean =>
   hasInvalidStoredValue(group.by, { ...key.field, name: key.graphqlName });
 
-export function labelOfGroup(group: Group, key: GroupKey): string {
+export function formatGroupLabel(group: AggregatedGroup, key: GroupKeyChoice): string {
   const value = getScalarValue(group.by, key.graphqlName);
   if (value === null) return hasInvalidKey(group, key) ? 'invalid value' : 'No value';
   if (value === '') return 'Empty text';
@@ -149,17 +149,18 @@ export function labelOfGroup(group: Group, key: GroupKey): string {
 }
 
 /** True if the address joins several conditions with OR. A further condition then cannot narrow the list. */
-export const matchesAny = ({ match, filter }: Address): boolean => match === 'any' && filter.length > 1;
+export const hasOrFilter = ({ match, filter }: ConsoleAddress): boolean =>
+  match === 'any' && filter.length > 1;
 
 /** Returns the address that lists only the rows of a group. Null if no filter of the console can select these rows. */
-export function rowsOfGroup(
-  group: Group,
-  { key, space, address }: { key: GroupKey; space: SpaceDescription; address: Address },
-): Address | null {
+export function buildGroupRowsAddress(
+  group: AggregatedGroup,
+  { key, space, address }: { key: GroupKeyChoice; space: SpaceDescription; address: ConsoleAddress },
+): ConsoleAddress | null {
   const conditions = buildGroupConditions(group, key);
-  if (matchesAny(address) || hasInvalidKey(group, key)) return null;
+  if (hasOrFilter(address) || hasInvalidKey(group, key)) return null;
 
-  const fields = filterFieldsOf(space, []);
+  const fields = listFilterFields(space, []);
   const canFilter = conditions.every((condition) => buildConditionFilter(fields, condition) !== null);
   if (!canFilter) return null;
 
@@ -167,11 +168,14 @@ export function rowsOfGroup(
 }
 
 /** Returns the conditions that select the rows of a group. A period becomes a range of dates. */
-function buildGroupConditions({ by }: Group, { field, period, graphqlName }: GroupKey): readonly Condition[] {
+function buildGroupConditions(
+  { by }: AggregatedGroup,
+  { field, period, graphqlName }: GroupKeyChoice,
+): readonly AddressCondition[] {
   const path = field.name;
   const value = getScalarValue(by, graphqlName);
   if (value === null) return [{ path, operator: 'empty', text: '' }];
-  if (period === null) return [{ path, operator: 'eq', text: inputText(by, field) }];
+  if (period === null) return [{ path, operator: 'eq', text: formatInputText(by, field) }];
 
   // The value of a period is `2026`, `2026-01` or `2026-01-31`.
   const [year = 0, month = 1, day = 1] = String(value).split('-').map(Number);
@@ -197,13 +201,13 @@ function formatStartOfDay(
 }
 
 /** Returns the number that the bar of a group shows. A missing sum or average counts as 0. */
-export function measureOf(totals: Totals, measure: Measure): number {
+export function getMeasuredValue(totals: GroupTotals, measure: Measure): number {
   const value = measure === 'count' ? totals.count : totals[measure]?.value;
   return Number(value ?? 0);
 }
 
 /** Returns the left edge and the width of each bar, in percent of the chart. Bars start at zero, and negative bars extend to the left. */
-export function barsOf(values: readonly number[]): readonly { x: number; width: number }[] {
+export function layOutBars(values: readonly number[]): readonly { x: number; width: number }[] {
   const finiteValues = values.map((value) => (Number.isFinite(value) ? value : 0));
   const lowest = Math.min(0, ...finiteValues);
   const highest = Math.max(0, ...finiteValues);

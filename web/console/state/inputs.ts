@@ -1,5 +1,5 @@
 import type { FieldDescription } from '../../spaces.js';
-import type { Value } from '../graphql/records.js';
+import type { CellValue } from '../graphql/records.js';
 import { readNumber } from './number-text.js';
 
 /*
@@ -12,7 +12,7 @@ interface InputKind {
   /** The default operator of a new filter condition. */
   readonly operator: 'contains' | 'eq' | 'gte';
   /** Returns null if the text is not a value of this kind. Limits, such as a maximum, are checked by the gateway. */
-  readonly parse: (text: string) => Value;
+  readonly parse: (text: string) => CellValue;
   /** Returns the message for a text that `parse` has rejected. */
   readonly problem?: (text: string) => string;
 }
@@ -23,7 +23,7 @@ interface InputKind {
  * @param explain returns the error message. It gets both meanings of an ambiguous text such as `5.000`, or else an empty list.
  */
 const createNumberInput = (
-  convert: (text: string) => Value,
+  convert: (text: string) => CellValue,
   explain: (meanings: readonly string[]) => string,
 ): InputKind => ({
   control: 'number',
@@ -47,12 +47,12 @@ function explainInteger(meanings: readonly string[]): string {
   return `Enter it without a separator: ${integers.join(' or ')}.`;
 }
 
-const toSafeInteger = (text: string): Value => (Number.isSafeInteger(Number(text)) ? Number(text) : null);
+const toSafeInteger = (text: string): CellValue => (Number.isSafeInteger(Number(text)) ? Number(text) : null);
 
-const toFiniteNumber = (text: string): Value => (Number.isFinite(Number(text)) ? Number(text) : null);
+const toFiniteNumber = (text: string): CellValue => (Number.isFinite(Number(text)) ? Number(text) : null);
 
 /** Returns an integer of any size as a string. Accepts a fraction of zeros, as in `12.00`. */
-function toBigInteger(text: string): Value {
+function toBigInteger(text: string): CellValue {
   const integerPart = /^(-?\d+)(?:\.0+)?$/.exec(text)?.[1];
   return integerPart === undefined ? null : String(BigInt(integerPart));
 }
@@ -139,5 +139,5 @@ const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
 };
 
 /** Returns the input kind of a field. A gateway of another version can name a kind that this page lacks: that field gets a text input. */
-export const inputOf = ({ input }: Pick<FieldDescription, 'input'>): InputKind =>
+export const getInputKind = ({ input }: Pick<FieldDescription, 'input'>): InputKind =>
   inputKinds[input] ?? inputKinds.code;

@@ -1,6 +1,6 @@
 /* Turns the leadership history of a replica set into a timeline. Points in time are milliseconds since the epoch. */
 
-import type { Change, SicknessReason } from '../graphql/operations.js';
+import type { LeadershipHistoryEntry, NodeSicknessReason } from '../graphql/operations.js';
 
 /** A time with one leader, or without one (`leader` is null). `until` is null for the current interval. */
 export interface LeaderInterval {
@@ -11,7 +11,7 @@ export interface LeaderInterval {
 }
 
 /** Drops the entries that only say that the gateway now reaches the same leader by another route, without having lost it. */
-function dropRouteChanges(changes: readonly Change[]): readonly Change[] {
+function dropRouteChanges(changes: readonly LeadershipHistoryEntry[]): readonly LeadershipHistoryEntry[] {
   return changes.filter(({ kind, isElection }, index) => {
     const hadLeader = changes[index - 1]?.kind === 'ELECTED';
     const isRouteChange = hadLeader && kind === 'ELECTED' && !isElection;
@@ -20,7 +20,7 @@ function dropRouteChanges(changes: readonly Change[]): readonly Change[] {
 }
 
 /** Converts the history to intervals, oldest first. Each interval lasts from one change to the next. */
-export function leaderIntervalsOf(history: readonly Change[]): readonly LeaderInterval[] {
+export function toLeaderIntervals(history: readonly LeadershipHistoryEntry[]): readonly LeaderInterval[] {
   const changes = dropRouteChanges(history);
   return changes.map((change, index) => {
     const next = changes[index + 1];
@@ -45,17 +45,19 @@ export interface LeaderlessInterval {
   /** The time at which the interval ended. */
   readonly at: number;
   /** The health problem that made the previous leader resign; null if the change had another cause. */
-  readonly reason: SicknessReason | null;
+  readonly reason: NodeSicknessReason | null;
 }
 
 /** True for an election, or for a reconnection to the same leader after a gap, if the time without a leader is known. */
-function endsLeaderlessInterval({ kind, isElection, leaderlessMs }: Change): boolean {
+function endsLeaderlessInterval({ kind, isElection, leaderlessMs }: LeadershipHistoryEntry): boolean {
   if (kind !== 'ELECTED' || leaderlessMs === null) return false;
   return isElection || leaderlessMs > 0;
 }
 
 /** Returns the last completed interval without a leader, or null if the history has no such interval. */
-export function lastLeaderlessInterval(changes: readonly Change[]): LeaderlessInterval | null {
+export function findLastLeaderlessInterval(
+  changes: readonly LeadershipHistoryEntry[],
+): LeaderlessInterval | null {
   const change = changes.findLast(endsLeaderlessInterval);
   if (change?.leader == null || change.leaderlessMs === null) return null;
 
@@ -80,7 +82,7 @@ export interface TimelineSegment extends LeaderInterval {
 const minWidthPercent = 1;
 
 /** Returns the intervals of the last `spanMs` as segments of a timeline that ends now. */
-export function timelineOf(
+export function layOutTimeline(
   intervals: readonly LeaderInterval[],
   now: number,
   spanMs: number,
@@ -109,7 +111,7 @@ const maxSpanMs = 60 * minuteMs;
 const intervalsToShow = 6;
 
 /** Returns the shortest round duration that covers the latest intervals, but at most one hour. */
-export function timelineSpanOf(intervals: readonly LeaderInterval[], now: number): number {
+export function chooseTimelineSpanMs(intervals: readonly LeaderInterval[], now: number): number {
   const oldestToShow = intervals.slice(-intervalsToShow)[0];
   const neededMs = oldestToShow === undefined ? 0 : now - oldestToShow.from;
   return shorterSpansMs.find((spanMs) => spanMs >= neededMs) ?? maxSpanMs;

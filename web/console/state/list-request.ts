@@ -1,28 +1,28 @@
 /* Converts an address, which is the navigation state in the URL, to the variables of a list query. In an address, '' means not set. */
 
 import type { SpaceDescription } from '../../spaces.js';
-import type { Search } from '../graphql/records.js';
-import { type Address, formatAddress } from './address.js';
-import { type Filter, filterFieldsOf, buildConditionFilter } from './conditions.js';
-import { windowOf } from './pages.js';
-import { filterOfText } from './search.js';
+import type { SearchStrategy } from '../graphql/records.js';
+import { type ConsoleAddress, formatConsoleAddress } from './address.js';
+import { type FilterVariable, listFilterFields, buildConditionFilter } from './conditions.js';
+import { buildPagingArguments } from './pages.js';
+import { buildSearchTextFilter } from './search.js';
 
-export interface ListRequest {
+export interface ConsoleListRequest {
   /** All spaces (tables) that the user may read. */
   readonly spaces: readonly SpaceDescription[];
   /** The space whose rows are listed. */
   readonly space: SpaceDescription;
-  readonly address: Address;
+  readonly address: ConsoleAddress;
 }
 
 /** Returns a key that identifies the listed rows. It ignores the choices that affect only the display, such as columns and dialogs. */
-export const listKeyOf = (address: Address): string =>
-  formatAddress({ ...address, view: '', columns: '', groups: '', row: '', edit: '', remove: '' });
+export const buildListKey = (address: ConsoleAddress): string =>
+  formatConsoleAddress({ ...address, view: '', columns: '', groups: '', row: '', edit: '', remove: '' });
 
 /** Returns the paging, filter and order variables of the query for a page. */
-export function variablesOf(request: ListRequest, search: Search) {
+export function buildListVariables(request: ConsoleListRequest, search: SearchStrategy) {
   return {
-    ...windowOf(request.address),
+    ...buildPagingArguments(request.address),
     filter: buildFilter(request, search),
     orderBy: buildOrder(request.address),
   };
@@ -34,7 +34,7 @@ interface OrderVariable {
   readonly thenBy?: OrderVariable;
 }
 
-function buildOrder({ order, direction, thenBy }: Address): OrderVariable {
+function buildOrder({ order, direction, thenBy }: ConsoleAddress): OrderVariable {
   const primaryOrder = { field: order, direction };
   if (thenBy === '') return primaryOrder;
 
@@ -47,25 +47,25 @@ function buildOrder({ order, direction, thenBy }: Address): OrderVariable {
  * Returns the `read` variable, which says where to read. `bookmark` identifies the user's last write, if there was one. A read that can go
  * to a follower includes the bookmark, so that the result contains that write.
  */
-export function readOptionsOf({ read, node }: Address, bookmark: string | null) {
+export function buildReadVariable({ read, node }: ConsoleAddress, bookmark: string | null) {
   const source = node === '' ? { consistency: read } : { node };
   const mayReadFromFollower = node !== '' || read === 'REPLICA';
   return mayReadFromFollower && bookmark !== null ? { ...source, bookmark } : source;
 }
 
 /** Combines the valid conditions and the text of the search box into one filter. */
-function buildFilter({ spaces, space, address }: ListRequest, search: Search): Filter {
+function buildFilter({ spaces, space, address }: ConsoleListRequest, search: SearchStrategy): FilterVariable {
   const { and: andKey, or: orKey } = space.filterKeys;
-  const fields = filterFieldsOf(space, spaces);
+  const fields = listFilterFields(space, spaces);
   const conditionFilters = address.filter
     .map((condition) => buildConditionFilter(fields, condition))
     .filter((filter) => filter !== null);
 
   const needsOr = address.match === 'any' && conditionFilters.length > 1;
-  const requiredFilters: Filter[] = needsOr ? [{ [orKey]: conditionFilters }] : conditionFilters;
+  const requiredFilters: FilterVariable[] = needsOr ? [{ [orKey]: conditionFilters }] : conditionFilters;
 
   const searchText = address.search.trim();
-  if (searchText !== '') requiredFilters.push(filterOfText(space, search, searchText));
+  if (searchText !== '') requiredFilters.push(buildSearchTextFilter(space, search, searchText));
 
   // A single object is preferred, because the gateway can refuse `and` for a large space.
   return mergeFilters(requiredFilters) ?? { [andKey]: requiredFilters };
@@ -75,7 +75,7 @@ function buildFilter({ spaces, space, address }: ListRequest, search: Search): F
  * Merges filters into one object: `{ age: { gt: 1 } }` and `{ age: { lt: 9 } }` become `{ age: { gt: 1, lt: 9 } }`.
  * Returns null if one filter would overwrite a part of another.
  */
-function mergeFilters(filters: readonly Filter[]): Filter | null {
+function mergeFilters(filters: readonly FilterVariable[]): FilterVariable | null {
   const merged = new Map<string, object | string>();
   const entries = filters.flatMap((filter) => Object.entries(filter));
 

@@ -20,7 +20,7 @@ export interface ShardSnapshot extends Omit<Snapshot, 'topologies'> {
 }
 
 /** Narrows the state to the shard with this name, or to the first replica set if there is no such shard. */
-export function ofShard(state: LiveState, shardName: string | null): LiveState<ShardSnapshot> {
+export function selectShardState(state: LiveState, shardName: string | null): LiveState<ShardSnapshot> {
   const { snapshot } = state;
   const namedTopology = snapshot?.topologies.find(({ shard }) => shard === shardName);
   const topology = namedTopology ?? snapshot?.topologies[0];
@@ -31,7 +31,7 @@ export function ofShard(state: LiveState, shardName: string | null): LiveState<S
 }
 
 /** Returns when the leader was lost, on the clock of the browser. Null if there is a leader, or the current state is unknown. */
-export function leaderlessSince({ link, snapshot, receivedAt }: LiveState<ShardSnapshot>): number | null {
+export function findLeaderlessStart({ link, snapshot, receivedAt }: LiveState<ShardSnapshot>): number | null {
   if (link !== 'live' || snapshot === null) return null;
   const lastChange = snapshot.history.at(-1);
   if (lastChange?.kind !== 'LOST') return null;

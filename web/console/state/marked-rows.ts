@@ -1,4 +1,4 @@
-import type { Page, Row } from '../graphql/records.js';
+import type { ListPage, ApiRow } from '../graphql/records.js';
 
 /* Compares two reads of one page of a list, and marks the rows that differ, so that the table can highlight them for a few seconds. */
 
@@ -6,7 +6,7 @@ import type { Page, Row } from '../graphql/records.js';
 export type Mark = 'new' | 'changed' | 'gone';
 
 export interface MarkedRow {
-  readonly row: Row;
+  readonly row: ApiRow;
   /** Missing if the row is not highlighted. */
   readonly mark?: Mark;
   /** The time at which the mark expires. */
@@ -18,8 +18,8 @@ const markDurationMs = 4_000;
 const maxGoneRows = 10;
 
 interface PageUpdate {
-  readonly before: Page;
-  readonly after: Page;
+  readonly before: ListPage;
+  readonly after: ListPage;
   /** True if the page ends at a cursor. Rows then shift in and out at its start, instead of its end. */
   readonly isBackward: boolean;
   readonly now: number;
@@ -28,7 +28,7 @@ interface PageUpdate {
 /** Returns the rows to display after another read: the rows of `update.after`, and between them the displayed rows that are gone. */
 export function markRows(displayedRows: readonly MarkedRow[], update: PageUpdate): readonly MarkedRow[] {
   const shiftedIds = findShiftedIds(update);
-  const withMark = (row: Row, mark: Mark): MarkedRow => ({
+  const withMark = (row: ApiRow, mark: Mark): MarkedRow => ({
     row,
     mark,
     markedUntil: update.now + markDurationMs,
@@ -64,7 +64,7 @@ export function markRows(displayedRows: readonly MarkedRow[], update: PageUpdate
  */
 function findShiftedIds({ before, after, isBackward }: PageUpdate): ReadonlySet<string> {
   /** Returns the ids in `page` that lie beyond the last row that both pages share. Empty if the list ends with `otherPage`. */
-  function findIdsBeyond(page: Page, otherPage: Page): readonly string[] {
+  function findIdsBeyond(page: ListPage, otherPage: ListPage): readonly string[] {
     const listContinues = isBackward ? otherPage.pageInfo?.hasPreviousPage : otherPage.pageInfo?.hasNextPage;
     if (listContinues !== true) return [];
 

@@ -1,13 +1,13 @@
 import type {
-  Change,
+  LeadershipHistoryEntry,
   NodeState,
-  SicknessReason,
+  NodeSicknessReason,
   SicknessState,
   Snapshot,
   TopologyState,
 } from '../graphql/operations.js';
 import type { ApiError } from '../graphql/response.js';
-import { formatDuration, formatUptime } from './format.js';
+import { formatTimeSpan, formatUptime } from './format.js';
 import type { LiveState } from './live-state.js';
 
 /*
@@ -21,7 +21,7 @@ export interface ClusterStatus {
   readonly headline: string;
 }
 
-export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
+export function describeClusterStatus({ link, snapshot }: LiveState): ClusterStatus {
   if (link === 'forbidden')
     return { tone: 'unknown', headline: 'Your access is to rows, not to the cluster' };
   if (snapshot === null)
@@ -32,7 +32,7 @@ export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
 
   const { topologies } = snapshot;
   // Without sharding, the only replica set has no shard name.
-  if (topologies[0]?.shard === null) return replicaSetStatusOf(topologies[0], link);
+  if (topologies[0]?.shard === null) return describeReplicaSetStatus(topologies[0], link);
   if (link !== 'live') return { tone: 'unknown', headline: 'Last known state of the shards' };
 
   const leaderless = topologies.filter(({ leader }) => leader === null);
@@ -43,7 +43,7 @@ export function clusterStatusOf({ link, snapshot }: LiveState): ClusterStatus {
   };
 }
 
-export function replicaSetStatusOf(topology: TopologyState, link: LiveState['link']): ClusterStatus {
+export function describeReplicaSetStatus(topology: TopologyState, link: LiveState['link']): ClusterStatus {
   if (link !== 'live')
     return { tone: 'unknown', headline: `Last known leader: ${topology.leader?.name ?? 'none'}` };
   if (topology.leader !== null) return { tone: 'good', headline: `Leader: ${topology.leader.name}` };
@@ -82,7 +82,7 @@ const countReachable = (nodes: readonly NodeState[]): number =>
 export const hasQuorum = ({ nodes, quorum }: TopologyState): boolean => countReachable(nodes) >= quorum;
 
 /** Returns a line such as `term 4 · 3 of 3 nodes reachable · quorum 2`, or a summary of several shards. */
-export function detailsOf(topologies: readonly TopologyState[]): string {
+export function describeTopologyDetails(topologies: readonly TopologyState[]): string {
   const nodes = topologies.flatMap((topology) => topology.nodes);
   const reachability = `${countReachable(nodes)} of ${nodes.length} nodes reachable`;
 
@@ -92,7 +92,7 @@ export function detailsOf(topologies: readonly TopologyState[]): string {
   return `term ${replicaSet.term} · ${reachability} · quorum ${replicaSet.quorum}`;
 }
 
-export function roleOf({ role, writable }: NodeState): string {
+export function describeNodeRole({ role, writable }: NodeState): string {
   switch (role) {
     case 'LEADER':
       return writable ? 'Leader' : 'Elected, not writable yet';
@@ -109,12 +109,12 @@ export function roleOf({ role, writable }: NodeState): string {
 
 /** Returns the text alternative of the drawing of a replica set. */
 export function describeTopology({ term, nodes }: TopologyState): string {
-  const roles = nodes.map((node) => `${node.name}: ${roleOf(node).toLowerCase()}`);
+  const roles = nodes.map((node) => `${node.name}: ${describeNodeRole(node).toLowerCase()}`);
   return `Term ${term}. ${roles.join('. ')}. Details are in the tables below.`;
 }
 
 /** The reasons why a node can be sick, which means running but too slow. */
-export const sicknessLabels: Readonly<Record<SicknessReason, string>> = {
+export const sicknessLabels: Readonly<Record<NodeSicknessReason, string>> = {
   SLOW_DISK: 'slow disk',
   STARVED: 'too little CPU time',
 };
@@ -161,21 +161,21 @@ function describeSickness(name: string, { reason, seconds, obstacle }: SicknessS
 }
 
 /** Says how the gateway reaches the leader. `via` is the node in between, or null. */
-export const describeWay = (via: string | null): string =>
+export const describeLeaderRoute = (via: string | null): string =>
   via === null ? 'reached directly' : `reached through ${via}`;
 
 /** Describes one entry of the leadership history. */
-export function describeChange(change: Change): string {
+export function describeChange(change: LeadershipHistoryEntry): string {
   const { kind, leader, previousLeader, term, leaderlessMs, isElection, via, reason } = change;
   const previous = previousLeader?.name ?? '';
   if (kind === 'LOST' || leader === null)
     return reason === null
       ? `Leader ${previous} was lost`
       : `Leader ${previous} resigned: ${sicknessLabels[reason]}`;
-  if (!isElection) return `Leader ${leader.name} is ${describeWay(via)}`;
+  if (!isElection) return `Leader ${leader.name} is ${describeLeaderRoute(via)}`;
 
   const cause = reason === null ? '' : `. ${previous} resigned: ${sicknessLabels[reason]}`;
-  const downtime = leaderlessMs === null ? '' : ` after ${formatDuration(leaderlessMs)} without a leader`;
+  const downtime = leaderlessMs === null ? '' : ` after ${formatTimeSpan(leaderlessMs)} without a leader`;
   return `${leader.name} was elected in term ${term}${downtime}${cause}`;
 }
 
@@ -213,7 +213,7 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'DEADLINE_EXCEEDED':
       return 'The query scans too many rows. Narrow the filter.';
     case 'BAD_USER_INPUT':
-      return reason === null ? `${message}.` : sentence(reason);
+      return reason === null ? `${message}.` : formatReasonAsSentence(reason);
     case 'NOT_AVAILABLE':
       return message;
     case 'GRAPHQL_VALIDATION_FAILED':
@@ -241,21 +241,21 @@ export const describeInterruption = (error: ApiError): string =>
 const configurationAdvicePattern = /: that needs a field with .*/;
 
 /** Turns `must not be blank` into `Must not be blank.`, and drops advice on the configuration. */
-export function sentence(reason: string): string {
+export function formatReasonAsSentence(reason: string): string {
   const initial = reason.charAt(0).toUpperCase();
   const rest = reason.slice(1).replace(configurationAdvicePattern, '');
   return `${initial}${rest}.`;
 }
 
 /** Cuts a text after 100 characters, and marks the cut with an ellipsis. */
-export function beginningOf(text: string): string {
+export function truncateEnd(text: string): string {
   // Unlike `slice`, the pattern counts code points, so it never splits a surrogate pair.
   const prefix = /^.{0,100}/su.exec(text)?.[0] ?? '';
   return prefix === text ? text : `${prefix.trimEnd()}…`;
 }
 
 /** Replaces the middle of a long name with an ellipsis. The end is kept, because node names usually differ there. */
-export function shorten(text: string, maxLength: number): string {
+export function truncateMiddle(text: string, maxLength: number): string {
   const characters = Array.from(text);
   if (characters.length <= maxLength) return text;
 

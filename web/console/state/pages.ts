@@ -1,5 +1,5 @@
-import type { Page } from '../graphql/records.js';
-import { type Address, firstPage } from './address.js';
+import type { ListPage } from '../graphql/records.js';
+import { type ConsoleAddress, firstPage } from './address.js';
 
 /*
  * The paging of a list. An address (the navigation state in the URL) selects a page either by its number, which becomes an offset, or by
@@ -16,20 +16,22 @@ const endOfList = 'end';
 /** A positive integer of at most seven digits, which keeps the offset within a GraphQL `Int`. */
 const pageNumberPattern = /^[1-9]\d{0,6}$/;
 
-export const sizeOf = (address: Address): number =>
+export const getPageSize = (address: ConsoleAddress): number =>
   pageSizes.find((size) => size === Number(address.size)) ?? defaultSize;
 
 /** Returns the page number, counted from 1. An invalid number means the first page. */
-export const numberOf = ({ page }: Address): number => (pageNumberPattern.test(page) ? Number(page) : 1);
+export const getPageNumber = ({ page }: ConsoleAddress): number =>
+  pageNumberPattern.test(page) ? Number(page) : 1;
 
-export const hasCursor = ({ after, before }: Address): boolean => after !== '' || before !== '';
+export const hasCursor = ({ after, before }: ConsoleAddress): boolean => after !== '' || before !== '';
 
-const computeOffset = (address: Address): number => (numberOf(address) - 1) * sizeOf(address);
+const computeOffset = (address: ConsoleAddress): number =>
+  (getPageNumber(address) - 1) * getPageSize(address);
 
 /** Returns the arguments of a list query that select the page. A cursor takes precedence over the page number. */
-export function windowOf(address: Address) {
+export function buildPagingArguments(address: ConsoleAddress) {
   const { after, before } = address;
-  const size = sizeOf(address);
+  const size = getPageSize(address);
   if (before === endOfList) return { last: size };
   if (before !== '') return { last: size, before };
   if (after !== '') return { first: size, after };
@@ -39,43 +41,50 @@ export function windowOf(address: Address) {
 }
 
 /** True if the address needs an offset that the gateway may refuse. */
-export const isFar = (address: Address): boolean =>
+export const exceedsSafeOffset = (address: ConsoleAddress): boolean =>
   !hasCursor(address) && computeOffset(address) > maxSafeOffset;
 
 /** The part of an address that selects a page: `page`, `after` and `before`. */
-export type Place = typeof firstPage;
+export type PagePosition = typeof firstPage;
 
 /** Returns the position that selects a page by its number, without a cursor. */
-export const atNumber = (pageNumber: number): Place => ({ ...firstPage, page: String(pageNumber) });
+export const toPagePosition = (pageNumber: number): PagePosition => ({
+  ...firstPage,
+  page: String(pageNumber),
+});
 
-export interface Pages {
+export interface PagerLinks {
   /** The number of the current page; null if the address has only a cursor. */
   readonly current: number | null;
   /** The number of pages; null if the rows cannot be counted. */
   readonly count: number | null;
   /** Null if there is no previous page. */
-  readonly previous: Place | null;
+  readonly previous: PagePosition | null;
   /** Null if there is no next page. */
-  readonly next: Place | null;
+  readonly next: PagePosition | null;
   /** Links to the first page, the pages near the current page, and the last page, in ascending order. */
   readonly numbered: readonly NumberedLink[];
 }
 
-type NumberedLink = readonly [pageNumber: number, position: Place];
+type NumberedLink = readonly [pageNumber: number, position: PagePosition];
 
 /** Returns the links that the pager shows for the page that has been read. */
-export function pagesOf(address: Address, { pageInfo, totalCount }: Page): Pages {
-  const size = sizeOf(address);
-  const pageNumber = numberOf(address);
+export function buildPagerLinks(address: ConsoleAddress, { pageInfo, totalCount }: ListPage): PagerLinks {
+  const size = getPageSize(address);
+  const pageNumber = getPageNumber(address);
   // The first page needs no cursor, so a cursor on page 1 means that the number is unknown.
   const current = pageNumber === 1 && hasCursor(address) ? null : pageNumber;
   const count = totalCount === undefined ? null : Math.max(1, Math.ceil(totalCount / size));
 
-  function locateNeighbor(page: number, cursorKey: 'after' | 'before', cursor: string | null): Place | null {
-    if (current !== null && isReachableByOffset(page, { size, count })) return atNumber(page);
+  function locateNeighbor(
+    page: number,
+    cursorKey: 'after' | 'before',
+    cursor: string | null,
+  ): PagePosition | null {
+    if (current !== null && isReachableByOffset(page, { size, count })) return toPagePosition(page);
     if (cursor === null) return null;
 
-    const position = current === null ? firstPage : atNumber(page);
+    const position = current === null ? firstPage : toPagePosition(page);
     return { ...position, [cursorKey]: cursor };
   }
 
@@ -118,19 +127,19 @@ function choosePageNumbers(pageNumber: number, count: number | null): ReadonlySe
 /** Returns the position of a page. Null if the page does not exist, or neither an offset nor a known cursor leads to it. */
 function locatePage(
   page: number,
-  address: Address,
-  { current, count, previous, next }: Omit<Pages, 'numbered'>,
-): Place | null {
-  const lastKnownPage = count ?? numberOf(address) + 1;
+  address: ConsoleAddress,
+  { current, count, previous, next }: Omit<PagerLinks, 'numbered'>,
+): PagePosition | null {
+  const lastKnownPage = count ?? getPageNumber(address) + 1;
   if (page < 1 || page > lastKnownPage) return null;
-  if (isReachableByOffset(page, { size: sizeOf(address), count })) return atNumber(page);
+  if (isReachableByOffset(page, { size: getPageSize(address), count })) return toPagePosition(page);
 
   if (current !== null) {
     if (page === current) return { page: address.page, after: address.after, before: address.before };
     if (page === current - 1) return previous;
     if (page === current + 1) return next;
   }
-  return page === count ? { ...atNumber(page), before: endOfList } : null;
+  return page === count ? { ...toPagePosition(page), before: endOfList } : null;
 }
 
 /** Limits a value to a range. If the limits conflict, `min` wins. */

@@ -4,17 +4,17 @@
  */
 
 import { isSerialId, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, hasInvalidStoredValue, type Row, type Value } from '../graphql/records.js';
+import { getCellValue, hasInvalidStoredValue, type ApiRow, type CellValue } from '../graphql/records.js';
 import type { ApiError } from '../graphql/response.js';
-import type { Address } from './address.js';
-import { describeError, sentence } from './messages.js';
-import { inputText, parseValue, problemOf } from './values.js';
+import type { ConsoleAddress } from './address.js';
+import { describeError, formatReasonAsSentence } from './messages.js';
+import { formatInputText, parseInputText, explainInvalidText } from './values.js';
 
 /** The unsaved change of one field. */
 export interface Edit {
   readonly text: string;
   /** The value that the user saw before typing. */
-  readonly seen: Value;
+  readonly seen: CellValue;
   /** Why the write has failed. Set only for edits in table cells. */
   readonly problem?: string;
   /** True if saving again would overwrite the change of another user. */
@@ -28,34 +28,34 @@ export type Edits = Readonly<Record<string, Edit>>;
 export type FormProblems = Readonly<Record<string, string>>;
 
 /** Returns the fields that the user may set in a new row (`row` is null), or may change in an existing row. */
-export function inputsOf({ fields }: SpaceDescription, row: Row | null): FieldDescription[] {
+export function listEditableFields({ fields }: SpaceDescription, row: ApiRow | null): FieldDescription[] {
   if (row === null) return fields.filter((field) => field.can.add && !isSerialId(field));
   return fields.filter((field) => field.can.update);
 }
 
-export interface Form {
+export interface RowFormState {
   /** The stored row; null if the form adds a new row. */
-  readonly row: Row | null;
+  readonly row: ApiRow | null;
   readonly edits: Edits;
   /** The initial texts of a new row, by field name. */
-  readonly filled?: ReadonlyMap<string, string>;
+  readonly prefilledTexts?: ReadonlyMap<string, string>;
 }
 
 /** Returns the text of an input before any edit. */
-function getInitialText(form: Form, field: FieldDescription): string {
-  if (form.row !== null) return inputText(form.row, field);
-  return form.filled?.get(field.name) ?? '';
+function getInitialText(form: RowFormState, field: FieldDescription): string {
+  if (form.row !== null) return formatInputText(form.row, field);
+  return form.prefilledTexts?.get(field.name) ?? '';
 }
 
 /** Returns the text that the input of a field shows now. */
-export const textOf = (form: Form, field: FieldDescription): string =>
+export const getFormText = (form: RowFormState, field: FieldDescription): string =>
   form.edits[field.name]?.text ?? getInitialText(form, field);
 
-const getStoredValue = ({ row }: Form, field: FieldDescription): Value =>
-  row === null ? null : fieldValueOf(row, field);
+const getStoredValue = ({ row }: RowFormState, field: FieldDescription): CellValue =>
+  row === null ? null : getCellValue(row, field);
 
 /** Returns the placeholder that says what leaving an input empty means. Null if the input needs a value. */
-export function placeholderOf({ row }: Form, field: FieldDescription): string | null {
+export function describeEmptyInput({ row }: RowFormState, field: FieldDescription): string | null {
   if (row !== null) {
     if (!field.isReadable) return 'hidden – leave empty to keep';
     return field.isNullable ? 'optional' : null;
@@ -69,7 +69,7 @@ export function placeholderOf({ row }: Form, field: FieldDescription): string | 
 }
 
 /** Returns the initial texts of a new row: the values that the filter of the list requires, so that the row appears in that list. */
-export function filledBy({ filter, match }: Address): ReadonlyMap<string, string> {
+export function getPrefilledTexts({ filter, match }: ConsoleAddress): ReadonlyMap<string, string> {
   const isOrFilter = match === 'any' && filter.length > 1;
   if (isOrFilter) return new Map();
 
@@ -78,7 +78,10 @@ export function filledBy({ filter, match }: Address): ReadonlyMap<string, string
 }
 
 /** Returns the edits after the user has typed a text. A field that has its initial text again no longer counts as edited. */
-export function withText(form: Form, { field, text }: { field: FieldDescription; text: string }): Edits {
+export function withEditedText(
+  form: RowFormState,
+  { field, text }: { field: FieldDescription; text: string },
+): Edits {
   const { [field.name]: previousEdit, ...otherEdits } = form.edits;
   if (text === getInitialText(form, field)) return otherEdits;
 
@@ -87,7 +90,7 @@ export function withText(form: Form, { field, text }: { field: FieldDescription;
 }
 
 /** Returns the edits with `seen` taken from `form.row`, for use after the user has seen a newer state of the row. */
-export function rebase({ fields }: SpaceDescription, form: Form): Edits {
+export function rebaseEdits({ fields }: SpaceDescription, form: RowFormState): Edits {
   const rebasedEdits: Record<string, Edit> = {};
   for (const field of fields) {
     const edit = form.edits[field.name];
@@ -97,7 +100,7 @@ export function rebase({ fields }: SpaceDescription, form: Form): Edits {
 }
 
 /** Converts a value for a GraphQL variable. The form holds JSON as a string, but the API takes it parsed. */
-const toVariable = (value: Value, { input }: FieldDescription): unknown =>
+const toVariable = (value: CellValue, { input }: FieldDescription): unknown =>
   input === 'json' ? JSON.parse(String(value)) : value;
 
 interface ParsedForm {
@@ -108,17 +111,17 @@ interface ParsedForm {
 }
 
 /** Converts a form to the input of its mutation. An update sends and locks only the edited fields. */
-export function parseForm(space: SpaceDescription, form: Form): ParsedForm {
+export function parseForm(space: SpaceDescription, form: RowFormState): ParsedForm {
   const { row, edits } = form;
   const values: Record<string, unknown> = {};
   const expected: Record<string, unknown> = {};
   const problems: Record<string, string> = {};
 
-  for (const field of inputsOf(space, row)) {
+  for (const field of listEditableFields(space, row)) {
     const { name } = field;
     if (row !== null && !Object.hasOwn(edits, name)) continue;
 
-    const text = textOf(form, field);
+    const text = getFormText(form, field);
     const isEmpty = text.trim() === '';
     // By omitting a field, a new row gets the default, and an existing row keeps a value that is hidden from the user.
     const isOmittedIfEmpty = row === null ? !field.isRequired : !field.isReadable;
@@ -127,8 +130,9 @@ export function parseForm(space: SpaceDescription, form: Form): ParsedForm {
     if (isEmpty && field.isNullable) {
       values[name] = null;
     } else {
-      values[name] = toVariable(parseValue(text, field), field);
-      if (values[name] === null) problems[name] = isEmpty ? 'Must have a value.' : problemOf(field, text);
+      values[name] = toVariable(parseInputText(text, field), field);
+      if (values[name] === null)
+        problems[name] = isEmpty ? 'Must have a value.' : explainInvalidText(field, text);
     }
 
     const seen = edits[name]?.seen ?? null;
@@ -140,7 +144,7 @@ export function parseForm(space: SpaceDescription, form: Form): ParsedForm {
 }
 
 /** True if a value may be sent in `expected`, and is an exact copy of what was stored. */
-function canExpect(seen: Value, { row, field }: { row: Row; field: FieldDescription }): boolean {
+function canExpect(seen: CellValue, { row, field }: { row: ApiRow; field: FieldDescription }): boolean {
   // Bytes that are not valid UTF-8 are read as U+FFFD, so such a string never equals the stored bytes.
   const hasLostBytes = String(seen).includes('\ufffd');
   return field.can.expect && !hasLostBytes && !hasInvalidStoredValue(row, field);
@@ -151,7 +155,10 @@ function canExpect(seen: Value, { row, field }: { row: Row; field: FieldDescript
  * reveals the problems of the other fields, without the risk of a write. Null if no field has a problem, or only JSON fields, which
  * would accept a list.
  */
-export function invalidInputOf({ fields }: SpaceDescription, { input, problems }: ParsedForm): object | null {
+export function buildInvalidInput(
+  { fields }: SpaceDescription,
+  { input, problems }: ParsedForm,
+): object | null {
   const invalidFields = fields.filter(
     (field) => Object.hasOwn(problems, field.name) && field.input !== 'json',
   );
@@ -163,7 +170,7 @@ export function invalidInputOf({ fields }: SpaceDescription, { input, problems }
 }
 
 /** Assigns each error of the gateway to the first input that contains its path: `input.title` belongs to `title`. */
-export function problemsOf(
+export function assignErrorsToInputs(
   inputs: readonly Pick<FieldDescription, 'name'>[],
   { errors }: ApiError,
 ): FormProblems {
@@ -173,7 +180,9 @@ export function problemsOf(
     // The trailing dots keep `title` from matching `input.titleColor`.
     const input = inputs.find(({ name }) => `${error.field}.`.startsWith(`input.${name}.`));
     if (input === undefined) problems[''] = describeError(error);
-    else problems[input.name] = error.reason === null ? describeError(error) : sentence(error.reason);
+    else
+      problems[input.name] =
+        error.reason === null ? describeError(error) : formatReasonAsSentence(error.reason);
   }
   return problems;
 }

@@ -1,6 +1,6 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, type Row } from '../graphql/records.js';
-import { formatValue, labelOf, nameOf, referenceText } from './values.js';
+import { getCellValue, type ApiRow } from '../graphql/records.js';
+import { formatValue, formatRowLabel, formatRowName, formatReferenceText } from './values.js';
 
 /*
  * Interprets the text in the input of a reference field (a foreign key), where a user types or picks a suggested row. `space` is always
@@ -10,29 +10,29 @@ import { formatValue, labelOf, nameOf, referenceText } from './values.js';
 const maxDetailValues = 3;
 
 /** The rows that were found for a text. */
-export interface Found {
+export interface ReferenceCandidates {
   /** The row whose id is the text; undefined if there is no such row. */
-  readonly withId: Row | undefined;
+  readonly withId: ApiRow | undefined;
   /** The rows that were found by their label or by a search. */
-  readonly others: readonly Row[];
+  readonly others: readonly ApiRow[];
 }
 
 /** True if the field refers to rows whose ids are generated integers. */
 const hasGeneratedIds = (field: FieldDescription): boolean => field.input === 'id';
 
 /** True for a text such as `12 · Research`, as `formatChoiceText` writes it for a generated id. */
-export const isChosen = (field: FieldDescription, text: string): boolean =>
+export const isChoiceText = (field: FieldDescription, text: string): boolean =>
   hasGeneratedIds(field) && /^\s*\d+ · /.test(text);
 
 /** Returns the input text for a picked row. Only a generated id is followed by the name, because other ids could contain the separator. */
-export const textOfChoice = (field: FieldDescription, space: SpaceDescription, row: Row): string =>
-  hasGeneratedIds(field) ? referenceText(row.id, nameOf(space, row)) : row.id;
+export const formatChoiceText = (field: FieldDescription, space: SpaceDescription, row: ApiRow): string =>
+  hasGeneratedIds(field) ? formatReferenceText(row.id, formatRowName(space, row)) : row.id;
 
 /** Returns the candidates that have the text as their id, or, ignoring case, as their whole label or as the value of a unique field. */
-export function meantRows(
+export function selectExactMatches(
   { field, space, text }: { field: FieldDescription; space: SpaceDescription; text: string },
-  candidates: Found,
-): readonly Row[] {
+  candidates: ReferenceCandidates,
+): readonly ApiRow[] {
   const rowWithId = candidates.withId;
   // Without generated ids, picking a row leaves its bare id in the input. That id must win over an equal label of another row.
   if (rowWithId !== undefined && !hasGeneratedIds(field)) return [rowWithId];
@@ -45,17 +45,17 @@ export function meantRows(
   const lowerCaseText = text.trim().toLowerCase();
   const equalsText = (value: unknown) => typeof value === 'string' && value.toLowerCase() === lowerCaseText;
   const matchingRows = candidates.others.filter((row) => {
-    if (equalsText(labelOf(space, row))) return true;
-    return uniqueFields.some((uniqueField) => equalsText(fieldValueOf(row, uniqueField)));
+    if (equalsText(formatRowLabel(space, row))) return true;
+    return uniqueFields.some((uniqueField) => equalsText(getCellValue(row, uniqueField)));
   });
   return rowWithId === undefined ? matchingRows : [rowWithId, ...matchingRows];
 }
 
 /** Returns a few values that tell suggestions with equal labels apart. Values with a typed word come first, to show why the row was found. */
-export function detailsOf(space: SpaceDescription, row: Row, text: string): string {
+export function describeCandidateRow(space: SpaceDescription, row: ApiRow, text: string): string {
   const values = space.fields
     .filter(({ name }) => name !== 'id' && !space.labelFields.includes(name))
-    .filter((field) => !['boolean', 'json'].includes(field.input) && fieldValueOf(row, field) !== null)
+    .filter((field) => !['boolean', 'json'].includes(field.input) && getCellValue(row, field) !== null)
     .map((field) => formatValue(row, field));
 
   const typedWords = text.toLowerCase().match(/\S+/g) ?? [];

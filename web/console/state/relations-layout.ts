@@ -25,7 +25,7 @@ interface Item {
   y: number;
 }
 
-export interface Box extends Item {
+export interface SpaceBoxLayout extends Item {
   readonly space: SpaceDescription;
   /** The reference fields. Each has one line below the title. */
   readonly references: readonly FieldDescription[];
@@ -52,7 +52,7 @@ interface Route extends Omit<Arrow, 'path'> {
   readonly ports: readonly Port[];
 }
 
-export const leftOf = ({ column }: Item): number => column * columnWidth;
+export const getLeftEdge = ({ column }: Item): number => column * columnWidth;
 
 /** Returns the positioned boxes and arrows, and the size of the diagram. */
 export function layOutRelations(spaces: readonly SpaceDescription[]) {
@@ -73,7 +73,7 @@ export function layOutRelations(spaces: readonly SpaceDescription[]) {
       to,
       path: buildSvgPath(ports),
     })),
-    width: Math.max(...allItems.map(leftOf)) + boxWidth + columnGap / 2,
+    width: Math.max(...allItems.map(getLeftEdge)) + boxWidth + columnGap / 2,
     height: Math.max(...allItems.map(({ y, height }) => y + height)),
   };
 }
@@ -114,7 +114,7 @@ function assignColumns(spaces: readonly SpaceDescription[]): ReadonlyMap<string,
 }
 
 /** Creates a box that lists the references to spaces in the diagram. Its `y` is set later. */
-function createBox(space: SpaceDescription, columns: ReadonlyMap<string, number>): Box {
+function createBox(space: SpaceDescription, columns: ReadonlyMap<string, number>): SpaceBoxLayout {
   const references = space.fields.filter(({ relation }) => relation !== null && columns.has(relation.many));
   const padding = references.length > 0 ? paddingBelowLines : 0;
   const height = titleHeight + references.length * lineHeight + padding;
@@ -122,7 +122,7 @@ function createBox(space: SpaceDescription, columns: ReadonlyMap<string, number>
 }
 
 /** Creates a route for each reference of a box, from the middle of the reference's line to the middle of the target's title. */
-function createRoutes(source: Box, boxes: readonly Box[]): readonly Route[] {
+function createRoutes(source: SpaceBoxLayout, boxes: readonly SpaceBoxLayout[]): readonly Route[] {
   return source.references.flatMap(({ name, relation }, lineIndex) => {
     const target = boxes.find(({ space }) => space.many === relation?.many);
     if (target === undefined) return [];
@@ -216,7 +216,7 @@ function positionColumn(items: readonly Item[], segments: readonly Segment[]): v
 }
 
 /** Sets `column` and `y` of the boxes without arrows, which fill a grid below the connected items. */
-function positionUnrelatedBoxes(boxes: readonly Box[], connectedItems: readonly Item[]): void {
+function positionUnrelatedBoxes(boxes: readonly SpaceBoxLayout[], connectedItems: readonly Item[]): void {
   const top = Math.max(0, ...connectedItems.map(({ y, height }) => y + height + 2 * verticalGap));
   const boxesPerRow = Math.max(minUnrelatedBoxesPerRow, ...connectedItems.map(({ column }) => column + 1));
 
@@ -239,8 +239,8 @@ function buildCurve({ from, to }: Segment): string {
   const pointsRight = to.item.column > from.item.column;
   const isLoop = !pointsLeft && !pointsRight;
 
-  const startX = leftOf(from.item) + (pointsLeft ? 0 : boxWidth);
-  const endX = leftOf(to.item) + (pointsRight ? 0 : boxWidth);
+  const startX = getLeftEdge(from.item) + (pointsLeft ? 0 : boxWidth);
+  const endX = getLeftEdge(to.item) + (pointsRight ? 0 : boxWidth);
   const controlX = isLoop ? startX + columnGap / 2 : (startX + endX) / 2;
   const startY = getPortY(from);
   const endY = getPortY(to);

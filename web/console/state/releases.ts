@@ -4,7 +4,10 @@ import type { NodeState } from '../graphql/operations.js';
 type ReleaseProperty = 'packageVersion' | 'declarationHash';
 
 /** Returns the names of the reachable nodes whose value of a property differs from the most common value. */
-export function deviatingNodes(nodes: readonly NodeState[], property: ReleaseProperty): readonly string[] {
+export function findDeviatingNodes(
+  nodes: readonly NodeState[],
+  property: ReleaseProperty,
+): readonly string[] {
   const reachableNodes = nodes.filter((node) => node.reachable);
   const values = reachableNodes.map((node) => node[property]);
 

@@ -1,6 +1,6 @@
 import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import type { Search } from '../graphql/records.js';
-import type { Filter } from './conditions.js';
+import type { SearchStrategy } from '../graphql/records.js';
+import type { FilterVariable } from './conditions.js';
 
 /*
  * Converts the text of a search box to a GraphQL filter for a space (a table). `space.search` describes the filter key that searches
@@ -24,13 +24,16 @@ const isIndexed = (field: FieldDescription): boolean => field.order !== null;
  * - With a full-text index: words, plus exact matches in other indexed text fields. The fallback is words alone.
  * - Without a full-text index: substrings of all text fields. The fallback is prefixes of the indexed text fields.
  */
-export function searchesOf({ fields, search }: SpaceDescription): readonly [Search, ...Search[]] {
+export function listSearchStrategies({
+  fields,
+  search,
+}: SpaceDescription): readonly [SearchStrategy, ...SearchStrategy[]] {
   const textFields = fields.filter(({ operators }) => operators.includes('contains')).slice(0, maxTextFields);
   const indexedFields = textFields.filter(isIndexed);
 
   if (search?.isDeclared === true) {
     const fullTextFields = fields.filter(({ name }) => search.fields.includes(name));
-    const wordSearch: Search = { operator: 'words', fields: fullTextFields };
+    const wordSearch: SearchStrategy = { operator: 'words', fields: fullTextFields };
     const exactFields = indexedFields.filter(
       (field) => !fullTextFields.includes(field) && !field.hasReadRule,
     );
@@ -38,7 +41,7 @@ export function searchesOf({ fields, search }: SpaceDescription): readonly [Sear
     return [{ ...wordSearch, exact: exactFields }, wordSearch];
   }
 
-  const substringSearch: Search = { operator: 'contains', fields: textFields };
+  const substringSearch: SearchStrategy = { operator: 'contains', fields: textFields };
   if (indexedFields.length === 0) return [substringSearch];
   return [substringSearch, { operator: 'startsWith', fields: indexedFields }];
 }
@@ -62,7 +65,7 @@ function toOperand(word: string, field: FieldDescription): string | number | nul
 }
 
 /** Returns the filter for the row that has this text as its id. Null if the text cannot be an id, or the primary key has several fields. */
-export function buildRowIdFilter({ fields }: SpaceDescription, text: string): Filter | null {
+export function buildRowIdFilter({ fields }: SpaceDescription, text: string): FilterVariable | null {
   const [keyField, ...otherKeyFields] = fields.filter(({ isKey }) => isKey);
   if (keyField === undefined || otherKeyFields.length > 0) return null;
 
@@ -72,8 +75,8 @@ export function buildRowIdFilter({ fields }: SpaceDescription, text: string): Fi
 }
 
 /** Returns an equality filter for each field in which the word can be a number or a UUID. Empty for an ordinary word. */
-function buildNumberFilters({ fields, search }: SpaceDescription, word: string): readonly Filter[] {
-  const filters: Filter[] = [];
+function buildNumberFilters({ fields, search }: SpaceDescription, word: string): readonly FilterVariable[] {
+  const filters: FilterVariable[] = [];
   for (const field of fields) {
     const isPlainReference = field.relation !== null && !field.isKey;
     if (isPlainReference || !field.operators.includes('eq')) continue;
@@ -87,11 +90,14 @@ function buildNumberFilters({ fields, search }: SpaceDescription, word: string):
 }
 
 /** Joins filters with the key for AND or OR. A single filter needs no wrapper. */
-const joinFilters = (logicalKey: string, filters: readonly Filter[]): Filter =>
+const joinFilters = (logicalKey: string, filters: readonly FilterVariable[]): FilterVariable =>
   filters.length === 1 && filters[0] !== undefined ? filters[0] : { [logicalKey]: filters };
 
 /** Returns a filter for each field that the strategy compares with the text as a whole. */
-function buildWholeTextFilters({ operator, fields, exact = [] }: Search, text: string): readonly Filter[] {
+function buildWholeTextFilters(
+  { operator, fields, exact = [] }: SearchStrategy,
+  text: string,
+): readonly FilterVariable[] {
   if (operator === 'words') return exact.map(({ name }) => ({ [name]: { eq: text } }));
   return fields.map(({ name }) => ({ [name]: { [operator]: text } }));
 }
@@ -100,13 +106,13 @@ function buildWholeTextFilters({ operator, fields, exact = [] }: Search, text: s
 function buildAllWordsFilter(
   space: SpaceDescription,
   { words, numbers }: { words: readonly string[]; numbers: readonly string[] },
-): Filter {
+): FilterVariable {
   const { and: andKey, or: orKey } = space.filterKeys;
   // Without a key for word search the list is empty, and an empty OR matches no row.
-  const buildWordFilters = (text: string): readonly Filter[] =>
+  const buildWordFilters = (text: string): readonly FilterVariable[] =>
     space.search ? [{ [space.search.key]: text }] : [];
 
-  const requiredFilters: Filter[] = [];
+  const requiredFilters: FilterVariable[] = [];
   const ordinaryWords = words.filter((word) => !numbers.includes(word)).join(' ');
   if (ordinaryWords !== '') requiredFilters.push(joinFilters(orKey, buildWordFilters(ordinaryWords)));
 
@@ -118,7 +124,11 @@ function buildAllWordsFilter(
 }
 
 /** Returns the filter for a search text. A row matches if it has all the words, or if one field or its id matches the text as a whole. */
-export function filterOfText(space: SpaceDescription, strategy: Search, text: string): Filter {
+export function buildSearchTextFilter(
+  space: SpaceDescription,
+  strategy: SearchStrategy,
+  text: string,
+): FilterVariable {
   const orKey = space.filterKeys.or;
   // These filters find what a word search cannot: the middle of a word, and private fields.
   const wholeTextFilters = buildWholeTextFilters(strategy, text);

@@ -1,5 +1,5 @@
 import type { BucketsState, TopologyState } from '../graphql/operations.js';
-import { counted, formatCount } from './format.js';
+import { formatCountWithNoun, formatCount } from './format.js';
 
 /*
  * Describes how the rows are spread over the shards. Rows belong to buckets, and rebalancing moves buckets until each shard has its
@@ -8,7 +8,7 @@ import { counted, formatCount } from './format.js';
 
 /** Returns a line about one shard, such as `120 buckets · target 100 · sending 1`. */
 export function describeBuckets({ active, target, sending, receiving, garbage }: BucketsState): string {
-  const phrases = [counted(active, 'bucket')];
+  const phrases = [formatCountWithNoun(active, 'bucket')];
   if (active !== target) phrases.push(`target ${formatCount(target)}`);
   if (sending > 0) phrases.push(`sending ${formatCount(sending)}`);
   if (receiving > 0) phrases.push(`receiving ${formatCount(receiving)}`);
@@ -17,7 +17,7 @@ export function describeBuckets({ active, target, sending, receiving, garbage }:
 }
 
 /** Returns the progress of rebalancing: `placed` of `total` buckets need not move. Null unless every shard has reported its buckets. */
-export function progressOf(topologies: readonly TopologyState[]) {
+export function measureRebalancing(topologies: readonly TopologyState[]) {
   const reports = topologies.flatMap(({ buckets }) => buckets ?? []);
   if (reports[0] === undefined || reports.length < topologies.length) return null;
 

@@ -24,7 +24,7 @@ const labelSize = { width: 54, height: 16 };
 /** An arrow gets a label only if it is clearly longer than the label. */
 const minLabeledArrowLength = labelSize.width + 16;
 
-export function canvasFor(nodeCount: number, screen: 'wide' | 'narrow'): Canvas {
+export function chooseCanvas(nodeCount: number, screen: 'wide' | 'narrow'): Canvas {
   const isFew = nodeCount <= maxFewNodes;
   if (screen === 'wide') {
     return isFew
@@ -49,7 +49,7 @@ export interface Point {
 }
 
 /** Replication from one node to another, drawn as an arrow. */
-export interface Stream {
+export interface StreamArrowLayout {
   readonly from: string;
   readonly to: string;
   readonly start: Point;
@@ -86,11 +86,14 @@ export function layOutNodes(count: number, canvas: Canvas): readonly Point[] {
 }
 
 /** Returns an arrow in each direction between each pair of nodes. Labels overlap neither nodes nor each other. */
-export function layOutStreams({ nodes, leader }: TopologyState, canvas: Canvas): readonly Stream[] {
+export function layOutStreams(
+  { nodes, leader }: TopologyState,
+  canvas: Canvas,
+): readonly StreamArrowLayout[] {
   const centers = layOutNodes(nodes.length, canvas);
   const nodeSize = { width: canvas.nodeWidth, height: canvas.nodeHeight };
   const occupiedAreas: Rectangle[] = centers.map((center) => ({ center, ...nodeSize }));
-  const streams: Stream[] = [];
+  const streams: StreamArrowLayout[] = [];
 
   for (const [senderIndex, sender] of nodes.entries()) {
     const isFromLeader = leader?.name === sender.name;
@@ -145,17 +148,17 @@ const isLabelOutside = (labelCenter: Point, area: Rectangle): boolean =>
 const measureDistance = (from: Point, to: Point): number => Math.hypot(to.x - from.x, to.y - from.y);
 
 /** Returns the status of a stream as the receiver reports it, or as the sender does if the receiver is unreachable. */
-function readStreamStatus(sender: NodeState, receiver: NodeState): Pick<Stream, 'state' | 'lag'> {
+function readStreamStatus(sender: NodeState, receiver: NodeState): Pick<StreamArrowLayout, 'state' | 'lag'> {
   const receiverReport = receiver.replication.find(({ peer }) => peer === sender.name)?.upstream;
   const senderReport = sender.replication.find(({ peer }) => peer === receiver.name)?.downstream;
   const report = receiverReport ?? senderReport ?? null;
 
   const lag = report?.status === 'follow' ? (report.lagSeconds ?? null) : null;
-  return { state: stateOf(report), lag };
+  return { state: classifyStream(report), lag };
 }
 
 /** Maps a replication status of Tarantool, in which `follow` means healthy, to the state of an arrow. */
-export function stateOf(stream: StreamState | null): Stream['state'] {
+export function classifyStream(stream: StreamState | null): StreamArrowLayout['state'] {
   switch (stream?.status) {
     case undefined:
       return 'unknown';
@@ -178,7 +181,7 @@ const labelDistance = 9;
 /** The additional distance from a vertical arrow, because labels are wider than high. */
 const extraLabelDistance = 16;
 
-interface ArrowLayout extends Pick<Stream, 'start' | 'end'> {
+interface ArrowLayout extends Pick<StreamArrowLayout, 'start' | 'end'> {
   /** The possible centers of a label beside the arrow, best first. */
   readonly labelPositions: readonly Point[];
 }

@@ -1,7 +1,12 @@
-import { titleOf, wordsOf, type FieldDescription, type SpaceDescription } from '../../spaces.js';
-import { fieldValueOf, hasInvalidStoredValue, type Row, type Value } from '../graphql/records.js';
-import { inputOf } from './inputs.js';
-import { beginningOf } from './messages.js';
+import {
+  camelCaseToTitle,
+  camelCaseToWords,
+  type FieldDescription,
+  type SpaceDescription,
+} from '../../spaces.js';
+import { getCellValue, hasInvalidStoredValue, type ApiRow, type CellValue } from '../graphql/records.js';
+import { getInputKind } from './inputs.js';
+import { truncateEnd } from './messages.js';
 
 /*
  * Converts the values of fields to text and back. The label of a row is the text that names it, such as `John Doe`. An enum field has
@@ -12,9 +17,9 @@ import { beginningOf } from './messages.js';
 type InputField = Pick<FieldDescription, 'input'> & Partial<FieldDescription>;
 
 /** Parses the text of an input. Null if the text is not a value of the field's type. Other limits are checked by the gateway. */
-export function parseValue(text: string, field: InputField): Value {
+export function parseInputText(text: string, field: InputField): CellValue {
   const { values: enumNames, valueTexts: enumTexts } = field;
-  if (!enumNames) return inputOf(field).parse(text);
+  if (!enumNames) return getInputKind(field).parse(text);
 
   // An enum value can be typed as its declared text, or as its GraphQL name.
   const trimmedText = text.trim();
@@ -24,45 +29,45 @@ export function parseValue(text: string, field: InputField): Value {
 }
 
 /** Returns the title of a column or input. A reference is named after its relation: `Department`, not `Department id`. */
-export function fieldTitle({ name, relation, input, type }: FieldDescription): string {
+export function formatFieldTitle({ name, relation, input, type }: FieldDescription): string {
   const nameWithoutTrailingUnderscore = name.replace(/_$/, '');
-  let title = titleOf(relation?.name ?? nameWithoutTrailingUnderscore);
+  let title = camelCaseToTitle(relation?.name ?? nameWithoutTrailingUnderscore);
   if (input === 'time') title += ' (UTC)';
   if (type === 'Base64') title += ' (Base64)';
   return title;
 }
 
 /** Returns the message for a text that `parseInputText` has rejected. */
-export function problemOf(field: InputField, text: string): string {
+export function explainInvalidText(field: InputField, text: string): string {
   if (field.valueTexts) return `Must be one of ${field.valueTexts.join(', ')}.`;
-  return inputOf(field).problem?.(text) ?? 'Must have a value.';
+  return getInputKind(field).problem?.(text) ?? 'Must have a value.';
 }
 
-export const isNumber = (field: InputField): boolean => inputOf(field).control === 'number';
+export const hasNumberInput = (field: InputField): boolean => getInputKind(field).control === 'number';
 
 /** Formats a value for editing, as a text that `parseInputText` reads back. */
-export function inputText(row: Row, field: FieldDescription): string {
-  const value = fieldValueOf(row, field);
+export function formatInputText(row: ApiRow, field: FieldDescription): string {
+  const value = getCellValue(row, field);
   if (value === null) return '';
   if (field.input === 'json') return JSON.stringify(row[field.name], null, 2);
-  if (field.input === 'id') return referenceText(String(value), relatedLabel(row, field));
+  if (field.input === 'id') return formatReferenceText(String(value), formatRelatedLabel(row, field));
   // A `datetime-local` input accepts no time zone.
   if (field.input === 'time') return String(value).replace('Z', '');
   return String(value);
 }
 
 /** Returns `1 · Research`, or only the id if the row has no label. */
-export const referenceText = (id: string, label: string | null): string =>
-  label === null ? id : `${id} · ${beginningOf(label)}`;
+export const formatReferenceText = (id: string, label: string | null): string =>
+  label === null ? id : `${id} · ${truncateEnd(label)}`;
 
 /** Joins the parts of a label with spaces. Null if all parts are empty. */
-function joinLabel(parts: readonly Value[]): string | null {
+function joinLabel(parts: readonly CellValue[]): string | null {
   const presentParts = parts.filter((part) => part !== null && part !== '');
   return presentParts.length === 0 ? null : presentParts.join(' ');
 }
 
 /** Returns the label of the row that a field refers to. Null if the field refers to no row, or that row has no label. */
-export function relatedLabel(row: Row, { relation }: FieldDescription): string | null {
+export function formatRelatedLabel(row: ApiRow, { relation }: FieldDescription): string | null {
   if (relation === null) return null;
   const relatedRow = row[relation.name];
   if (typeof relatedRow !== 'object' || relatedRow === null) return null;
@@ -70,37 +75,37 @@ export function relatedLabel(row: Row, { relation }: FieldDescription): string |
 }
 
 /** Converts the GraphQL name of an enum value to its declared text. Returns any other value unchanged. */
-export function declaredText(value: string, { values, valueTexts }: FieldDescription): string {
+export function toDeclaredText(value: string, { values, valueTexts }: FieldDescription): string {
   if (!values || !valueTexts) return value;
   return valueTexts[values.indexOf(value)] ?? value;
 }
 
 /** Formats a value for display. A reference shows the label of its row, and a long text is truncated. */
-export function formatValue(row: Row, field: FieldDescription): string {
+export function formatValue(row: ApiRow, field: FieldDescription): string {
   if (!field.isReadable) return 'hidden';
 
-  const value = fieldValueOf(row, field);
+  const value = getCellValue(row, field);
   if (value === null) return hasInvalidStoredValue(row, field) ? 'invalid value' : '–';
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
   if (field.input === 'time') return formatTimestamp(String(value));
 
-  const text = relatedLabel(row, field) ?? declaredText(String(value), field);
-  return beginningOf(text);
+  const text = formatRelatedLabel(row, field) ?? toDeclaredText(String(value), field);
+  return truncateEnd(text);
 }
 
 /** Turns `2026-01-31T12:00:00.000Z` into `2026-01-31 12:00:00`. A fraction other than zero is kept. */
 const formatTimestamp = (isoTime: string): string => isoTime.replace('T', ' ').replace(/(\.0+)?Z$/, '');
 
 /** Returns the label of a row, or null if none of its label fields has a value. */
-export function labelOf({ fields, labelFields }: SpaceDescription, row: Row): string | null {
+export function formatRowLabel({ fields, labelFields }: SpaceDescription, row: ApiRow): string | null {
   const parts = labelFields.map((labelField) => {
     const field = fields.find(({ name }) => name === labelField);
-    if (field === undefined || fieldValueOf(row, field) === null) return null;
+    if (field === undefined || getCellValue(row, field) === null) return null;
     return formatValue(row, field);
   });
   return joinLabel(parts);
 }
 
 /** Returns the label of a row, or else its type and id, such as `employee 5`. */
-export const nameOf = (space: SpaceDescription, row: Row): string =>
-  labelOf(space, row) ?? `${wordsOf(space.one)} ${row.id}`;
+export const formatRowName = (space: SpaceDescription, row: ApiRow): string =>
+  formatRowLabel(space, row) ?? `${camelCaseToWords(space.one)} ${row.id}`;

@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Abilities } from '../../fetch-spaces.js';
-import { type SpaceDescription, wordsOf } from '../../spaces.js';
+import { type SpaceDescription, camelCaseToWords } from '../../spaces.js';
 import { watchCluster } from '../api/live.js';
-import type { Address } from '../state/address.js';
+import type { ConsoleAddress } from '../state/address.js';
 import { initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { DataView } from './data-view.js';
@@ -11,7 +11,7 @@ import { useAbilities, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
 import { useAddress } from './navigation.js';
 import { focusDataHeading } from './sidebar.js';
-import { currentCell } from './table/grid-focus.js';
+import { findCurrentCell } from './table/grid-focus.js';
 import { UnsavedSpaces } from './table/unsaved-cells.js';
 import { TokenForm } from './token-form.js';
 
@@ -77,13 +77,13 @@ function SkipButton({ spaces }: { spaces: readonly SpaceDescription[] }) {
   if (firstSpace === undefined) return null;
   return (
     <button type="button" class="skip primary" onClick={skipToData}>
-      Skip to {spaces.length === 1 ? wordsOf(firstSpace.many) : 'data'}
+      Skip to {spaces.length === 1 ? camelCaseToWords(firstSpace.many) : 'data'}
     </button>
   );
 }
 
 function skipToData(): void {
-  const cell = currentCell();
+  const cell = findCurrentCell();
   if (cell === null) focusDataHeading();
   else cell.focus();
 }
@@ -91,7 +91,7 @@ function skipToData(): void {
 interface ReadableDataProps {
   /** What the user may see and do. Null while it is loading. */
   readonly abilities: Abilities | null;
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   readonly live: LiveState;
 }
 

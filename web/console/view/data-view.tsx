@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../spaces.js';
-import { type Address, inSpace } from '../state/address.js';
+import { type ConsoleAddress, buildSpaceAddress } from '../state/address.js';
 import type { LiveState } from '../state/live-state.js';
 import { lazy } from './lazy.js';
 import { navigate } from './navigation.js';
@@ -14,7 +14,7 @@ interface Props {
   /** The spaces that the user may read. */
   readonly spaces: readonly [SpaceDescription, ...SpaceDescription[]];
   /** The user's choices, parsed from the URL fragment. `address.space` is empty if no space is chosen. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   readonly live: LiveState;
 }
 
@@ -33,7 +33,8 @@ export function DataView({ spaces, address: requestedAddress, live }: Props) {
   const space = requestedSpace ?? spaces[0];
 
   // The filter and the open row of an unknown space must not be applied to the first space.
-  const applicableChoices = requestedSpace === undefined ? inSpace(requestedAddress, '') : requestedAddress;
+  const applicableChoices =
+    requestedSpace === undefined ? buildSpaceAddress(requestedAddress, '') : requestedAddress;
   const address = { ...applicableChoices, view: requestedAddress.view, space: space.many };
 
   const [status, setStatus] = useState<ComponentChildren>('');

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { SpaceDescription } from '../../spaces.js';
-import type { Written } from '../graphql/records.js';
+import type { WritePayload } from '../graphql/records.js';
 import type { LiveState } from '../state/live-state.js';
 
 /** The props that the dialogs for adding, editing and removing a row have in common. */
@@ -9,7 +9,7 @@ export interface RowDialogProps {
   readonly space: SpaceDescription;
   readonly live: LiveState;
   /** Closes the dialog after a mutation was sent. */
-  readonly onFinish: (message: string, written?: Written) => void;
+  readonly onFinish: (message: string, written?: WritePayload) => void;
 }
 
 interface Props {

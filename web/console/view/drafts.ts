@@ -8,7 +8,7 @@ import type { Edits } from '../state/record-form.js';
  * The unsaved input of one dialog. A draft survives a reload of the browser tab. It lasts until it is saved or discarded,
  * or another user signs in.
  */
-export interface Draft {
+export interface DialogDraft {
   readonly edits: Edits;
   /** The edits of child rows in the same dialog, such as the lines of an order. */
   readonly children?: ChildEdits;
@@ -19,7 +19,7 @@ export interface Draft {
 interface DraftStore {
   /** The subject of the token that the drafts belong to. Null if no token was entered. */
   readonly user: string | null;
-  readonly drafts: Readonly<Record<string, Draft>>;
+  readonly drafts: Readonly<Record<string, DialogDraft>>;
 }
 
 const storageKey = 'drafts';
@@ -39,10 +39,10 @@ function replaceStore(next: DraftStore): void {
 }
 
 /** Returns the draft with this name, or an empty draft. */
-export const readDraft = (name: string): Draft => store.drafts[name] ?? { edits: {}, sent: null };
+export const readDraft = (name: string): DialogDraft => store.drafts[name] ?? { edits: {}, sent: null };
 
 /** Merges `changes` into the draft with this name. Null removes the draft. */
-export function writeDraft(name: string, changes: Partial<Draft> | null): void {
+export function writeDraft(name: string, changes: Partial<DialogDraft> | null): void {
   const drafts = { ...store.drafts };
   if (changes === null) delete drafts[name];
   else drafts[name] = { ...readDraft(name), ...changes };

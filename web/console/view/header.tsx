@@ -1,14 +1,14 @@
 import { useEffect, useState } from 'preact/hooks';
-import { servedPages } from '../../page-headers.js';
+import { loadServedPages } from '../../page-headers.js';
 import { rejectToken } from '../../token-store.js';
 import { usePageAccess, ViewAs } from '../../view-as.js';
-import { viewerOf } from '../../viewer.js';
+import { decodeViewer } from '../../viewer.js';
 import type { TopologyState } from '../graphql/operations.js';
-import type { Address } from '../state/address.js';
-import { formatDuration, formatTime, formatUptime } from '../state/format.js';
-import { lastLeaderlessInterval } from '../state/leader-intervals.js';
+import type { ConsoleAddress } from '../state/address.js';
+import { formatTimeSpan, formatTime, formatUptime } from '../state/format.js';
+import { findLastLeaderlessInterval } from '../state/leader-intervals.js';
 import type { LiveState } from '../state/live-state.js';
-import { clusterStatusOf, detailsOf, sicknessLabels } from '../state/messages.js';
+import { describeClusterStatus, describeTopologyDetails, sicknessLabels } from '../state/messages.js';
 import { Button } from './button.js';
 import { dropDrafts, signOut } from './drafts.js';
 import { HealthLabels } from './health-labels.js';
@@ -20,9 +20,9 @@ import { Tabs } from './tabs.js';
  * The top of every view: navigation, the status of the cluster, and banners for problems.
  * `live` has the last snapshot of the cluster, and in `link` the state of the connection to the gateway.
  */
-export function ConsoleHeader({ live, address }: { live: LiveState; address: Address }) {
+export function ConsoleHeader({ live, address }: { live: LiveState; address: ConsoleAddress }) {
   const isCluster = address.view === 'cluster';
-  const { tone, headline } = clusterStatusOf(live);
+  const { tone, headline } = describeClusterStatus(live);
   const problems = listDeclarationProblems(live);
 
   return (
@@ -65,7 +65,7 @@ const otherPages = [
 /** Links to the other pages that the gateway serves. Usually it serves all, so all links are shown until it responds. */
 function PageLinks() {
   const [servedPaths, setServedPaths] = useState<ReadonlySet<string> | null>(null);
-  useEffect(() => void servedPages().then(setServedPaths), []);
+  useEffect(() => void loadServedPages().then(setServedPaths), []);
 
   const pages = otherPages.filter(({ path }) => servedPaths === null || servedPaths.has(path));
   return (
@@ -88,7 +88,7 @@ function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   if (snapshot === null) return null;
 
   const elections = snapshot.history.filter(({ isElection }) => isElection);
-  const failover = lastLeaderlessInterval(elections);
+  const failover = findLastLeaderlessInterval(elections);
   if (failover === null || failover.from === null) return null;
 
   // The clocks of the gateway and the browser can differ, so each duration is measured on a single clock.
@@ -99,7 +99,7 @@ function LastFailover({ live: { snapshot, receivedAt } }: { live: LiveState }) {
   const time = formatTime(new Date(failover.at).toISOString(), snapshot.at);
   return (
     <p class="failover" data-testid="failover">
-      Failover at {time}: {failover.from} to {failover.to}, {formatDuration(failover.ms)} without a leader
+      Failover at {time}: {failover.from} to {failover.to}, {formatTimeSpan(failover.ms)} without a leader
       {failover.reason !== null && ` (${failover.from} resigned: ${sicknessLabels[failover.reason]})`}
     </p>
   );
@@ -123,7 +123,7 @@ function TokenButton() {
     );
   }
 
-  const isImpersonating = viewerOf(token) !== null;
+  const isImpersonating = decodeViewer(token) !== null;
   if (isImpersonating) return null;
   return (
     <Button kind="small" onPress={signOut}>
@@ -140,7 +140,7 @@ function listDeclarationProblems({ snapshot }: LiveState): TopologyState['declar
 }
 
 function describeClusterDetails({ snapshot, link }: LiveState): string {
-  if (snapshot !== null) return detailsOf(snapshot.topologies);
+  if (snapshot !== null) return describeTopologyDetails(snapshot.topologies);
   return link === 'forbidden' ? 'Requires the permission cluster:read' : 'Connecting to the gateway…';
 }
 

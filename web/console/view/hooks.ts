@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type Abilities, fetchAbilities } from '../../fetch-spaces.js';
-import { pageHeaders, watchSchema } from '../../page-headers.js';
-import { backoff } from '../../socket-client.js';
-import { onTokenChange, type TokenState, tokenState } from '../../token-store.js';
+import { loadPageHeaders, watchSchema } from '../../page-headers.js';
+import { waitBeforeReconnect } from '../../socket-client.js';
+import { onTokenChange, type TokenState, getTokenState } from '../../token-store.js';
 import { setKnownSpaces } from '../api/known-spaces.js';
 
 /** Returns the current time in milliseconds, and renders again every `intervalMs`. Null pauses the updates. */
@@ -18,7 +18,7 @@ export function useNow(intervalMs: number | null): number {
 }
 
 /** True while the media query matches. */
-export function useMedia(query: string): boolean {
+export function useMediaQuery(query: string): boolean {
   const [matches, setMatches] = useState(() => window.matchMedia(query).matches);
   useEffect(() => {
     const list = window.matchMedia(query);
@@ -32,8 +32,8 @@ export function useMedia(query: string): boolean {
 
 /** Returns the access token and whether the gateway has rejected it. Renders again when either changes. */
 export function useToken(): TokenState {
-  const [state, setState] = useState(tokenState);
-  useEffect(() => onTokenChange(() => setState(tokenState())), []);
+  const [state, setState] = useState(getTokenState);
+  useEffect(() => onTokenChange(() => setState(getTokenState())), []);
   return state;
 }
 
@@ -54,12 +54,12 @@ export function useAbilities(): Abilities | null {
           setAbilities(fetched);
           return;
         }
-        await backoff(failures);
+        await waitBeforeReconnect(failures);
       }
     }
 
     // The page's HTTP headers identify the schema. They are fetched first, so that a change during the load is noticed.
-    void pageHeaders()
+    void loadPageHeaders()
       .then(loadWithRetries)
       .then(() => watchSchema(loadWithRetries, unmounted.signal));
     return () => unmounted.abort();

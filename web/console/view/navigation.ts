@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { type Address, formatAddress, parseAddress } from '../state/address.js';
+import { type ConsoleAddress, formatConsoleAddress, parseConsoleAddress } from '../state/address.js';
 
 /*
  * The console keeps the user's choices (space, filter, open dialog) in the URL fragment. An `Address` is the parsed fragment.
@@ -7,22 +7,22 @@ import { type Address, formatAddress, parseAddress } from '../state/address.js';
  */
 
 /** Returns the current address. Renders again when links, Back or `navigate` change it. */
-export function useAddress(): Address {
+export function useAddress(): ConsoleAddress {
   const [fragment, setFragment] = useState(location.hash);
   useLayoutEffect(() => {
     const update = () => setFragment(location.hash);
     addEventListener('popstate', update);
     return () => removeEventListener('popstate', update);
   }, []);
-  return parseAddress(fragment);
+  return parseConsoleAddress(fragment);
 }
 
 /** Returns the current fragment with `changes` applied. */
-const buildFragment = (changes: Partial<Address>): string =>
-  formatAddress({ ...parseAddress(location.hash), ...changes });
+const buildFragment = (changes: Partial<ConsoleAddress>): string =>
+  formatConsoleAddress({ ...parseConsoleAddress(location.hash), ...changes });
 
 /** Changes the address, either in a new history entry or in the current entry. */
-export function navigate(changes: Partial<Address>, entry: 'new' | 'same' = 'new'): void {
+export function navigate(changes: Partial<ConsoleAddress>, entry: 'new' | 'same' = 'new'): void {
   const nextFragment = buildFragment(changes);
   if (entry === 'new') {
     const previousFragment = buildFragment({});
@@ -39,7 +39,7 @@ export function navigate(changes: Partial<Address>, entry: 'new' | 'same' = 'new
  * Chooses the `entry` argument of `navigate` for a change of a text input. Only starting or clearing the text adds a
  * history entry, so that Back undoes the whole text and not one letter.
  */
-export const entryOfTyping = (before: string, after: string) =>
+export const chooseHistoryEntryForTyping = (before: string, after: string) =>
   before === '' || after === '' ? 'new' : 'same';
 
 /** Closes the dialog that edits or removes a row, and shows the list behind it. */

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
-import { formatDuration } from '../state/format.js';
+import { formatTimeSpan } from '../state/format.js';
 import type { LiveState } from '../state/live-state.js';
-import { describeLeaderless, sentence } from '../state/messages.js';
+import { describeLeaderless, formatReasonAsSentence } from '../state/messages.js';
 import { useNow } from './hooks.js';
 
 /** The delay before the notice appears. It is long enough for the debounce of typing plus a fast request. */
@@ -24,7 +24,7 @@ export function PendingNotice({ live, action }: Props) {
       <span class="spinner" aria-hidden="true" />
       <span>{explainDelay(live) ?? `${action}…`}</span>
       <span class="elapsed" aria-hidden="true">
-        {formatDuration(elapsedMs)}
+        {formatTimeSpan(elapsedMs)}
       </span>
     </p>
   );
@@ -36,5 +36,5 @@ function explainDelay({ link, problem, snapshot }: LiveState): string | null {
 
   const leaderless = describeLeaderless(snapshot);
   if (leaderless === null) return null;
-  return `${sentence(leaderless)} The request is queued.`;
+  return `${formatReasonAsSentence(leaderless)} The request is queued.`;
 }

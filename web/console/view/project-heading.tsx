@@ -1,10 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
-import { projectName } from '../../page-headers.js';
+import { loadProjectName } from '../../page-headers.js';
 
 /** Shows the name of the project as the main heading. Also sets the title of the browser tab to `status` and that name. */
 export function ProjectHeading({ status }: { readonly status: string }) {
   const [name, setName] = useState('Console');
-  useEffect(() => void projectName().then(setName), []);
+  useEffect(() => void loadProjectName().then(setName), []);
   useEffect(() => {
     document.title = `${status} · ${name}`;
   }, [status, name]);

@@ -1,11 +1,11 @@
 import type { AriaAttributes } from 'preact';
 
 /** The options of a `Select`, in display order. */
-export type Options = readonly (readonly [value: string, label: string])[];
+export type DropDownOptions = readonly (readonly [value: string, label: string])[];
 
 interface Props extends AriaAttributes {
   readonly value: string;
-  readonly options: Options;
+  readonly options: DropDownOptions;
   readonly onInput: (value: string) => void;
   readonly onKeyDown?: (event: KeyboardEvent) => void;
   readonly onKeyPress?: (event: KeyboardEvent) => void;

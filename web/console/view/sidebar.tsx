@@ -1,12 +1,12 @@
-import { type SpaceDescription, titleOf } from '../../spaces.js';
-import { type Address, formatAddress, inSpace } from '../state/address.js';
-import { useMedia } from './hooks.js';
+import { type SpaceDescription, camelCaseToTitle } from '../../spaces.js';
+import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../state/address.js';
+import { useMediaQuery } from './hooks.js';
 import { navigate } from './navigation.js';
 import { Select } from './select.js';
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
-  readonly address: Address;
+  readonly address: ConsoleAddress;
 }
 
 interface SidebarItem {
@@ -25,13 +25,13 @@ export const focusDataHeading = (): void => document.getElementById('records-tit
  * A narrow screen gets a drop-down, because a list of links would push the rows out of view.
  */
 export function Sidebar({ spaces, address }: Props) {
-  const isNarrowScreen = useMedia('(max-width: 800px)');
-  const spaceItems = spaces.map((space) => ({ id: space.many, title: titleOf(space.many) }));
+  const isNarrowScreen = useMediaQuery('(max-width: 800px)');
+  const spaceItems = spaces.map((space) => ({ id: space.many, title: camelCaseToTitle(space.many) }));
   const currentId = address.view === 'relations' ? relationsItem.id : address.space;
 
-  function buildItemAddress(id: string): Address {
-    if (id === relationsItem.id) return { ...inSpace(address, address.space), view: 'relations' };
-    return inSpace(address, id);
+  function buildItemAddress(id: string): ConsoleAddress {
+    if (id === relationsItem.id) return { ...buildSpaceAddress(address, address.space), view: 'relations' };
+    return buildSpaceAddress(address, id);
   }
 
   if (isNarrowScreen) {
@@ -51,7 +51,7 @@ export function Sidebar({ spaces, address }: Props) {
   const renderLink = ({ id, title }: SidebarItem) => (
     <a
       key={id}
-      href={formatAddress(buildItemAddress(id))}
+      href={formatConsoleAddress(buildItemAddress(id))}
       title={title}
       aria-current={id === currentId && 'page'}
       onClick={focusDataHeading}

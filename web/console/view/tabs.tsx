@@ -1,8 +1,12 @@
-import { type Address, formatAddress } from '../state/address.js';
+import { type ConsoleAddress, formatConsoleAddress } from '../state/address.js';
 
 interface Props {
   readonly label: string;
-  readonly tabs: readonly { readonly name: string; readonly to: Address; readonly isCurrent: boolean }[];
+  readonly tabs: readonly {
+    readonly name: string;
+    readonly to: ConsoleAddress;
+    readonly isCurrent: boolean;
+  }[];
 }
 
 /** A row of tabs. Each tab is a link, so that it can be opened in a second window. */
@@ -10,7 +14,7 @@ export function Tabs({ label, tabs }: Props) {
   return (
     <nav class="tabs" aria-label={label}>
       {tabs.map(({ name, to, isCurrent }) => (
-        <a key={name} href={formatAddress(to)} aria-current={isCurrent && 'page'}>
+        <a key={name} href={formatConsoleAddress(to)} aria-current={isCurrent && 'page'}>
           {name}
         </a>
       ))}

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import { isRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
-import type { Mutation } from '../graphql/records.js';
+import { isDefiniteRefusal, mutate, newIdempotencyKey } from '../api/mutate.js';
+import type { MutationOperation } from '../graphql/records.js';
 import { ApiError } from '../graphql/response.js';
 import { readDraft, writeDraft } from './drafts.js';
 
@@ -20,7 +20,7 @@ function reserveIdempotencyKey(draftName: string, values: object): string {
  * Sends the mutation of a dialog, and tracks its state. `draftName` names the dialog's unsaved work, which survives a reload.
  * After a success the draft is removed, and `isPending` stays true until the dialog closes.
  */
-export function useMutation<Payload>(operation: Mutation<Payload>, draftName: string) {
+export function useMutation<Payload>(operation: MutationOperation<Payload>, draftName: string) {
   const [state, setState] = useState<'idle' | 'pending' | ApiError>('idle');
   const [unmounted] = useState(() => new AbortController());
   useEffect(() => {
@@ -46,7 +46,7 @@ export function useMutation<Payload>(operation: Mutation<Payload>, draftName: st
       if (!(error instanceof ApiError)) throw error;
 
       // After a refusal, the next attempt needs a new key: for the same key, the cluster would repeat the refusal.
-      if (isRefusal(error)) writeDraft(draftName, { sent: null });
+      if (isDefiniteRefusal(error)) writeDraft(draftName, { sent: null });
       setState(error);
       return null;
     }

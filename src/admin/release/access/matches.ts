@@ -1,4 +1,4 @@
-import { declaredOf, type Space, type SpaceField } from '../../../records/model/space.js';
+import { listDeclaredSpaces, type Space, type SpaceField } from '../../../records/model/space.js';
 import type { StoredSpaceLayout } from '../../steps/step-results.js';
 
 /*
@@ -77,8 +77,8 @@ export function matchSpaces(
   next: readonly Space[],
   layouts: readonly StoredSpaceLayout[],
 ): DeclarationMatches {
-  const runningSpaces = declaredOf(running);
-  const spaces = declaredOf(next).map((space): SpaceMatch => {
+  const runningSpaces = listDeclaredSpaces(running);
+  const spaces = listDeclaredSpaces(next).map((space): SpaceMatch => {
     const layout = layouts.find(({ name }) => name === space.name);
     const before = findPredecessor(runningSpaces, space, layout?.stored_name);
     const fields = space.fields.map((field) => matchField(field, before, layout));

@@ -1,5 +1,9 @@
-import { permissionsOfSpaces, readOf, writeOf } from '../../../records/model/permissions.js';
-import { rulePathOf, type RuleKind, type Space, type SpaceField } from '../../../records/model/space.js';
+import {
+  listSpacePermissions,
+  toReadPermission,
+  toWritePermission,
+} from '../../../records/model/permissions.js';
+import { findRulePath, type RuleKind, type Space, type SpaceField } from '../../../records/model/space.js';
 import type { DeclarationMatches, FieldMatch, SpaceMatch } from './matches.js';
 import { buildPermissionFormula, implies, RuleFormulas, type RuleFormula } from './rule-comparison.js';
 
@@ -11,7 +15,7 @@ import { buildPermissionFormula, implies, RuleFormulas, type RuleFormula } from 
 /** Lists the widenings. Each line begins with the name of a space or a field. */
 export function findWidenings(matches: DeclarationMatches): readonly string[] {
   const formulas = new RuleFormulas(matches);
-  const knownPermissions = new Set(permissionsOfSpaces(matches.before));
+  const knownPermissions = new Set(listSpacePermissions(matches.before));
   const lines: string[] = [];
   function report(subject: string, messages: Iterable<string>): void {
     for (const message of messages) lines.push(`${subject}: ${message}`);
@@ -53,7 +57,7 @@ function* compareNames(
 
     // A token can hold only permissions that have existed: those of a former name, or of the running file.
     const isFormerName = addedName === space.renamedFrom;
-    const permissions = [readOf(addedName), writeOf(addedName)];
+    const permissions = [toReadPermission(addedName), toWritePermission(addedName)];
     const issuedPermissions = permissions.filter(
       (permission) => isFormerName || knownPermissions.has(permission),
     );
@@ -69,8 +73,8 @@ function* compareNames(
 function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFormulas): Iterable<string> {
   if (before === null) {
     const permissions = space.hasMutations
-      ? `${readOf(space.name)} and ${writeOf(space.name)}`
-      : readOf(space.name);
+      ? `${toReadPermission(space.name)} and ${toWritePermission(space.name)}`
+      : toReadPermission(space.name);
     if (isStored) yield `its stored rows are not served now, and will be with ${permissions}`;
     return;
   }
@@ -81,7 +85,8 @@ function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFo
     return;
   }
 
-  if (space.hasMutations && !before.hasMutations) yield `it gets mutations, for ${writeOf(space.name)}`;
+  if (space.hasMutations && !before.hasMutations)
+    yield `it gets mutations, for ${toWritePermission(space.name)}`;
   else if (before.isReadOnly && !space.isReadOnly) yield 'own operations can write it';
   yield* compareRowRules({ space, before, formulas });
 }
@@ -104,7 +109,7 @@ const actions = [
 function* compareRowRules({ space, before, formulas }: SpacePair): Iterable<string> {
   const combineRules = (owner: Space, kinds: readonly RuleKind[]): RuleFormula => ({
     kind: 'and',
-    parts: kinds.map((kind) => formulas.build(owner, rulePathOf(owner, kind))),
+    parts: kinds.map((kind) => formulas.build(owner, findRulePath(owner, kind))),
   });
   const possibleActions = actions.filter(({ label }) => label === 'read' || !space.isReadOnly);
   const widenedActions = possibleActions.filter(
@@ -122,7 +127,7 @@ function* compareRowRules({ space, before, formulas }: SpacePair): Iterable<stri
 /** Compares who can read a field, and who can set it. */
 function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePair): Iterable<string> {
   if (before === null) {
-    const permission = field.permission ?? readOf(spaces.space.name);
+    const permission = field.permission ?? toReadPermission(spaces.space.name);
     if (isStored) yield `its stored values are not served now, and will be with ${permission}`;
     return;
   }
@@ -169,5 +174,5 @@ function* compareOnRemove({ field, before }: FieldMatch, space: Space): Iterable
   if (before?.onRemove === field.onRemove || before?.onRemove === 'cascade') return;
 
   const effect = field.onRemove === 'cascade' ? `removes rows of ${space.name}` : 'clears it';
-  yield `removing a row of ${field.references} ${effect}, without ${writeOf(space.name)}`;
+  yield `removing a row of ${field.references} ${effect}, without ${toWritePermission(space.name)}`;
 }

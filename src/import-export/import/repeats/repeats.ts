@@ -1,7 +1,7 @@
-import { formerOf } from '../../../records/model/former-names.js';
+import { toFormerField } from '../../../records/model/former-names.js';
 import type { SpaceField } from '../../../records/model/space.js';
 import { UnreadableFileError, type FileRow, type RowSequence } from '../../read/row-file.js';
-import type { ImportedRows, Journal } from '../journal.js';
+import type { ImportedRows, ImportJournal } from '../journal.js';
 import { maxFileRows, repeatedChoices, type ImportOptions } from '../options.js';
 import type { ImportPlan } from '../plan.js';
 import { hashValues } from './row-hash.js';
@@ -31,8 +31,8 @@ const hashRow = (fields: readonly SpaceField[], { values }: FileRow): number =>
  * the previous import has written, by their hashes in its journal (the file that records an import). It also collects the hashes of
  * this import for the next one.
  */
-export class Repeats {
-  readonly #journal: Journal;
+export class RepeatedRowGuard {
+  readonly #journal: ImportJournal;
   readonly #options: RepeatsOptions;
   /** The lines of the rows without an id, in ascending order. `#hashes` has the hash of each row at the same index. */
   readonly #lines: number[] = [];
@@ -40,7 +40,7 @@ export class Repeats {
   #columns: ReadonlyMap<SpaceField, string> = new Map();
   #skippedLines: ReadonlySet<number> = new Set();
 
-  constructor(journal: Journal, options: RepeatsOptions) {
+  constructor(journal: ImportJournal, options: RepeatsOptions) {
     this.#journal = journal;
     this.#options = options;
   }
@@ -166,7 +166,9 @@ async function findRepeatedLines(
 
 /** Returns the fields with the names that they had in the previous import, because the hash of a row includes these names. */
 const nameFieldsAsBefore = ({ space }: ImportPlan, previous: ImportedRows): readonly SpaceField[] =>
-  space.fields.map((field) => (previous.fields.includes(formerOf(field).name) ? formerOf(field) : field));
+  space.fields.map((field) =>
+    previous.fields.includes(toFormerField(field).name) ? toFormerField(field) : field,
+  );
 
 /** Matches the rows of an unchanged file by their line numbers. Hashes would fail if other options read the values differently. */
 function createLineMatcher({ skipped }: ImportedRows): RowPredicate {

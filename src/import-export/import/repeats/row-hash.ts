@@ -1,5 +1,5 @@
 import type { SpaceField } from '../../../records/model/space.js';
-import { keyOfValue } from '../../../records/model/values.js';
+import { toEqualityKey } from '../../../records/model/values.js';
 import type { StoredValue } from '../../../records/values/stored-value.js';
 import { computeHash64 } from '../key-index.js';
 
@@ -11,7 +11,7 @@ export function hashValues(
   const parts: string[] = [];
   for (const field of fields) {
     const value = readValue(field);
-    if (value != null) parts.push(`${field.name}\0${keyOfValue(value, field)}`);
+    if (value != null) parts.push(`${field.name}\0${toEqualityKey(value, field)}`);
   }
 
   const { high, low } = computeHash64(parts.toSorted().join('\0'));

@@ -1,13 +1,13 @@
 import { formatId } from '../../../records/model/ids.js';
-import { idOf, type Row } from '../../../records/model/row.js';
+import { readRowId, type Row } from '../../../records/model/row.js';
 import type { SpaceField } from '../../../records/model/space.js';
 import { everyRow } from '../../../records/query/filter.js';
-import { keyOf, type Key } from '../../../records/query/order.js';
+import { readSortKey, type RowSortKey } from '../../../records/query/order.js';
 import { leaderMode } from '../../../records/query/read-mode.js';
-import { firstRows } from '../../../records/query/read.js';
+import { createFirstRowsRead } from '../../../records/query/read.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
-import type { Problem, RowSequence } from '../../read/row-file.js';
-import type { Transfer } from '../../file-job.js';
+import type { FileProblem, RowSequence } from '../../read/row-file.js';
+import type { FileJob } from '../../file-job.js';
 import { batchTimeoutMs } from '../batches.js';
 import { readValidValue } from '../differences.js';
 import type { ImportPlan } from '../plan.js';
@@ -25,7 +25,7 @@ const pageRows = 500;
 
 interface TwinSearch {
   readonly file: RowSequence;
-  readonly job: Transfer;
+  readonly job: FileJob;
   /** The number of rows without an id in the file. */
   readonly newRowCount: number;
 }
@@ -34,14 +34,14 @@ interface TwinSearch {
 export async function askAboutTwins(
   plan: ImportPlan,
   { file, job, newRowCount }: TwinSearch,
-): Promise<readonly Problem[]> {
+): Promise<readonly FileProblem[]> {
   const fields = [...plan.file.columns.keys()].filter(isComparable);
   if (fields.length === 0) return [];
 
   const storedIdsByHash = new Map<number, string>();
-  for await (const storedRow of readNewest(job, newRowCount + maxLaterRows)) {
+  for await (const storedRow of readNewestRows(job, newRowCount + maxLaterRows)) {
     const hash = hashValues(fields, (field) => readValidValue(storedRow, field));
-    storedIdsByHash.set(hash, formatId(idOf(plan.space, storedRow)));
+    storedIdsByHash.set(hash, formatId(readRowId(plan.space, storedRow)));
   }
 
   for await (const rows of file.rows()) {
@@ -56,7 +56,7 @@ export async function askAboutTwins(
   return [];
 }
 
-function describeTwin(line: number, twinId: string): Problem {
+function describeTwin(line: number, twinId: string): FileProblem {
   const message = `This row has no id, and equals the stored row ${twinId}: give such rows their ids, remove them, or add them again with --repeated add`;
   return { line, column: null, message, question: { option: 'repeated', choices: ['add'] } };
 }
@@ -69,17 +69,17 @@ function isComparable(field: SpaceField): boolean {
 }
 
 /** Yields `count` stored rows, rounded up to whole pages, from the highest id down. Yields nothing if the primary index has no order. */
-export async function* readNewest(job: Transfer, count: number): AsyncGenerator<Row> {
+export async function* readNewestRows(job: FileJob, count: number): AsyncGenerator<Row> {
   const query = {
-    ...firstRows({ space: job.space, filter: everyRow, mode: leaderMode }, pageRows),
+    ...createFirstRowsRead({ space: job.space, filter: everyRow, mode: leaderMode }, pageRows),
     descending: true,
   };
-  let after: Key | null = null;
+  let after: RowSortKey | null = null;
   let limit = Math.min(count, pageRows);
   let remainingCount = count;
 
   while (remainingCount > 0) {
-    const store = await job.nextBatch(batchTimeoutMs);
+    const store = await job.beginBatch(batchTimeoutMs);
     let rows: readonly Row[];
     try {
       const page = await store.read({ ...query, after, limit });
@@ -97,7 +97,7 @@ export async function* readNewest(job: Transfer, count: number): AsyncGenerator<
 
     const lastRowOfFullPage = rows[limit - 1];
     if (lastRowOfFullPage === undefined) return;
-    after = keyOf(lastRowOfFullPage, query.order);
+    after = readSortKey(lastRowOfFullPage, query.order);
     remainingCount -= rows.length;
   }
 }

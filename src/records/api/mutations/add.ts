@@ -1,5 +1,11 @@
-import { fieldPermissionsOf, privatePermissionsOf } from '../../model/permissions.js';
-import { canBeGenerated, inputFieldsOf, isRequired, type Space, type SpaceField } from '../../model/space.js';
+import { listDeclaredFieldPermissions, listPermissionsToReveal } from '../../model/permissions.js';
+import {
+  canBeGenerated,
+  listInputFields,
+  isRequired,
+  type Space,
+  type SpaceField,
+} from '../../model/space.js';
 import { parseNewRow, parseNewRows } from '../../query/inputs.js';
 import type { SpaceFeature } from '../feature.js';
 import { defineMutation, describeInputLimits, withFixedNames, type MutationSpec } from './mutation.js';
@@ -38,17 +44,17 @@ export const addRowFeature: SpaceFeature = (space, api) => {
 /** Returns the input fields and permissions that all mutations which take a new row have in common. */
 export const buildNewRowSpec = (space: Space) => ({
   kind: 'add' as const,
-  fields: printLines(inputFieldsOf(space), (field) => printNewRowField(space, field)),
+  fields: printLines(listInputFields(space), (field) => printNewRowField(space, field)),
   // An error such as EMPLOYEE_EXISTS reveals the values of a whole unique key, even of fields that the input omits.
-  requires: privatePermissionsOf(space.unique.flat()),
+  requires: listPermissionsToReveal(space.unique.flat()),
   listFieldPermissions: listNewValuePermissions,
 });
 
 /** Returns the permissions to give a value for a field. A rejected duplicate reveals that another row has the value. */
 export function listNewValuePermissions(field: SpaceField): readonly string[] {
-  if (field.isUnique) return privatePermissionsOf([field]);
+  if (field.isUnique) return listPermissionsToReveal([field]);
   // An existing space belongs to another program, and can have a unique index that is not declared.
-  if (field.isExisting) return fieldPermissionsOf([field]);
+  if (field.isExisting) return listDeclaredFieldPermissions([field]);
   return [];
 }
 

@@ -1,14 +1,14 @@
 import { capitalize } from '../../model/names.js';
-import { inSomeRows, privatePermissionsOf } from '../../model/permissions.js';
-import { inputFieldsOf, relationNameOf, type Space } from '../../model/space.js';
-import { childrenOf, type Children } from '../../query/children.js';
+import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
+import { listInputFields, getRelationName, type Space } from '../../model/space.js';
+import { listChildRelations, type ChildRelation } from '../../query/children.js';
 import { printNewRowField, buildNewRowSpec, listNewValuePermissions } from './add.js';
 import {
   buildSpaceDeprecation,
-  membersOf,
+  buildSchemaMembers,
   type SchemaAddition,
   type FeatureContext,
-  type Member,
+  type SchemaMember,
   type SpaceFeature,
 } from '../feature.js';
 import { allocateItemType, listMutationPermissions, buildInputMembers } from './mutation.js';
@@ -39,35 +39,35 @@ export const childrenFeature: SpaceFeature = (space, api) => {
 };
 
 /** Returns the child lists that mutations accept. A child needs a field besides its reference, because an input type cannot be empty. */
-function listWritableChildLists(parent: Space, { spaces }: FeatureContext): readonly Children[] {
-  return childrenOf(parent, spaces).filter(
-    ({ space }) => space.hasMutations && inputFieldsOf(space).length > 1,
+function listWritableChildLists(parent: Space, { spaces }: FeatureContext): readonly ChildRelation[] {
+  return listChildRelations(parent, spaces).filter(
+    ({ space }) => space.hasMutations && listInputFields(space).length > 1,
   );
 }
 
 /** Returns a name such as `NewOrderItemOfOrderInput`. Calls with the same `meaning` get the same name. */
-function allocateNewChildType({ space, field }: Children, { names }: FeatureContext): string {
-  const name = `New${space.names.type}Of${capitalize(relationNameOf(field))}Input`;
+function allocateNewChildType({ space, field }: ChildRelation, { names }: FeatureContext): string {
+  const name = `New${space.names.type}Of${capitalize(getRelationName(field))}Input`;
   return names.allocate(name, { meaning: `one ${space.name}.${field.name}` });
 }
 
 /** Returns a name such as `OrderItemsOfOrderInput`. */
-function allocateChangesType({ space, field }: Children, { names }: FeatureContext): string {
-  const name = `${space.names.types}Of${capitalize(relationNameOf(field))}Input`;
+function allocateChangesType({ space, field }: ChildRelation, { names }: FeatureContext): string {
+  const name = `${space.names.types}Of${capitalize(getRelationName(field))}Input`;
   return names.allocate(name, { meaning: `many ${space.name}.${field.name}` });
 }
 
 /** Returns the permissions to add a child row, and to set its reference to the parent. */
-const listNewChildPermissions = ({ space, field }: Children): readonly string[] => [
+const listNewChildPermissions = ({ space, field }: ChildRelation): readonly string[] => [
   ...listMutationPermissions(space, buildNewRowSpec(space)),
   ...listNewValuePermissions(field),
-  ...inSomeRows(field.writeRule),
+  ...toSomeRowsPermissions(field.writeRule),
 ];
 
 /** Extends the input of a new parent with a field that takes its new children. */
 function defineNewChildrenField(
   parentInput: string,
-  childList: Children,
+  childList: ChildRelation,
   api: FeatureContext,
 ): SchemaAddition {
   const childInput = allocateNewChildType(childList, api);
@@ -79,10 +79,10 @@ function defineNewChildrenField(
 }
 
 /** Defines the input of one new child: its fields without the reference to the parent, and its own children. */
-function defineNewChildInput(childList: Children, api: FeatureContext): readonly SchemaAddition[] {
+function defineNewChildInput(childList: ChildRelation, api: FeatureContext): readonly SchemaAddition[] {
   const { space, field: reference } = childList;
   const input = allocateNewChildType(childList, api);
-  const fields = inputFieldsOf(space).filter((field) => field !== reference);
+  const fields = listInputFields(space).filter((field) => field !== reference);
   const definition = {
     typeDefs: `input ${input} { ${printLines(fields, (field) => printNewRowField(space, field))} }`,
     members: buildInputMembers(input, fields, buildNewRowSpec(space)),
@@ -96,7 +96,7 @@ function defineNewChildInput(childList: Children, api: FeatureContext): readonly
 
 /** Defines the input `{ add, update, remove }` for the children of a stored row, and adds it to the parent's update inputs. */
 function defineChildChanges(
-  childList: Children,
+  childList: ChildRelation,
   parentInputs: readonly string[],
   api: FeatureContext,
 ): SchemaAddition {
@@ -116,10 +116,10 @@ input ${changesType} {
 ${printLines(parentInputs, (input) => `extend input ${input} { "Changed in the same transaction." ${name}: ${changesType} }`)}`;
 
   // Changing the child of another parent fails, which reveals something about the value of the child's reference.
-  const referencePermissions = privatePermissionsOf([reference]);
+  const referencePermissions = listPermissionsToReveal([reference]);
   const removePermissions = listMutationPermissions(space, buildRemoveSpec(space));
-  const members: Record<string, Member> = {
-    ...membersOf(parentInputs, (input) => [`${input}.${name}`, buildSpaceDeprecation(space)]),
+  const members: Record<string, SchemaMember> = {
+    ...buildSchemaMembers(parentInputs, (input) => [`${input}.${name}`, buildSpaceDeprecation(space)]),
     [`${changesType}.add`]: { requires: listNewChildPermissions(childList) },
     [`${changesType}.remove`]: { requires: [...removePermissions, ...referencePermissions] },
   };

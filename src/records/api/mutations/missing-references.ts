@@ -1,19 +1,19 @@
 import { BadInputError, maxInputErrors, type InputError } from '../../../base/errors.js';
 import type { RecordContext } from '../../context.js';
 import { findSpace, type SpaceField } from '../../model/space.js';
-import { parseValue } from '../../model/values.js';
-import type { GivenRow } from '../../query/children.js';
+import { parseValueToStore } from '../../model/values.js';
+import type { UnparsedRow } from '../../query/children.js';
 import { leaderMode } from '../../query/read-mode.js';
-import { rowById } from '../../query/read.js';
+import { createRowRead } from '../../query/read.js';
 
 /** The time limit for the lookups. The mutation has already failed, so the client should not wait long for more errors. */
 const timeLimitMs = 500;
 
 interface RowsToCheck {
   /** The input rows of the failed mutation. */
-  readonly rows: readonly GivenRow[];
+  readonly rows: readonly UnparsedRow[];
   /** The input rows of the whole write, including earlier mutations in the same transaction. */
-  readonly allRows: readonly GivenRow[];
+  readonly allRows: readonly UnparsedRow[];
 }
 
 /**
@@ -32,7 +32,7 @@ export async function addMissingReferenceErrors(
   const newRows = allRows.filter(({ kind }) => kind === 'add' || kind === 'upsert');
   const spacesWithNewRows = new Set(newRows.map(({ space }) => space.name));
 
-  const checkReference = async ({ input, path }: GivenRow, field: SpaceField): Promise<InputError[]> => {
+  const checkReference = async ({ input, path }: UnparsedRow, field: SpaceField): Promise<InputError[]> => {
     const value = input[field.graphqlName];
     if (field.references === null || value == null) return [];
     // The write itself might add the row that the field refers to.
@@ -40,8 +40,8 @@ export async function addMissingReferenceErrors(
 
     const fieldPath = `${path}.${field.graphqlName}`;
     const targetSpace = findSpace(field.references, spaces);
-    const id = parseValue(value, field, fieldPath);
-    const targetRow = await limitedStore.read(rowById(targetSpace, id, leaderMode));
+    const id = parseValueToStore(value, field, fieldPath);
+    const targetRow = await limitedStore.read(createRowRead(targetSpace, id, leaderMode));
     return targetRow === null ? [{ field: fieldPath, code: 'NOT_FOUND', reason: 'does not exist' }] : [];
   };
 

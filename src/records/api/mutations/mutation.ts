@@ -2,37 +2,37 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { parseBoth } from '../../../base/errors.js';
 import { asObject } from '../../../base/json.js';
 import type { RecordContext } from '../../context.js';
-import { avoiding, capitalize, Names } from '../../model/names.js';
-import { inSomeRows, writeOf } from '../../model/permissions.js';
+import { avoidTakenNames, capitalize, NameRegistry } from '../../model/names.js';
+import { toSomeRowsPermissions, toWritePermission } from '../../model/permissions.js';
 import {
-  changeableFieldsOf,
-  inputFieldsOf,
-  rulePathOf,
+  listChangeableFields,
+  listInputFields,
+  findRulePath,
   type Space,
   type SpaceField,
 } from '../../model/space.js';
-import { parseTree, treeOf, type GivenRow } from '../../query/children.js';
+import { parseInputTree, collectInputTree, type UnparsedRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { parseItems, type Input, type ParseStep } from '../../query/inputs.js';
 import {
   maxSteps,
-  ruleKindsOf,
-  sequenceOf,
-  type Step,
+  listRuleKinds,
+  createSequenceWrite,
+  type WriteStep,
   type StepKind,
   type Write,
 } from '../../query/write.js';
 import type { MaskedWritten } from '../../store/masks.js';
-import { fieldTypeOf } from '../../values/field-types.js';
+import { getFieldType } from '../../values/field-types.js';
 import {
   callCost,
-  fixed,
+  createFixedListSize,
   buildFieldDeprecation,
-  membersOf,
+  buildSchemaMembers,
   type SchemaAddition,
   type FeatureContext,
-  type Member,
-  type Members,
+  type SchemaMember,
+  type SchemaMembers,
   type PlannedMutation,
 } from '../feature.js';
 import { addMissingReferenceErrors } from './missing-references.js';
@@ -62,7 +62,7 @@ const oneShardNote = 'Fails with SEVERAL_SHARDS unless all of them are on one sh
 
 /** Returns a sentence about the limits of a field, for its description, or null if there is nothing to say. */
 export const describeInputLimits = (field: SpaceField): string | null =>
-  fieldTypeOf(field).limits?.describe?.(field) ?? null;
+  getFieldType(field).limits?.describe?.(field) ?? null;
 
 /** One call of a mutation. */
 export interface MutationCall {
@@ -118,30 +118,31 @@ export interface MutationSpec {
   /** Returns the permissions that are needed to give a value for a field. Absent if the mutation takes no values. */
   readonly listFieldPermissions?: (field: SpaceField) => readonly string[];
   /** Returns the steps for the top-level rows, without their children. @throws BadInputError */
-  readonly parse: (input: Input, rows: readonly GivenRow[]) => readonly Step[];
+  readonly parse: (input: Input, rows: readonly UnparsedRow[]) => readonly WriteStep[];
 }
 
 /** Returns a context in which no name counts as taken. The mutations of version 0.4 use it, because their names must never change. */
 export const withFixedNames = ({ spaces }: FeatureContext): FeatureContext => ({
   spaces,
-  names: new Names([]),
+  names: new NameRegistry([]),
 });
 
 /** Allocates a type name in such a way that repeated calls return the same name. */
-const allocateSharedType = (type: string, names: Names): string => names.allocate(type, { meaning: type });
+const allocateSharedType = (type: string, names: NameRegistry): string =>
+  names.allocate(type, { meaning: type });
 
 const nameItemType = (space: Space, verb: 'update' | 'remove'): string =>
   `${capitalize(verb)}${space.names.types}Item`;
 
 /** Returns the name of the input type for one row of `updateEmployees` or `removeEmployees`. */
-export const allocateItemType = (space: Space, verb: 'update' | 'remove', names: Names): string =>
+export const allocateItemType = (space: Space, verb: 'update' | 'remove', names: NameRegistry): string =>
   allocateSharedType(nameItemType(space, verb), names);
 
 /** The cost of a list in the payload of a bulk mutation. */
-const bulkListCost: Member = { cost: { items: fixed(maxSteps) } };
+const bulkListCost: SchemaMember = { cost: { items: createFixedListSize(maxSteps) } };
 
 /** Returns the name of the payload field that tells whether an upsert has added a row. */
-const nameWasAddedField = ({ names }: Space): string => avoiding('wasAdded', [names.one, names.many]);
+const nameWasAddedField = ({ names }: Space): string => avoidTakenNames('wasAdded', [names.one, names.many]);
 
 interface MutationNames {
   readonly name: string;
@@ -162,8 +163,8 @@ export function defineMutation(
   const payloadType = names.allocate(`${capitalize(spec.name)}Payload`);
   const rowInputType = spec.bulk ? allocateSharedType(spec.bulk.itemType, names) : inputType;
 
-  const valueFields = spec.kind === 'update' ? changeableFieldsOf(space) : inputFieldsOf(space);
-  const members: Record<string, Member> = {
+  const valueFields = spec.kind === 'update' ? listChangeableFields(space) : listInputFields(space);
+  const members: Record<string, SchemaMember> = {
     [`Mutation.${name}`]: { ...buildMutationField(space, spec, spaces), wantedName: spec.name },
     ...buildInputMembers(rowInputType, valueFields, spec),
   };
@@ -215,9 +216,11 @@ export function listMutationPermissions(
   space: Space,
   { kind, requires = [] }: Pick<MutationSpec, 'kind' | 'requires'>,
 ): readonly string[] {
-  const ruleKinds = ['write', ...ruleKindsOf(kind)] as const;
-  const rulePermissions = ruleKinds.flatMap((ruleKind) => inSomeRows(rulePathOf(space, ruleKind)));
-  return [writeOf(space.name), ...rulePermissions, ...requires];
+  const ruleKinds = ['write', ...listRuleKinds(kind)] as const;
+  const rulePermissions = ruleKinds.flatMap((ruleKind) =>
+    toSomeRowsPermissions(findRulePath(space, ruleKind)),
+  );
+  return [toWritePermission(space.name), ...rulePermissions, ...requires];
 }
 
 /** Returns the permissions and deprecations for the fields of an input type that takes the values of a row. */
@@ -225,10 +228,10 @@ export function buildInputMembers(
   inputType: string,
   fields: readonly SpaceField[],
   { kind, listFieldPermissions }: Pick<MutationSpec, 'kind' | 'listFieldPermissions'>,
-): Members {
+): SchemaMembers {
   if (listFieldPermissions === undefined) return {};
-  return membersOf(fields, (field) => {
-    const rulePermissions = inSomeRows(field.writeRule);
+  return buildSchemaMembers(fields, (field) => {
+    const rulePermissions = toSomeRowsPermissions(field.writeRule);
     const member = {
       requires: field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions],
       // Null overwrites nothing in a new row, but it can clear a value in a stored row.
@@ -262,7 +265,7 @@ export function buildBulkSpec(
 }
 
 /** Returns the unvalidated rows of an input, without their children. `spec.parse` rejects a list that is too long. */
-function listTopLevelRows(space: Space, { kind, bulk }: MutationSpec, input: Input): readonly GivenRow[] {
+function listTopLevelRows(space: Space, { kind, bulk }: MutationSpec, input: Input): readonly UnparsedRow[] {
   if (!bulk) return [{ kind, space, input, path: 'input' }];
 
   const { many } = space.names;
@@ -283,11 +286,11 @@ function createPlanner(space: Space, spec: MutationSpec, spaces: readonly Space[
   return (args: Input): PlannedMutation => {
     const input = asObject(args['input']);
     const topLevelRows = listTopLevelRows(space, spec, input);
-    const tree = treeOf(topLevelRows, spaces);
+    const tree = collectInputTree(topLevelRows, spaces);
     return {
       idempotencyKey: input['idempotencyKey'],
       rows: tree.rows,
-      parse: () => parseTree(tree, () => spec.parse(input, topLevelRows)),
+      parse: () => parseInputTree(tree, () => spec.parse(input, topLevelRows)),
       buildPayload({ rows, added: addedIndexes, bookmark }, firstRowIndex) {
         const payload: Record<string, unknown> = { bookmark };
         if (spec.bulk) payload[many] = rows?.slice(firstRowIndex, firstRowIndex + topLevelRows.length);
@@ -306,13 +309,13 @@ function createPlanner(space: Space, spec: MutationSpec, spaces: readonly Space[
 /** The steps of the top-level rows, followed by the steps of each list of children. */
 type StepLists = ReturnType<PlannedMutation['parse']>;
 
-function buildMutationField(space: Space, spec: MutationSpec, spaces: readonly Space[]): Member {
+function buildMutationField(space: Space, spec: MutationSpec, spaces: readonly Space[]): SchemaMember {
   const plan = createPlanner(space, spec, spaces);
   const origin = { kind: spec.bulk ? 'list' : 'row' } as const;
   const writtenSpaces = [space];
   const buildWrite = (stepLists: StepLists): Write => {
     const hasChildren = stepLists.length > 1;
-    if (hasChildren) return sequenceOf(stepLists.map((steps) => ({ steps })));
+    if (hasChildren) return createSequenceWrite(stepLists.map((steps) => ({ steps })));
     return { origin, spaces: writtenSpaces, steps: stepLists[0] ?? [] };
   };
 

@@ -1,4 +1,4 @@
-import { privatePermissionsOf } from '../../model/permissions.js';
+import { listPermissionsToReveal } from '../../model/permissions.js';
 import type { Space } from '../../model/space.js';
 import { parseRemoval } from '../../query/inputs.js';
 import type { SpaceFeature } from '../feature.js';
@@ -43,7 +43,7 @@ export function buildRemoveSpec(space: Space): MutationSpec {
     },
     fields: `id: ID! ${expectedField}`,
     // An error such as DEPARTMENT_IN_USE reveals the values of the fields that refer to this space.
-    requires: privatePermissionsOf(space.referrers.map(({ field }) => field)),
+    requires: listPermissionsToReveal(space.referrers.map(({ field }) => field)),
     parse: (input) => [parseRemoval(space, input, 'input')],
   };
 }

@@ -1,9 +1,9 @@
 import { BadInputError, parseBoth } from '../../../base/errors.js';
 import type { RecordContext } from '../../context.js';
 import { RejectedMutationError, TransactionAbortedError } from '../../model/errors.js';
-import { tooManyRows, type GivenRow } from '../../query/children.js';
+import { createTooManyRowsError, type UnparsedRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
-import { maxSequenceSteps, sequenceOf, type Step } from '../../query/write.js';
+import { maxSequenceSteps, createSequenceWrite, type WriteStep } from '../../query/write.js';
 import type { MaskedWritten } from '../../store/masks.js';
 import type { PlannedMutation, SchemaFeature } from '../feature.js';
 import { addMissingReferenceErrors } from './missing-references.js';
@@ -28,7 +28,7 @@ interface ParsedMutation {
   readonly responseKey: string;
   readonly planned: PlannedMutation;
   /** The writes of single rows: one list for the top-level rows, then one for each nested list of child rows. */
-  readonly stepLists: readonly (readonly Step[])[];
+  readonly stepLists: readonly (readonly WriteStep[])[];
 }
 
 /** Applies all mutations of a GraphQL operation as one atomic write, and gives each resolver its part of the result. */
@@ -64,7 +64,7 @@ export class Transaction {
     const ownedLists = mutations.flatMap(({ responseKey, stepLists }) =>
       stepLists.map((steps) => ({ steps, owner: responseKey })),
     );
-    const write = sequenceOf(ownedLists);
+    const write = createSequenceWrite(ownedLists);
     try {
       // The write belongs to no single field, so its response key is empty.
       const idempotencyKey = context.idempotencyKeys.next(clientKey, '');
@@ -81,16 +81,16 @@ export class Transaction {
   async #parse(context: RecordContext) {
     const mutations: ParsedMutation[] = [];
     const failures = new Map<string, PromiseRejectedResult>();
-    const allRows: GivenRow[] = [];
+    const allRows: UnparsedRow[] = [];
     let clientKey: string | null = null;
 
     for (const [responseKey, plan] of this.#mutations) {
-      let rows: readonly GivenRow[] = [];
+      let rows: readonly UnparsedRow[] = [];
       try {
         const planned = plan();
         rows = planned.rows;
         allRows.push(...rows);
-        if (allRows.length > maxSequenceSteps) throw tooManyRows();
+        if (allRows.length > maxSequenceSteps) throw createTooManyRowsError();
 
         const parseKey = (): string | null => mergeIdempotencyKey(clientKey, planned);
         const [mergedKey, stepLists] = parseBoth(parseKey, planned.parse);

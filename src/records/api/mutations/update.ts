@@ -1,14 +1,19 @@
-import { inSomeRows, privatePermissionsOf } from '../../model/permissions.js';
+import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import {
-  changeableFieldsOf,
-  comparableFieldsOf,
-  incrementableFieldsOf,
+  listChangeableFields,
+  listComparableFields,
+  listIncrementableFields,
   type Space,
   type SpaceField,
 } from '../../model/space.js';
 import { parseUpdate } from '../../query/inputs.js';
 import { listNewValuePermissions } from './add.js';
-import { buildFieldDeprecation, membersOf, type SchemaAddition, type SpaceFeature } from '../feature.js';
+import {
+  buildFieldDeprecation,
+  buildSchemaMembers,
+  type SchemaAddition,
+  type SpaceFeature,
+} from '../feature.js';
 import {
   defineMutation,
   describeInputLimits,
@@ -23,7 +28,7 @@ import { printLines, printDescription, printNameAndType } from '../sdl.js';
  * update.
  */
 export const hasUpdateMutation = (space: Space): boolean =>
-  space.hasMutations && changeableFieldsOf(space).length > 0;
+  space.hasMutations && listChangeableFields(space).length > 0;
 
 /** Adds a mutation such as `updateEmployee`, and the input type of `expected`, for optimistic locking. */
 export const updateRowFeature: SpaceFeature = (space, api) => {
@@ -35,7 +40,7 @@ export const updateRowFeature: SpaceFeature = (space, api) => {
 export const updateManyFeature: SpaceFeature = (space, api) => {
   if (!hasUpdateMutation(space)) return [];
   const bulkSpec = { ...buildUpdateSpec(space), ...buildBulkSpec(space, 'update', parseUpdate) };
-  if (incrementableFieldsOf(space).length === 0) return defineMutation(space, bulkSpec, api);
+  if (listIncrementableFields(space).length === 0) return defineMutation(space, bulkSpec, api);
 
   const { type, code } = space.names;
   const incrementType = api.names.allocate(`Increment${type}Input`);
@@ -48,17 +53,17 @@ export const updateManyFeature: SpaceFeature = (space, api) => {
 };
 
 function defineIncrementInput(space: Space, inputType: string): SchemaAddition {
-  const fields = incrementableFieldsOf(space);
+  const fields = listIncrementableFields(space);
   return {
     typeDefs: `
 "Amounts, which can be negative. A field without a value counts as 0."
 input ${inputType} { ${printLines(fields, printNameAndType)} }`,
-    members: membersOf(fields, (field) => {
+    members: buildSchemaMembers(fields, (field) => {
       // An out-of-range error reveals something about the stored value, so the client must also be allowed to read the field.
       const requires = [
-        ...privatePermissionsOf([field]),
+        ...listPermissionsToReveal([field]),
         ...listChangePermissions(space, field),
-        ...inSomeRows(field.writeRule),
+        ...toSomeRowsPermissions(field.writeRule),
       ];
       return [`${inputType}.${field.graphqlName}`, { requires, ...buildFieldDeprecation(field) }];
     }),
@@ -68,7 +73,7 @@ input ${inputType} { ${printLines(fields, printNameAndType)} }`,
 /** Returns the permissions to change a field. A duplicate error reveals the values of each unique key that contains the field. */
 export function listChangePermissions(space: Space, field: SpaceField): readonly string[] {
   const uniqueKeys = space.unique.filter((key) => key.includes(field));
-  return [...listNewValuePermissions(field), ...privatePermissionsOf(uniqueKeys.flat())];
+  return [...listNewValuePermissions(field), ...listPermissionsToReveal(uniqueKeys.flat())];
 }
 
 /** Returns the specification of the mutation that updates one row. */
@@ -82,7 +87,7 @@ export function buildUpdateSpec(space: Space): MutationSpec {
       input: 'Must have at least one field to change.',
       rows: `The ${one} after the update.`,
     },
-    fields: `id: ID! ${printLines(changeableFieldsOf(space), printChangeableField)} ${printExpectedField(space, 'update')}`,
+    fields: `id: ID! ${printLines(listChangeableFields(space), printChangeableField)} ${printExpectedField(space, 'update')}`,
     listFieldPermissions: (field) => listChangePermissions(space, field),
     parse: (input) => [parseUpdate(space, input, 'input')],
   };
@@ -90,14 +95,14 @@ export function buildUpdateSpec(space: Space): MutationSpec {
 
 function defineExpectedInput(space: Space): SchemaAddition {
   const input = `Expected${space.names.type}Input`;
-  const fields = comparableFieldsOf(space);
+  const fields = listComparableFields(space);
   return {
     typeDefs: `
 "The values that the row must still have; otherwise nothing is changed. Omitted fields are not compared."
 input ${input} { ${printLines(fields, printComparableField)} }`,
-    members: membersOf(fields, (field) => {
+    members: buildSchemaMembers(fields, (field) => {
       // A comparison reveals the stored value. For a nullable field, so does a comparison with null.
-      const requires = privatePermissionsOf([field]);
+      const requires = listPermissionsToReveal([field]);
       return [
         `${input}.${field.graphqlName}`,
         { requires, nullRequires: field.isNullable ? requires : [], ...buildFieldDeprecation(field) },

@@ -1,22 +1,22 @@
-import { privatePermissionsOf, readOf } from '../../model/permissions.js';
-import { avoiding, Names } from '../../model/names.js';
-import { formerOf } from '../../model/former-names.js';
-import { orderNameOf, type Fields, type Space, type SpaceField } from '../../model/space.js';
+import { listPermissionsToReveal, toReadPermission } from '../../model/permissions.js';
+import { avoidTakenNames, NameRegistry } from '../../model/names.js';
+import { toFormerField } from '../../model/former-names.js';
+import { getOrderName, type NonEmptyFields, type Space, type SpaceField } from '../../model/space.js';
 import { parseNewRow, parseNewRows, type Input } from '../../query/inputs.js';
-import { parseUpserts, upsertKeysOf } from '../../query/upserts.js';
+import { parseUpserts, listUpsertKeys } from '../../query/upserts.js';
 import { buildNewRowSpec } from './add.js';
-import { membersOf, type Member, type SchemaAddition, type SpaceFeature } from '../feature.js';
+import { buildSchemaMembers, type SchemaMember, type SchemaAddition, type SpaceFeature } from '../feature.js';
 import { defineMutation, type MutationSpec } from './mutation.js';
 import { listChangePermissions } from './update.js';
 
 /** Returns the enum value for a unique key, such as `TENANT_AND_EMAIL`. */
-const nameUniqueKey = (key: readonly SpaceField[]): string => key.map(orderNameOf).join('_AND_');
+const nameUniqueKey = (key: readonly SpaceField[]): string => key.map(getOrderName).join('_AND_');
 
 /** Returns the keys by which an upsert can find a row, by their enum values. `ID` is the primary key. */
-function collectKeysByName(space: Space): ReadonlyMap<string, Fields> {
-  const names = new Names([]);
-  const keysByName = new Map<string, Fields>();
-  for (const key of upsertKeysOf(space)) {
+function collectKeysByName(space: Space): ReadonlyMap<string, NonEmptyFields> {
+  const names = new NameRegistry([]);
+  const keysByName = new Map<string, NonEmptyFields>();
+  for (const key of listUpsertKeys(space)) {
     const wantedName = key === space.key ? 'ID' : nameUniqueKey(key);
     keysByName.set(names.allocate(wantedName), key);
   }
@@ -33,7 +33,7 @@ export const upsertFeature: SpaceFeature = (space, api) => {
   const keysByName = collectKeysByName(space);
   const keyEnum = api.names.allocate(`${type}UniqueKey`);
   const fieldNames = space.fields.map(({ graphqlName }) => graphqlName);
-  const byField = avoiding('by', [many, ...fieldNames]);
+  const byField = avoidTakenNames('by', [many, ...fieldNames]);
   const getSelectedKey = (input: Input) => keysByName.get(String(input[byField])) ?? space.key;
 
   const common = {
@@ -41,7 +41,7 @@ export const upsertFeature: SpaceFeature = (space, api) => {
     kind: 'upsert',
     options: `"The key by which a stored ${one} is found. The input must have its fields." ${byField}: ${keyEnum}! = ID`,
     // An upsert finds stored rows by their values and returns them, so the client must be allowed to read.
-    requires: [readOf(space.name), ...buildNewRowSpec(space).requires],
+    requires: [toReadPermission(space.name), ...buildNewRowSpec(space).requires],
     listFieldPermissions: (field) => listChangePermissions(space, field),
   } satisfies Partial<MutationSpec>;
   const single: MutationSpec = {
@@ -80,15 +80,15 @@ export const upsertFeature: SpaceFeature = (space, api) => {
 function defineKeyEnum(
   space: Space,
   keyEnum: string,
-  keysByName: ReadonlyMap<string, Fields>,
+  keysByName: ReadonlyMap<string, NonEmptyFields>,
 ): SchemaAddition {
   const enumValues = [...keysByName.keys()].join(' ');
   return {
     typeDefs: `"The unique keys of ${space.names.many}. ID is the primary key." enum ${keyEnum} { ${enumValues} }`,
-    members: membersOf([...keysByName], ([name, key]) => {
-      const member: Member = { requires: privatePermissionsOf(key) };
+    members: buildSchemaMembers([...keysByName], ([name, key]) => {
+      const member: SchemaMember = { requires: listPermissionsToReveal(key) };
       const hasRenamedField = key.some(({ renamedFrom }) => renamedFrom !== null);
-      if (key !== space.key && hasRenamedField) member.formerName = nameUniqueKey(key.map(formerOf));
+      if (key !== space.key && hasRenamedField) member.formerName = nameUniqueKey(key.map(toFormerField));
       return [`${keyEnum}.${name}`, member];
     }),
   };

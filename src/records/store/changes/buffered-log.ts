@@ -1,7 +1,7 @@
 import type { ClosableGenerator } from '../../../base/closable-generator.js';
 import type { Space } from '../../model/space.js';
-import type { Entry } from '../../protocol/changes.js';
-import { CursorExpiredError, type Position } from '../../query/position.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
+import { CursorExpiredError, type ChangeLogPosition } from '../../query/position.js';
 import type { ChangeFeed } from './feed.js';
 import type { PrepareRow } from './row-matcher.js';
 
@@ -16,14 +16,14 @@ interface BufferedLogOptions {
 export class BufferedLog {
   readonly space: Space;
   /** The buffer: the entries that were read and not taken yet, oldest first. */
-  readonly entries: Entry[] = [];
+  readonly entries: ChangeLogEntry[] = [];
   /** The position of the last entry that was read into the buffer. */
-  position: Position = { number: 0, at: 0 };
+  position: ChangeLogPosition = { number: 0, at: 0 };
   readonly #feed: ChangeFeed;
   readonly #options: BufferedLogOptions;
   /** Null before `open`. */
-  #subscription: ClosableGenerator<Entry> | null = null;
-  #prefetch: Promise<IteratorResult<Entry>> | undefined;
+  #subscription: ClosableGenerator<ChangeLogEntry> | null = null;
+  #prefetch: Promise<IteratorResult<ChangeLogEntry>> | undefined;
   #isPrefetchSettled = false;
   #isClosed = false;
 
@@ -39,7 +39,7 @@ export class BufferedLog {
   }
 
   /** Subscribes after a position, or at the end of the log if `after` is undefined. Resolves to the start position. */
-  async open(after: Position | undefined): Promise<Position> {
+  async open(after: ChangeLogPosition | undefined): Promise<ChangeLogPosition> {
     this.position = after ?? (await this.#feed.readLogEnd(this.space));
     if (this.#isClosed) throw new CursorExpiredError();
     this.#subscription = this.#feed.subscribe(
@@ -69,7 +69,7 @@ export class BufferedLog {
   }
 
   /** Removes the oldest entries from the buffer and returns them, by default all. */
-  take(count = this.entries.length): readonly Entry[] {
+  take(count = this.entries.length): readonly ChangeLogEntry[] {
     return this.entries.splice(0, count);
   }
 

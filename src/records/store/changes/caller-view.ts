@@ -2,11 +2,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../../model/row.js';
 import type { Permissions } from '../../model/rule.js';
 import type { Space, SpaceField } from '../../model/space.js';
-import type { Entry } from '../../protocol/changes.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
 import { everyRow, type RowFilter } from '../../query/filter.js';
 import type { Access } from '../access.js';
 import { hideFields, type MaskedRow } from '../masks.js';
-import { testRow, type TestScope } from '../row-tests.js';
+import { testRow, type RowTestScope } from '../row-tests.js';
 import { createSubscriptionMatcher, type PrepareRow, type SubscriptionMatcher } from './row-matcher.js';
 
 export type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
@@ -39,8 +39,8 @@ export class CallerView {
 
   /** Throws if `Access` cannot build the caller's rules. */
   constructor(space: Space, filter: RowFilter, { permissions, access }: Viewer) {
-    const fieldRules = access?.maskFor(space).rules ?? new Map<SpaceField, RowFilter>();
-    const rowRule = access?.rowsOf(space) ?? everyRow;
+    const fieldRules = access?.getFieldMask(space).rules ?? new Map<SpaceField, RowFilter>();
+    const rowRule = access?.getReadFilter(space) ?? everyRow;
     this.space = space;
     this.rules = [rowRule, ...fieldRules.values()];
     this.hasRules = this.rules.some((rule) => rule !== everyRow);
@@ -55,7 +55,7 @@ export class CallerView {
    * Creates the function that must be awaited for each row before `classify`. That function evaluates the filter and the rules,
    * against the current related rows. Returns undefined if rows need no preparation.
    */
-  createPreparer(scope: TestScope): PrepareRow | undefined {
+  createPreparer(scope: RowTestScope): PrepareRow | undefined {
     const { prepare } = this.#matcher;
     if (!this.hasRules) return prepare;
     return async (row, testText) => {
@@ -65,7 +65,7 @@ export class CallerView {
   }
 
   /** Evaluates rules on a row, and records the results. `rules` has one filter for each of `this.rules`. Rejects if a read fails. */
-  async applyRules(row: Row, rules: readonly RowFilter[], scope: TestScope): Promise<void> {
+  async applyRules(row: Row, rules: readonly RowFilter[], scope: RowTestScope): Promise<void> {
     const results = await Promise.all(rules.map(async (rule) => testRow(this.space, rule, row, scope)));
     this.setRuleResults(row, results);
   }
@@ -79,7 +79,7 @@ export class CallerView {
   }
 
   /** Returns what an entry does to the caller's filtered list of rows, or null if the caller sees no change. */
-  classify({ previous, row }: Entry): ChangeVariant | null {
+  classify({ previous, row }: ChangeLogEntry): ChangeVariant | null {
     const before = this.#isListed(previous) ? previous : null;
     const after = this.#isListed(row) ? row : null;
     if (before === null) return after === null ? null : 'ADDED';
@@ -101,7 +101,7 @@ export class CallerView {
   }
 
   /** Returns a key that is equal for all callers from whom the same fields of an entry are hidden. */
-  buildMaskKey({ previous, row }: Entry): string {
+  buildMaskKey({ previous, row }: ChangeLogEntry): string {
     if (this.#fieldsWithRules.length === 0) return '';
     const listHiddenIndexes = (version: Row | null) =>
       version && this.#findHiddenFields(version)?.map(({ index }) => index);

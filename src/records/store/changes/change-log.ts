@@ -1,7 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { LRUCache } from 'lru-cache';
-import type { Entry, Segment, SegmentRequest } from '../../protocol/changes.js';
-import { beginning, CursorExpiredError, isSamePosition, type Position } from '../../query/position.js';
+import type { ChangeLogEntry, ChangeLogSegment, SegmentRequest } from '../../protocol/changes.js';
+import {
+  logBeginning,
+  CursorExpiredError,
+  isSamePosition,
+  type ChangeLogPosition,
+} from '../../query/position.js';
 import { countSegmentBytes, getBatchAfter, getSegmentEnd, joinSegments } from './segment.js';
 
 /** The memory for the newest entries: about 3,000 changes of small rows. */
@@ -25,26 +30,26 @@ const maxEntryNumber = 1e14;
  * the load on the leader does not grow with their number.
  */
 export class ChangeLog {
-  readonly #read: (request: SegmentRequest) => Promise<Segment>;
+  readonly #read: (request: SegmentRequest) => Promise<ChangeLogSegment>;
   /** The segment that ends at the newest entry that this gateway knows. */
-  #recent: Segment;
+  #recent: ChangeLogSegment;
   /** The cached older segments, by the entry number from which they were read. */
-  readonly #olderSegments = new LRUCache<number, Segment>({
+  readonly #olderSegments = new LRUCache<number, ChangeLogSegment>({
     maxSize: maxOlderBytes,
     sizeCalculation: (segment) => Math.max(minSegmentBytes, countSegmentBytes(segment)),
   });
   /** A counter that changes when rows are erased from the log. A segment with another value can have erased rows, and is not cached. */
   #erasures: number | undefined;
   /** The reads of older segments in flight, by the entry number from which they read. */
-  readonly #readsInFlight = new Map<number, Promise<Segment>>();
+  readonly #readsInFlight = new Map<number, Promise<ChangeLogSegment>>();
 
-  constructor(newest: Segment, read: (request: SegmentRequest) => Promise<Segment>) {
+  constructor(newest: ChangeLogSegment, read: (request: SegmentRequest) => Promise<ChangeLogSegment>) {
     this.#recent = newest;
     this.#erasures = newest.erasures;
     this.#read = read;
   }
 
-  get end(): Position {
+  get end(): ChangeLogPosition {
     return getSegmentEnd(this.#recent);
   }
 
@@ -71,8 +76,8 @@ export class ChangeLog {
   }
 
   /** Resolves to the next batch of entries, which is empty at the end of the log. Rejects with CursorExpiredError, and if a read fails. */
-  async readEntriesAfter(position: Position): Promise<readonly Entry[]> {
-    if (position === beginning) return this.readEntriesAfter(await this.#readFirstPosition());
+  async readEntriesAfter(position: ChangeLogPosition): Promise<readonly ChangeLogEntry[]> {
+    if (position === logBeginning) return this.readEntriesAfter(await this.#readFirstPosition());
     const { number } = position;
     if (number >= maxEntryNumber) throw new CursorExpiredError();
 
@@ -82,7 +87,7 @@ export class ChangeLog {
   }
 
   /** Reads the position of entry 1. Rejects with CursorExpiredError if the log no longer has it. */
-  async #readFirstPosition(): Promise<Position> {
+  async #readFirstPosition(): Promise<ChangeLogPosition> {
     // The cache can be stale: a shard withdraws its first entry when its last bucket leaves.
     this.#olderSegments.delete(0);
     const { start } = await this.#loadSegment({ from: 0, neededAfter: 0 });
@@ -90,7 +95,7 @@ export class ChangeLog {
     return start;
   }
 
-  async #loadSegmentContaining(number: number): Promise<Segment> {
+  async #loadSegmentContaining(number: number): Promise<ChangeLogSegment> {
     if (number <= this.end.number) {
       // Subscribers at nearby positions share a segment that starts at a round number. With large rows, that segment can end too soon.
       const alignedNumber = number - (number % replyLimits.entries);
@@ -101,7 +106,13 @@ export class ChangeLog {
   }
 
   /** Returns the segment that starts at `from`. A cached segment is read again if it has no entry after `neededAfter`, and can have grown. */
-  async #loadSegment({ from, neededAfter }: { from: number; neededAfter: number }): Promise<Segment> {
+  async #loadSegment({
+    from,
+    neededAfter,
+  }: {
+    from: number;
+    neededAfter: number;
+  }): Promise<ChangeLogSegment> {
     const cachedSegment = this.#olderSegments.get(from);
     if (cachedSegment !== undefined) {
       if (neededAfter < getSegmentEnd(cachedSegment).number) return cachedSegment;

@@ -1,16 +1,16 @@
 import { createGenerator, type ClosableGenerator } from '../../../base/closable-generator.js';
 import { NotAvailableError } from '../../../replicaset/errors.js';
-import { presentSpaceName } from '../../model/former-names.js';
+import { toPresentSpaceName } from '../../model/former-names.js';
 import { findSpace, type Space } from '../../model/space.js';
-import type { Entry } from '../../protocol/changes.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
 import {
   CursorExpiredError,
   DeclarationReplacedError,
-  ownLog,
-  type Position,
-  type Positions,
+  ownLogName,
+  type ChangeLogPosition,
+  type ChangeLogPositions,
 } from '../../query/position.js';
-import type { TestScope } from '../row-tests.js';
+import type { RowTestScope } from '../row-tests.js';
 import { BufferedLog } from './buffered-log.js';
 import type { ChangeFeed } from './feed.js';
 import type { PrepareRow } from './row-matcher.js';
@@ -27,11 +27,11 @@ interface DependentSubscription<T> extends SubscribedRows {
   /** The names of the related spaces. */
   readonly dependencies: readonly string[];
   /** The client's cursor. Null starts at the current end of the logs. */
-  readonly after: Position | Positions | null;
+  readonly after: ChangeLogPosition | ChangeLogPositions | null;
   /** Evaluates the filter and the rules on a row, before its entry becomes an event. */
   readonly prepare: PrepareRow;
   /** Converts an entry to its event. Returns null to skip the entry. */
-  readonly eventOf: (entry: Entry, positions: Positions) => T | null;
+  readonly toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null;
 }
 
 const maxBatchEntries = 500;
@@ -40,10 +40,10 @@ const maxBatchEntries = 500;
  * Yields an event for each change after the cursor, like `ChangeFeed.subscribe`.
  * @throws NotAvailableError if one of the spaces is sharded
  */
-export function followDependent<T>(
+export function followWithRelatedRules<T>(
   feed: ChangeFeed,
   subscription: DependentSubscription<T>,
-  scope: TestScope,
+  scope: RowTestScope,
 ): ClosableGenerator<T> {
   const { space, dependencies } = subscription;
   const relatedSpaces = dependencies.map((name) => findSpace(name, scope.spaces));
@@ -69,16 +69,16 @@ export function followDependent<T>(
 function parseStartPositions(
   { after, dependencies }: DependentSubscription<unknown>,
   spaces: readonly Space[],
-): Map<string, Position> {
-  const positions = new Map<string, Position>();
+): Map<string, ChangeLogPosition> {
+  const positions = new Map<string, ChangeLogPosition>();
   if (after === null) return positions;
   const isSinglePosition = 'number' in after;
   if (isSinglePosition) throw new CursorExpiredError();
 
   // A related space can have been renamed since the cursor was made.
-  for (const [name, position] of after) positions.set(presentSpaceName(name, spaces), position);
+  for (const [name, position] of after) positions.set(toPresentSpaceName(name, spaces), position);
 
-  const hasAllLogs = [ownLog, ...dependencies].every((name) => positions.has(name));
+  const hasAllLogs = [ownLogName, ...dependencies].every((name) => positions.has(name));
   if (!hasAllLogs) throw new CursorExpiredError();
   return positions;
 }
@@ -90,12 +90,12 @@ class DependentSubscriber<T> {
   readonly #relatedLogs: readonly BufferedLog[];
   readonly #visibility: VisibilityCheck;
   /** The positions at which the client would resume: by the name of each related space, and under `ownLogName` for the subscribed space. */
-  readonly #cursor: Map<string, Position>;
+  readonly #cursor: Map<string, ChangeLogPosition>;
   /** Ends the wait for a new entry in any log. */
   #wake = (): void => {};
   #isClosed = false;
 
-  constructor(feed: ChangeFeed, subscription: DependentSubscription<T>, scope: TestScope) {
+  constructor(feed: ChangeFeed, subscription: DependentSubscription<T>, scope: RowTestScope) {
     this.#feed = feed;
     this.#subscription = subscription;
     this.#cursor = parseStartPositions(subscription, scope.spaces);
@@ -134,9 +134,9 @@ class DependentSubscriber<T> {
         this.#advanceRelatedPositions();
 
         for (const entry of batch) {
-          this.#cursor.set(ownLog, entry);
+          this.#cursor.set(ownLogName, entry);
           this.#advanceRelatedPositions();
-          const event = this.#isClosed ? null : this.#subscription.eventOf(entry, this.#cursor);
+          const event = this.#isClosed ? null : this.#subscription.toEvent(entry, this.#cursor);
           if (event !== null) yield event;
         }
       }
@@ -165,11 +165,11 @@ class DependentSubscriber<T> {
   async #openLogsAtEnd(): Promise<void> {
     // The related logs are opened first, so that the check misses no related change after the start of the subscribed log.
     for (const log of this.#relatedLogs) await this.#openLog(log, log.space.name);
-    await this.#openLog(this.#subscribedLog, ownLog);
+    await this.#openLog(this.#subscribedLog, ownLogName);
   }
 
   async #openLogsAtCursor(): Promise<void> {
-    await this.#openLog(this.#subscribedLog, ownLog);
+    await this.#openLog(this.#subscribedLog, ownLogName);
     await this.#subscribedLog.readToEnd(1);
     const firstChangeAt = this.#subscribedLog.entries[0]?.at ?? Infinity;
 
@@ -199,7 +199,7 @@ class DependentSubscriber<T> {
    * all changes of its children (the tasks) are sent: a client that resumes needs the removed row to evaluate the rules on them.
    */
   #advanceRelatedPositions(): void {
-    const lastSentNumber = this.#cursor.get(ownLog)?.number ?? 0;
+    const lastSentNumber = this.#cursor.get(ownLogName)?.number ?? 0;
     if (this.#visibility.needsRemovedParentsAfter(lastSentNumber)) return;
 
     this.#visibility.forgetRemovedParents();

@@ -1,31 +1,35 @@
 import { setMaxListeners } from 'node:events';
-import { createGenerator, end, type ClosableGenerator } from '../../../base/closable-generator.js';
+import { createGenerator, iteratorDone, type ClosableGenerator } from '../../../base/closable-generator.js';
 import type { Space } from '../../model/space.js';
 import {
-  getEnd,
-  getSegment,
+  readChangeLogEnd,
+  readLogSegment,
   searchLog,
   testTexts,
-  type Entry,
-  type Log,
+  type ChangeLogEntry,
+  type ChangeLogLocation,
   type SegmentRequest,
 } from '../../protocol/changes.js';
-import { CursorExpiredError, DeclarationReplacedError, type Position } from '../../query/position.js';
-import type { TestText } from '../collated-conditions.js';
+import {
+  CursorExpiredError,
+  DeclarationReplacedError,
+  type ChangeLogPosition,
+} from '../../query/position.js';
+import type { TextTester } from '../collated-conditions.js';
 import { ChangeLog } from './change-log.js';
 import type { PrepareRow } from './row-matcher.js';
 import { listRowVersions } from './row-versions.js';
-import { textTesterOf } from './text-tests.js';
+import { createBatchingTextTester } from './text-tests.js';
 import { SubscriberTurns } from './turns.js';
 
 /** The replica set whose change logs a feed reads. */
-export interface LogSource extends Omit<Log, 'space' | 'signal'> {
+export interface LogSource extends Omit<ChangeLogLocation, 'space' | 'signal'> {
   /** Resolves to true if the gateway now serves another declaration of the spaces. Waits while that is being decided. */
   readonly isReplaced?: (() => Promise<boolean>) | undefined;
 }
 
 /** The timeout for the reads of a feed. An election takes less time, and so does a gateway to notice a saved config.yaml. */
-export const waitLimitMs = 10_000;
+export const feedTimeoutMs = 10_000;
 
 const entriesPerSearch = 100;
 
@@ -39,13 +43,13 @@ interface Channel {
   /** Cancels the reads when the last subscriber leaves. */
   readonly abortController: AbortController;
   /** Asks the leader whether a string matches conditions under a collation. */
-  readonly testText: TestText;
+  readonly testText: TextTester;
 }
 
 /** Nothing is queued for a subscriber: it takes the entries after its position when its client is ready for them. */
 interface Subscriber {
   /** The last entry that the subscriber has handled. Null stands for the end of the log, until that is known. */
-  position: Position | null;
+  position: ChangeLogPosition | null;
   readonly prepare: PrepareRow | undefined;
   /** Ends the subscriber's wait for new entries. */
   wake: () => void;
@@ -57,7 +61,7 @@ export class ChangeFeed {
   readonly #channels = new Map<Space, Channel>();
   readonly #turns = new SubscriberTurns();
   /** The requests of `readLogEnd` that are not sent yet, which further callers can share. */
-  readonly #unsentEndReads = new Map<Space, Promise<Position>>();
+  readonly #unsentEndReads = new Map<Space, Promise<ChangeLogPosition>>();
 
   constructor(source: LogSource) {
     this.#source = source;
@@ -65,12 +69,12 @@ export class ChangeFeed {
 
   /**
    * Yields an event for each entry after a position, or from now on if `after` is null. `prepare` is awaited for the rows of an entry
-   * before `toEvent`, which returns null to skip the entry. Throws CursorExpiredError rather than miss an entry, and the errors of `getSegment`.
+   * before `toEvent`, which returns null to skip the entry. Throws CursorExpiredError rather than miss an entry, and the errors of `readLogSegment`.
    */
   subscribe<T>(
     space: Space,
-    after: Position | null,
-    toEvent: (entry: Entry) => T | null,
+    after: ChangeLogPosition | null,
+    toEvent: (entry: ChangeLogEntry) => T | null,
     prepare?: PrepareRow,
   ): ClosableGenerator<T> {
     const channel = this.#channels.get(space) ?? this.#openChannel(space);
@@ -85,7 +89,7 @@ export class ChangeFeed {
     };
     const handleError = (error: unknown) => {
       // After unsubscribing, the generator ends without an error.
-      if (!channel.subscribers.has(subscriber)) return end;
+      if (!channel.subscribers.has(subscriber)) return iteratorDone;
       unsubscribe();
       if (!(error instanceof DeclarationReplacedError)) throw error;
       // Adds the position at which the subscription resumes with the new declaration.
@@ -96,14 +100,16 @@ export class ChangeFeed {
     return createGenerator(() => events.next().catch(handleError), unsubscribe);
   }
 
-  /** Reads the end of a log, never older than this call. The calls of one event-loop iteration share a request. Rejects like `getEnd`. */
-  readLogEnd(space: Space): Promise<Position> {
+  /** Reads the end of a log, never older than this call. The calls of one event-loop iteration share a request. Rejects like `readChangeLogEnd`. */
+  readLogEnd(space: Space): Promise<ChangeLogPosition> {
     const { replicaSet, clock, isShard } = this.#source;
     const target = isShard ? { space, buckets: true as const } : { space };
-    const readSoon = async (): Promise<Position> => {
+    const readSoon = async (): Promise<ChangeLogPosition> => {
       await new Promise(setImmediate);
       this.#unsentEndReads.delete(space);
-      const { position } = await getEnd(replicaSet, target, { deadlineAt: clock.now() + waitLimitMs });
+      const { position } = await readChangeLogEnd(replicaSet, target, {
+        deadlineAt: clock.now() + feedTimeoutMs,
+      });
       return position;
     };
 
@@ -116,10 +122,13 @@ export class ChangeFeed {
    * Searches backwards from `from` for the last position that is older than `at`, a time in microseconds. Not for sharded spaces.
    * Rejects like `searchLog`, and with CursorExpiredError if the log does not go back that far.
    */
-  async findPositionBefore(space: Space, { at, from }: { at: number; from: Position }): Promise<Position> {
+  async findPositionBefore(
+    space: Space,
+    { at, from }: { at: number; from: ChangeLogPosition },
+  ): Promise<ChangeLogPosition> {
     const { replicaSet, clock } = this.#source;
     const search = { space, isShard: false, filter: { until: new Date(at / 1000) }, limit: entriesPerSearch };
-    const options = { deadlineAt: clock.now() + waitLimitMs };
+    const options = { deadlineAt: clock.now() + feedTimeoutMs };
 
     let before = from.number;
     for (;;) {
@@ -137,7 +146,7 @@ export class ChangeFeed {
   async *#generateEvents<T>(
     subscriber: Subscriber,
     channel: Channel,
-    toEvent: (entry: Entry) => T | null,
+    toEvent: (entry: ChangeLogEntry) => T | null,
   ): ClosableGenerator<T> {
     while (channel.subscribers.has(subscriber)) {
       const { log, failure } = channel;
@@ -147,7 +156,7 @@ export class ChangeFeed {
       const wakeUp = new Promise<void>((resolve) => {
         subscriber.wake = resolve;
       });
-      let entries: readonly Entry[] = [];
+      let entries: readonly ChangeLogEntry[] = [];
       if (log !== null) {
         subscriber.position ??= log.end;
         entries = await log.readEntriesAfter(subscriber.position);
@@ -176,7 +185,7 @@ export class ChangeFeed {
    * True if the entry stands for changes that this log does not have. An entry without rows does, unless it is a link to the log of
    * another shard, and the subscribers follow that log too.
    */
-  #isGap({ previous, row, link }: Entry): boolean {
+  #isGap({ previous, row, link }: ChangeLogEntry): boolean {
     const isFollowedLink = link !== undefined && this.#source.isShard === true;
     return previous === null && row === null && !isFollowedLink;
   }
@@ -189,7 +198,7 @@ export class ChangeFeed {
       failure: null,
       subscribers: new Set(),
       abortController,
-      testText: textTesterOf((tests) => testTexts({ ...this.#source, space, signal }, tests)),
+      testText: createBatchingTextTester((tests) => testTexts({ ...this.#source, space, signal }, tests)),
     };
     this.#channels.set(space, channel);
     void this.#followLog(space, channel);
@@ -204,7 +213,7 @@ export class ChangeFeed {
     const source = { ...this.#source, space, signal };
 
     const readSegment = async (request: SegmentRequest) => {
-      const reading = getSegment(source, request);
+      const reading = readLogSegment(source, request);
       // The declaration is checked after each reply or failure: the nodes get a new declaration first, and can have written rows for it.
       await Promise.allSettled([reading]);
       const isReplaced = await source.isReplaced?.();
@@ -214,7 +223,7 @@ export class ChangeFeed {
     const wakeAll = () => channel.subscribers.forEach(({ wake }) => wake());
 
     try {
-      const newestSegment = await getSegment(source, {});
+      const newestSegment = await readLogSegment(source, {});
       channel.log = new ChangeLog(newestSegment, readSegment);
       wakeAll();
       await channel.log.follow(wakeAll);

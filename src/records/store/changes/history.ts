@@ -1,10 +1,10 @@
-import type { LoggedChange } from '../../protocol/changes.js';
-import type { Author, HistoryCursor, HistoryFilter, HistoryRead, Reach } from '../../query/history.js';
-import { beginning, type Position } from '../../query/position.js';
+import type { AuthoredLogEntry } from '../../protocol/changes.js';
+import type { Author, HistoryCursor, HistoryFilter, HistoryRead, LogCoverage } from '../../query/history.js';
+import { logBeginning, type ChangeLogPosition } from '../../query/position.js';
 import type { MaskedRow } from '../masks.js';
-import { countBytes, type Operation } from '../operation.js';
-import type { Cluster } from '../reader.js';
-import type { TestScope } from '../row-tests.js';
+import { chargeResponseBytes, type StoreOperation } from '../operation.js';
+import type { StoreCluster } from '../reader.js';
+import type { RowTestScope } from '../row-tests.js';
 import type { CallerView, ChangeKind } from './caller-view.js';
 import { PastRules } from './past-rules.js';
 import { findCommonStart, findLogs, toReach, type SearchableLog } from './shard-logs.js';
@@ -12,7 +12,7 @@ import { findCommonStart, findLogs, toReach, type SearchableLog } from './shard-
 /* Reads the history of a space: the entries of its change logs, one log per shard, as far as the caller may see them. */
 
 /** A change as one caller sees it. */
-export interface PastChange {
+export interface VisiblePastChange {
   readonly kind: ChangeKind;
   /** The id of the changed row. */
   readonly id: string;
@@ -34,18 +34,18 @@ export interface PastChange {
 
 export interface HistoryPage {
   /** The changes, newest first. A page that is not full need not be the last one. */
-  readonly changes: readonly PastChange[];
+  readonly changes: readonly VisiblePastChange[];
   /** The cursor for the next page. Null on the last page. */
   readonly next: HistoryCursor | null;
   /** How far back the history goes. */
-  readonly reach: Reach;
+  readonly reach: LogCoverage;
 }
 
 interface HistoryContext {
   readonly view: CallerView;
   /** Reads the related rows that the caller's row-level rules test. */
-  readonly scope: TestScope;
-  readonly operation: Operation;
+  readonly scope: RowTestScope;
+  readonly operation: StoreOperation;
 }
 
 /** A page ends early when one of these limits is reached. The calls cover a full log of the default size twice. */
@@ -56,9 +56,9 @@ const minEntriesPerCall = 100;
 /** Reads the log of one shard backwards, batch by batch. */
 class ShardLog {
   /** The entries that were read and are not in the page yet, newest first. */
-  pending: LoggedChange[] = [];
+  pending: AuthoredLogEntry[] = [];
   /** The oldest position that the log still has. */
-  start: Position = beginning;
+  start: ChangeLogPosition = logBeginning;
   /** The next batch has entries with lower numbers. Undefined starts at the newest entry; 0 means that all were read. */
   #before: number | undefined;
   readonly #log: SearchableLog;
@@ -98,7 +98,7 @@ class ShardLog {
 
 /** Reads one page, by merging the logs of all shards by time. Rejects if a read fails, and with BytesExceededError. */
 export async function readHistory(
-  cluster: Cluster,
+  cluster: StoreCluster,
   { filter, limit, after }: HistoryRead,
   { view, scope, operation }: HistoryContext,
 ): Promise<HistoryPage> {
@@ -112,7 +112,7 @@ export async function readHistory(
   };
 
   await loadBatches(logs);
-  const changes: PastChange[] = [];
+  const changes: VisiblePastChange[] = [];
   const budget = { ...pageLimits };
   const hasBudget = () => budget.calls > 0 && budget.entries > 0 && budget.bytes > 0;
   while (changes.length < limit && hasBudget()) {
@@ -133,7 +133,7 @@ export async function readHistory(
     if (change !== null) changes.push(change);
   }
 
-  const limitError = countBytes(operation, pageLimits.bytes - budget.bytes);
+  const limitError = chargeResponseBytes(operation, pageLimits.bytes - budget.bytes);
   if (limitError !== null) throw limitError;
 
   return { changes, next: buildNextCursor(logs), reach: findReach(logs, rules) };
@@ -147,7 +147,7 @@ function buildNextCursor(logs: readonly ShardLog[]): HistoryCursor | null {
 }
 
 /** Returns how far back the history goes: only as far as the logs of the space, and all logs that its rules have needed. */
-function findReach(logs: readonly ShardLog[], rules: PastRules): Reach {
+function findReach(logs: readonly ShardLog[], rules: PastRules): LogCoverage {
   let latestStart = findCommonStart(logs.map((log) => log.start));
   for (const start of rules.logStarts) {
     if (start.at > latestStart.at) latestStart = start;
@@ -156,7 +156,7 @@ function findReach(logs: readonly ShardLog[], rules: PastRules): Reach {
 }
 
 /** Returns null if the entry changes nothing that the caller sees. */
-function toPastChange(entry: LoggedChange, shard: string, view: CallerView): PastChange | null {
+function toPastChange(entry: AuthoredLogEntry, shard: string, view: CallerView): VisiblePastChange | null {
   const variant = view.classify(entry);
   if (variant === null) return null;
 

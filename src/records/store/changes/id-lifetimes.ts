@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import { keyOfId, type Id } from '../../model/ids.js';
-import { idOf, Row } from '../../model/row.js';
+import { toCanonicalIdKey, type Id } from '../../model/ids.js';
+import { readRowId, Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import type { LoggedChange } from '../../protocol/changes.js';
-import type { Position } from '../../query/position.js';
+import type { AuthoredLogEntry } from '../../protocol/changes.js';
+import type { ChangeLogPosition } from '../../query/position.js';
 import { findCommonStart, isRecordingStart, type SearchableLog } from './shard-logs.js';
 
 /** The time of a change, which orders it among the changes of all spaces. */
-type Moment = Pick<LoggedChange, 'at' | 'transactionNumber'>;
+type Moment = Pick<AuthoredLogEntry, 'at' | 'transactionNumber'>;
 
 const compareMoments = (a: Moment, b: Moment): number =>
   a.at - b.at || a.transactionNumber - b.transactionNumber;
@@ -28,7 +28,7 @@ interface LogProgress {
   /** The time of the oldest change that was read. */
   oldestAt: number;
   /** The oldest position that the log still has. */
-  start: Position;
+  start: ChangeLogPosition;
 }
 
 /**
@@ -55,7 +55,7 @@ export class IdLifetimes {
   }
 
   /** The position from which the logs are complete. Nothing is known about earlier changes. */
-  get start(): Position {
+  get start(): ChangeLogPosition {
     return findCommonStart(this.#logs.map(({ start }) => start));
   }
 
@@ -74,7 +74,7 @@ export class IdLifetimes {
    * do not go back that far.
    */
   hasLasted(id: Id, since: Moment): boolean {
-    const key = keyOfId(this.#space, id);
+    const key = toCanonicalIdKey(this.#space, id);
     const addition = this.#latestAdditions.get(key);
     const removal = this.#latestRemovals.get(key);
     if (addition !== undefined && compareMoments(addition, since) > 0) return false;
@@ -114,7 +114,7 @@ export class IdLifetimes {
     }
   }
 
-  #recordChanges(progress: LogProgress, newestFirst: readonly LoggedChange[]): void {
+  #recordChanges(progress: LogProgress, newestFirst: readonly AuthoredLogEntry[]): void {
     progress.newestNumber = Math.max(progress.newestNumber ?? 0, newestFirst[0]?.number ?? 0);
     for (const change of newestFirst) {
       const { previous, row } = change;
@@ -123,14 +123,14 @@ export class IdLifetimes {
     }
   }
 
-  #recordAddition(row: Row, change: LoggedChange): void {
+  #recordAddition(row: Row, change: AuthoredLogEntry): void {
     const key = this.#getIdKey(row);
     if (change.author?.operation === 'undo') this.#restoredRows.set(key, row);
     else keepLatest(this.#latestAdditions, key, change);
   }
 
   /** Records a removal, unless `undo` has restored the same row later: then the id still belongs to that row. */
-  #recordRemoval(row: Row, change: LoggedChange): void {
+  #recordRemoval(row: Row, change: AuthoredLogEntry): void {
     const key = this.#getIdKey(row);
     const restoredRow = this.#restoredRows.get(key);
     this.#restoredRows.delete(key);
@@ -147,7 +147,7 @@ export class IdLifetimes {
   }
 
   #getIdKey(row: Row): IdKey {
-    return keyOfId(this.#space, idOf(this.#space, row));
+    return toCanonicalIdKey(this.#space, readRowId(this.#space, row));
   }
 }
 

@@ -1,14 +1,14 @@
 import type { ClosableGenerator } from '../../../base/closable-generator.js';
-import type { Entry } from '../../protocol/changes.js';
-import { beginning, type Position, type Positions } from '../../query/position.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
+import { logBeginning, type ChangeLogPosition, type ChangeLogPositions } from '../../query/position.js';
 
 /** Yields the entries of a shard after a position. */
-type OpenLog = (shard: string, after: Position) => ClosableGenerator<Entry>;
+type OpenLog = (shard: string, after: ChangeLogPosition) => ClosableGenerator<ChangeLogEntry>;
 
 /** The next entry of a shard: fetched, but not taken yet. */
 interface Head {
   readonly shard: string;
-  readonly entry: Entry;
+  readonly entry: ChangeLogEntry;
 }
 
 /**
@@ -18,8 +18,8 @@ interface Head {
  */
 export class MergedLogs {
   readonly #openLog: OpenLog;
-  readonly #positions = new Map<string, Position>();
-  readonly #logs = new Map<string, ClosableGenerator<Entry>>();
+  readonly #positions = new Map<string, ChangeLogPosition>();
+  readonly #logs = new Map<string, ClosableGenerator<ChangeLogEntry>>();
   /** At most one head per shard, in the order of arrival. */
   readonly #heads = new Set<Head>();
   #failure: { readonly error: unknown } | null = null;
@@ -32,19 +32,19 @@ export class MergedLogs {
   }
 
   /** The position in each shard's log, as of the last change that `next` has returned. */
-  get positions(): Positions {
+  get positions(): ChangeLogPositions {
     return this.#positions;
   }
 
   /** Opens the logs once their start positions are known. If `after` rejects, `next` rejects with the same error. */
-  start(after: Promise<Positions>): void {
+  start(after: Promise<ChangeLogPositions>): void {
     after
       .then((positions) => positions.forEach((position, shard) => this.#ensureOpen(shard, position)))
       .catch(this.#fail);
   }
 
   /** Resolves to the next change, never to a link. Resolves to null after `close`. Rejects if any log does. */
-  async next(): Promise<Entry | null> {
+  async next(): Promise<ChangeLogEntry | null> {
     while (!this.#isClosed) {
       if (this.#failure !== null) throw this.#failure.error;
       const entry = this.#takeReadyEntry();
@@ -67,14 +67,14 @@ export class MergedLogs {
   }
 
   /** Takes the first head that waits for no other shard, and starts to fetch its successor. Returns null if no head is ready. */
-  #takeReadyEntry(): Entry | null {
+  #takeReadyEntry(): ChangeLogEntry | null {
     for (const head of this.#heads) {
       const { shard, entry } = head;
       const { link } = entry;
       if (link !== undefined) {
         // A link can name a shard that had no buckets when the subscription began.
-        this.#ensureOpen(link.shard, beginning);
-        const linkedPosition = this.#positions.get(link.shard) ?? beginning;
+        this.#ensureOpen(link.shard, logBeginning);
+        const linkedPosition = this.#positions.get(link.shard) ?? logBeginning;
         if (linkedPosition.number < link.number) continue;
       }
 
@@ -86,7 +86,7 @@ export class MergedLogs {
     return null;
   }
 
-  #ensureOpen(shard: string, position: Position): void {
+  #ensureOpen(shard: string, position: ChangeLogPosition): void {
     if (this.#isClosed || this.#logs.has(shard)) return;
     this.#positions.set(shard, position);
     this.#logs.set(shard, this.#openLog(shard, position));

@@ -1,11 +1,17 @@
 import type { Row } from '../../model/row.js';
 import { findSpace, type Space } from '../../model/space.js';
-import type { LoggedChange } from '../../protocol/changes.js';
-import { endsOf, everyRow, notOf, type Related, type RowFilter } from '../../query/filter.js';
-import type { Position } from '../../query/position.js';
+import type { AuthoredLogEntry } from '../../protocol/changes.js';
+import {
+  getJoinFields,
+  everyRow,
+  negateFilter,
+  type RelationFilter,
+  type RowFilter,
+} from '../../query/filter.js';
+import type { ChangeLogPosition } from '../../query/position.js';
 import type { StoredValue } from '../../values/stored-value.js';
-import { substitute } from '../joins/substitution.js';
-import { isRelated, linkOf, matchRow, type TestScope } from '../row-tests.js';
+import { substituteRelations } from '../joins/substitution.js';
+import { hasMatchingRelatedRow, readJoinValue, matchRow, type RowTestScope } from '../row-tests.js';
 import type { CallerView } from './caller-view.js';
 import { IdLifetimes } from './id-lifetimes.js';
 import { listRowVersions } from './row-versions.js';
@@ -13,7 +19,7 @@ import type { SearchableLog } from './shard-logs.js';
 
 /** A condition of a rule on related rows, such as "the project of this task has the caller as a member". */
 interface RuleRelation {
-  readonly related: Related;
+  readonly related: RelationFilter;
   /** True inside an odd number of `not`: then the absence of a matching row grants access. */
   readonly isNegated: boolean;
 }
@@ -21,9 +27,9 @@ interface RuleRelation {
 /** A row as it was before or after a logged change. */
 interface RowVersion {
   readonly row: Row;
-  readonly change: LoggedChange;
+  readonly change: AuthoredLogEntry;
   /** The relations that grant access when evaluated on today's related rows, each with the id that joins the rows. */
-  readonly grantingRelations: Map<Related, JoinId>;
+  readonly grantingRelations: Map<RelationFilter, JoinId>;
 }
 
 /** The id by which a relation joins two rows, and the space in which it is the primary key. A null id joins nothing, at any time. */
@@ -39,12 +45,12 @@ interface JoinId {
  */
 export class PastRules {
   readonly #view: CallerView;
-  readonly #scope: TestScope;
+  readonly #scope: RowTestScope;
   readonly #findLogs: (space: Space) => readonly SearchableLog[];
   readonly #relations: readonly RuleRelation[];
   readonly #lifetimes = new Map<Space, IdLifetimes>();
 
-  constructor(view: CallerView, scope: TestScope, findLogs: (space: Space) => readonly SearchableLog[]) {
+  constructor(view: CallerView, scope: RowTestScope, findLogs: (space: Space) => readonly SearchableLog[]) {
     this.#view = view;
     this.#scope = scope;
     this.#findLogs = findLogs;
@@ -52,12 +58,12 @@ export class PastRules {
   }
 
   /** The oldest positions of the logs that were searched for reused ids. Earlier versions stay hidden. */
-  get logStarts(): readonly Position[] {
+  get logStarts(): readonly ChangeLogPosition[] {
     return [...this.#lifetimes.values()].map(({ start }) => start);
   }
 
   /** Evaluates the rules on the rows of these changes, and records the results in the view. Rejects if a read fails. */
-  async applyToView(changes: readonly LoggedChange[]): Promise<void> {
+  async applyToView(changes: readonly AuthoredLogEntry[]): Promise<void> {
     if (!this.#view.hasRules) return;
     const versions: RowVersion[] = changes.flatMap((change) =>
       listRowVersions(change).map((row) => ({ row, change, grantingRelations: new Map() })),
@@ -79,22 +85,23 @@ export class PastRules {
     await Promise.all(this.#relations.map(addIfGranting));
   }
 
-  #getJoinId(related: Related, row: Row): JoinId {
+  #getJoinId(related: RelationFilter, row: Row): JoinId {
     const { space } = this.#view;
     const relatedSpace = findSpace(related.space, this.#scope.spaces);
-    const [joinField] = endsOf(space, related, relatedSpace);
+    const [joinField] = getJoinFields(space, related, relatedSpace);
     // With `is_list`, the related rows refer to this row. Otherwise this row refers to one related row.
     const referencedSpace = related.is_list ? space : relatedSpace;
-    return { space: referencedSpace, id: linkOf(row, joinField) };
+    return { space: referencedSpace, id: readJoinValue(row, joinField) };
   }
 
   async #grantsAccessToday({ related, isNegated }: RuleRelation, row: Row): Promise<boolean> {
-    const hasMatchingRow = (condition: Related) => isRelated(this.#view.space, condition, row, this.#scope);
+    const hasMatchingRow = (condition: RelationFilter) =>
+      hasMatchingRelatedRow(this.#view.space, condition, row, this.#scope);
     if (!isNegated) return hasMatchingRow(related);
     if (related.is_list) return !(await hasMatchingRow(related));
 
     // The referenced row must exist and fail the filter. A removed row can have matched, and an erasure removes it from the log too.
-    return hasMatchingRow({ ...related, filter: notOf(related.filter) });
+    return hasMatchingRow({ ...related, filter: negateFilter(related.filter) });
   }
 
   /** Reads the log of each referenced space back to the oldest version that depends on one of its ids. */
@@ -112,7 +119,7 @@ export class PastRules {
 
   async #recordRuleResults(version: RowVersion): Promise<void> {
     // The relations that count as true for this version. A negated relation grants access by being false.
-    const holding = new Set<Related>();
+    const holding = new Set<RelationFilter>();
     for (const { related, isNegated } of this.#relations) {
       const grantsAccess = this.#grantsAccessToVersion(related, version);
       const holds = isNegated ? !grantsAccess : grantsAccess;
@@ -126,7 +133,7 @@ export class PastRules {
   }
 
   /** True if the relation grants access today, and its id has not been reused since the version. */
-  #grantsAccessToVersion(related: Related, { change, grantingRelations }: RowVersion): boolean {
+  #grantsAccessToVersion(related: RelationFilter, { change, grantingRelations }: RowVersion): boolean {
     const joinId = grantingRelations.get(related);
     if (joinId === undefined) return false;
     if (joinId.id === null) return true;
@@ -143,7 +150,7 @@ export class PastRules {
 function listRuleRelations(rule: RowFilter): readonly RuleRelation[] {
   const relations: RuleRelation[] = [];
   // The substitution only serves to visit the relations. Its result is not used.
-  substitute(rule, (related, { isNegated }) => {
+  substituteRelations(rule, (related, { isNegated }) => {
     relations.push({ related, isNegated });
     return everyRow;
   });

@@ -1,23 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
-import { keyOfId, type Id } from '../../model/ids.js';
-import { idOf, Row } from '../../model/row.js';
+import { toCanonicalIdKey, type Id } from '../../model/ids.js';
+import { readRowId, Row } from '../../model/row.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
-import type { Entry } from '../../protocol/changes.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
 import {
-  allOf,
-  anyOf,
-  combined,
-  endsOf,
+  intersectFilters,
+  uniteFilters,
+  createCompoundFilter,
+  getJoinFields,
   noRow,
-  notOf,
-  relationsIn,
+  negateFilter,
+  listRelationFilters,
   replaceRelations,
-  testedFieldsOf,
-  withId,
-  type Related,
+  listTestedFields,
+  createIdFilter,
+  type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
-import { linkOf, testRow, type TestScope } from '../row-tests.js';
+import { readJoinValue, testRow, type RowTestScope } from '../row-tests.js';
 import { createLenientMatcher } from './row-matcher.js';
 import { listRowVersions } from './row-versions.js';
 
@@ -27,7 +27,7 @@ import { listRowVersions } from './row-versions.js';
  */
 
 /** A change in the log of a related space. `previous` is null for an addition, and `row` for a removal. */
-export type RelatedChange = Pick<Entry, 'previous' | 'row'> & { readonly space: Space };
+export type RelatedChange = Pick<ChangeLogEntry, 'previous' | 'row'> & { readonly space: Space };
 
 /** A relation joins a filtered row to the rows of `relatedSpace` whose `relatedField` equals the row's `ownField`. */
 interface RelationJoin {
@@ -36,14 +36,14 @@ interface RelationJoin {
   readonly relatedField: SpaceField;
 }
 
-interface RewindScope extends TestScope {
+interface RewindScope extends RowTestScope {
   /** The changes of related rows, oldest first. Their number must not exceed the limit of an `in` list. */
   readonly changes: readonly RelatedChange[];
 }
 
-function resolveJoin(space: Space, related: Related, spaces: readonly Space[]): RelationJoin {
+function resolveJoin(space: Space, related: RelationFilter, spaces: readonly Space[]): RelationJoin {
   const relatedSpace = findSpace(related.space, spaces);
-  const [ownField, relatedField] = endsOf(space, related, relatedSpace);
+  const [ownField, relatedField] = getJoinFields(space, related, relatedSpace);
   return { relatedSpace, ownField, relatedField };
 }
 
@@ -57,7 +57,7 @@ export function canAffectFilter(
   change: RelatedChange,
   spaces: readonly Space[],
 ): boolean {
-  return relationsIn(filter).some((related) => {
+  return listRelationFilters(filter).some((related) => {
     const { relatedSpace, relatedField } = resolveJoin(space, related, spaces);
     const affectsNestedRelation = canAffectFilter(relatedSpace, related.filter, change, spaces);
     if (affectsNestedRelation) return true;
@@ -86,7 +86,7 @@ export function findParentSpaces(
   const reachedNames = new Set<string>();
   const unenforcedNames = new Set<string>();
   const visit = (filteredSpace: Space, filter: RowFilter): void => {
-    for (const related of relationsIn(filter)) {
+    for (const related of listRelationFilters(filter)) {
       const relatedSpace = findSpace(related.space, spaces);
       // A list relation leads to children. An existing space belongs to another application, which can write any reference.
       const isEnforced = !related.is_list && !filteredSpace.isExisting && !relatedSpace.isExisting;
@@ -109,7 +109,7 @@ export function listDecidingFields(
   const { $and = [], $or = [], $not = [], $related = [] } = filter;
   const subfilters = [$and, $or, $not].flat();
   return [
-    ...testedFieldsOf(space, filter),
+    ...listTestedFields(space, filter),
     ...subfilters.flatMap((subfilter) => listDecidingFields(space, subfilter, spaces)),
     ...$related.map((related) => resolveJoin(space, related, spaces).ownField),
   ];
@@ -120,16 +120,16 @@ export function listDecidingFields(
  * matches, or the row joins a changed row whose original version matched".
  */
 export async function rewindFilter(space: Space, filter: RowFilter, scope: RewindScope): Promise<RowFilter> {
-  const replacements = new Map<Related, RowFilter>();
-  for (const related of relationsIn(filter)) {
+  const replacements = new Map<RelationFilter, RowFilter>();
+  for (const related of listRelationFilters(filter)) {
     const join = resolveJoin(space, related, scope.spaces);
     const { relatedSpace } = join;
     const relatedFilter = await rewindFilter(relatedSpace, related.filter, scope);
     const changedRows = listChangedRows(relatedSpace, scope.changes);
 
-    const hasChangedId = anyOf(changedRows.map(({ id }) => withId(relatedSpace, id)));
-    const matchesUnchanged = allOf([relatedFilter, notOf(hasChangedId)]);
-    const viaUnchangedRow = combined({ $related: [{ ...related, filter: matchesUnchanged }] });
+    const hasChangedId = uniteFilters(changedRows.map(({ id }) => createIdFilter(relatedSpace, id)));
+    const matchesUnchanged = intersectFilters([relatedFilter, negateFilter(hasChangedId)]);
+    const viaUnchangedRow = createCompoundFilter({ $related: [{ ...related, filter: matchesUnchanged }] });
 
     const originals = changedRows.map(({ original }) => original).filter((row) => row !== null);
     const results = await Promise.all(
@@ -138,14 +138,14 @@ export async function rewindFilter(space: Space, filter: RowFilter, scope: Rewin
     const matchingOriginals = originals.filter((_, index) => results[index]);
     const viaChangedRow = buildJoinFilter(join, matchingOriginals);
 
-    replacements.set(related, anyOf([viaUnchangedRow, viaChangedRow]));
+    replacements.set(related, uniteFilters([viaUnchangedRow, viaChangedRow]));
   }
   return replaceRelations(filter, (related) => replacements.get(related) ?? noRow);
 }
 
 /** Builds a filter for the rows that the relations of `filter` connect with a changed row, at any depth. Indexes can serve it. */
 export function buildLinkedRowsFilter(space: Space, filter: RowFilter, scope: RewindScope): RowFilter {
-  const alternatives = relationsIn(filter).flatMap((related) => {
+  const alternatives = listRelationFilters(filter).flatMap((related) => {
     const join = resolveJoin(space, related, scope.spaces);
     const changes = scope.changes.filter((change) => change.space.name === join.relatedSpace.name);
     const rowsBefore = changes.flatMap(({ previous }) => previous ?? []);
@@ -153,15 +153,17 @@ export function buildLinkedRowsFilter(space: Space, filter: RowFilter, scope: Re
 
     const nestedFilter = buildLinkedRowsFilter(join.relatedSpace, related.filter, scope);
     const viaNestedRelation =
-      nestedFilter === noRow ? noRow : combined({ $related: [{ ...related, filter: nestedFilter }] });
+      nestedFilter === noRow
+        ? noRow
+        : createCompoundFilter({ $related: [{ ...related, filter: nestedFilter }] });
     return [buildJoinFilter(join, rowsBefore), buildJoinFilter(join, rowsAfter), viaNestedRelation];
   });
-  return anyOf(alternatives);
+  return uniteFilters(alternatives);
 }
 
 /** Builds a filter for the rows that join one of `relatedRows`. */
 function buildJoinFilter({ ownField, relatedField }: RelationJoin, relatedRows: readonly Row[]): RowFilter {
-  const joinValues = new Set(relatedRows.flatMap((row) => linkOf(row, relatedField) ?? []));
+  const joinValues = new Set(relatedRows.flatMap((row) => readJoinValue(row, relatedField) ?? []));
   if (joinValues.size === 0) return noRow;
   return { [ownField.name]: { in: [...joinValues] } };
 }
@@ -179,8 +181,8 @@ function listChangedRows(space: Space, changes: readonly RelatedChange[]): reado
   for (const change of changes.toReversed()) {
     const row = change.previous ?? change.row;
     if (change.space.name !== space.name || row === null) continue;
-    const id = idOf(space, row);
-    rowsById.set(keyOfId(space, id), { id, original: change.previous });
+    const id = readRowId(space, row);
+    rowsById.set(toCanonicalIdKey(space, id), { id, original: change.previous });
   }
   return [...rowsById.values()];
 }

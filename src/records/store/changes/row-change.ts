@@ -1,5 +1,5 @@
-import type { Entry } from '../../protocol/changes.js';
-import { encodeChangesCursor, type Positions } from '../../query/position.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
+import { encodeChangesCursor, type ChangeLogPositions } from '../../query/position.js';
 import type { MaskedRow } from '../masks.js';
 import type { CallerView, ChangeKind, ChangeVariant } from './caller-view.js';
 
@@ -13,9 +13,13 @@ export class RowChange {
   readonly row: MaskedRow | null;
   /** The row before the change. Null if the kind is ADDED, and for the variant GONE: a removal that reveals only the id. */
   readonly previous: MaskedRow | null;
-  readonly #entry: Entry;
+  readonly #entry: ChangeLogEntry;
 
-  constructor(cursor: string, entry: Entry, { variant, view }: { variant: ChangeVariant; view: CallerView }) {
+  constructor(
+    cursor: string,
+    entry: ChangeLogEntry,
+    { variant, view }: { variant: ChangeVariant; view: CallerView },
+  ) {
     this.cursor = cursor;
     this.kind = variant === 'GONE' ? 'REMOVED' : variant;
     // The log has microseconds.
@@ -34,13 +38,17 @@ export class RowChange {
  * The events of each entry, by their variant and their hidden fields. Subscribers that get the same object share its GraphQL
  * execution (graphql/subscriptions.ts).
  */
-const eventCache = new WeakMap<Entry, Map<string, RowChange>>();
+const eventCache = new WeakMap<ChangeLogEntry, Map<string, RowChange>>();
 
 /**
  * Returns a subscriber's event for an entry, or null if the subscriber sees no change. A subscriber that follows several logs passes
  * its `positions` in all of them, for the cursor.
  */
-export function changeOf(entry: Entry, view: CallerView, positions?: Positions): RowChange | null {
+export function toRowChange(
+  entry: ChangeLogEntry,
+  view: CallerView,
+  positions?: ChangeLogPositions,
+): RowChange | null {
   const variant = view.classify(entry);
   if (variant === null) return null;
 

@@ -1,7 +1,12 @@
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { matcherOf, type RowFilter } from '../../query/filter.js';
-import { findCollated, findDoubts, settleDoubts, type TestText } from '../collated-conditions.js';
+import { createRowMatcher, type RowFilter } from '../../query/filter.js';
+import {
+  findCollatedConditions,
+  findUncertainConditions,
+  resolveUncertainConditions,
+  type TextTester,
+} from '../collated-conditions.js';
 
 /*
  * Evaluates the filter of a subscription in the gateway, with the result that a node would have for a list. The two can compare
@@ -9,7 +14,7 @@ import { findCollated, findDoubts, settleDoubts, type TestText } from '../collat
  */
 
 /** Does the asynchronous work for a row, and must have resolved before the row is matched. `testText` asks a node. */
-export type PrepareRow = (row: Row, testText: TestText) => Promise<void>;
+export type PrepareRow = (row: Row, testText: TextTester) => Promise<void>;
 
 export interface SubscriptionMatcher {
   readonly matches: (row: Row) => boolean;
@@ -18,16 +23,16 @@ export interface SubscriptionMatcher {
 }
 
 export function createSubscriptionMatcher(space: Space, filter: RowFilter): SubscriptionMatcher {
-  const matchesLocally = matcherOf(space, filter);
-  const collatedConditions = findCollated(space, filter);
+  const matchesLocally = createRowMatcher(space, filter);
+  const collatedConditions = findCollatedConditions(space, filter);
   if (collatedConditions.length === 0) return { matches: matchesLocally };
 
   const settledResults = new WeakMap<Row, boolean>();
   const prepare: PrepareRow = async (row, testText) => {
-    const doubts = findDoubts(collatedConditions, row);
+    const doubts = findUncertainConditions(collatedConditions, row);
     if (doubts.length === 0) return;
-    const settledFilter = await settleDoubts(filter, doubts, testText);
-    const matchesSettledFilter = matcherOf(space, settledFilter);
+    const settledFilter = await resolveUncertainConditions(filter, doubts, testText);
+    const matchesSettledFilter = createRowMatcher(space, settledFilter);
     settledResults.set(row, matchesSettledFilter(row));
   };
   return { prepare, matches: (row) => settledResults.get(row) ?? matchesLocally(row) };
@@ -35,7 +40,7 @@ export function createSubscriptionMatcher(space: Space, filter: RowFilter): Subs
 
 /** Creates a predicate that asks no node. It is true if the row matches, and also if only a node could tell. */
 export function createLenientMatcher(space: Space, filter: RowFilter): (row: Row) => boolean {
-  const matchesLocally = matcherOf(space, filter);
-  const collatedConditions = findCollated(space, filter);
-  return (row) => matchesLocally(row) || findDoubts(collatedConditions, row).length > 0;
+  const matchesLocally = createRowMatcher(space, filter);
+  const collatedConditions = findCollatedConditions(space, filter);
+  return (row) => matchesLocally(row) || findUncertainConditions(collatedConditions, row).length > 0;
 }

@@ -1,9 +1,9 @@
 import type { Space } from '../../model/space.js';
-import { searchLog, type SearchResult } from '../../protocol/changes.js';
-import type { HistoryFilter, Reach } from '../../query/history.js';
-import type { Position } from '../../query/position.js';
-import type { Operation } from '../operation.js';
-import { homeNameOf, type Cluster } from '../reader.js';
+import { searchLog, type LogSearchResult } from '../../protocol/changes.js';
+import type { HistoryFilter, LogCoverage } from '../../query/history.js';
+import type { ChangeLogPosition } from '../../query/position.js';
+import type { StoreOperation } from '../operation.js';
+import { getHomeShardName, type StoreCluster } from '../reader.js';
 
 /* Each shard has its own change log of a space. Its entries are numbered from 1, and the oldest are dropped when the log is full. */
 
@@ -18,17 +18,17 @@ interface SearchRange {
 export interface SearchableLog {
   readonly shard: string;
   /** Finds changes, newest first. Rejects like `searchLog`. */
-  readonly search: (range: SearchRange) => Promise<SearchResult>;
+  readonly search: (range: SearchRange) => Promise<LogSearchResult>;
 }
 
 /** Returns the log of each shard that can have rows of the space. A space that is not sharded is on the `home` replica set. */
 export function findLogs(
-  { home, router }: Cluster,
+  { home, router }: StoreCluster,
   space: Space,
-  operation: Operation,
+  operation: StoreOperation,
 ): readonly SearchableLog[] {
   const isShard = router !== null && space.shardingKey !== null;
-  const shards = isShard ? router.shards.all : [{ name: homeNameOf(router), replicaSet: home }];
+  const shards = isShard ? router.shards.all : [{ name: getHomeShardName(router), replicaSet: home }];
   return shards.map(({ name, replicaSet }) => ({
     shard: name,
     search: (range) => searchLog(replicaSet, { space, isShard, ...range }, operation),
@@ -36,10 +36,10 @@ export function findLogs(
 }
 
 /** True if the oldest position of a log is where its recording began, so that no entry was dropped. */
-export const isRecordingStart = (start: Position): boolean => start.number === 1;
+export const isRecordingStart = (start: ChangeLogPosition): boolean => start.number === 1;
 
 /** Takes the oldest position of each shard's log, and returns the position from which the logs together have all changes. */
-export function findCommonStart(starts: readonly Position[]): Position {
+export function findCommonStart(starts: readonly ChangeLogPosition[]): ChangeLogPosition {
   const truncatedStarts = starts.filter((start) => !isRecordingStart(start));
   if (truncatedStarts.length > 0) return truncatedStarts.reduce(pickLater);
 
@@ -47,12 +47,12 @@ export function findCommonStart(starts: readonly Position[]): Position {
   return starts.reduce(pickEarlier);
 }
 
-const pickEarlier = (a: Position, b: Position): Position => (a.at < b.at ? a : b);
-const pickLater = (a: Position, b: Position): Position => (a.at < b.at ? b : a);
+const pickEarlier = (a: ChangeLogPosition, b: ChangeLogPosition): ChangeLogPosition => (a.at < b.at ? a : b);
+const pickLater = (a: ChangeLogPosition, b: ChangeLogPosition): ChangeLogPosition => (a.at < b.at ? b : a);
 
 /** Describes how far back a log goes, given its oldest position. */
-export const toReach = (start: Position): Reach => ({
+export const toReach = (start: ChangeLogPosition): LogCoverage => ({
   // The log has microseconds.
   at: new Date(start.at / 1000),
-  isWhole: isRecordingStart(start),
+  hasAllEntries: isRecordingStart(start),
 });

@@ -4,16 +4,16 @@ import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js'
 import { Scatter } from '../../../shards/scatter.js';
 import type { Shard, Shards } from '../../../shards/shards.js';
 import type { Space } from '../../model/space.js';
-import { getEnd, type Entry } from '../../protocol/changes.js';
+import { readChangeLogEnd, type ChangeLogEntry } from '../../protocol/changes.js';
 import {
-  beginning,
+  logBeginning,
   CursorExpiredError,
   DeclarationReplacedError,
-  type Position,
-  type Positions,
+  type ChangeLogPosition,
+  type ChangeLogPositions,
 } from '../../query/position.js';
-import { positionsOf } from '../sharded/sharded-page.js';
-import { ChangeFeed, waitLimitMs, type LogSource } from './feed.js';
+import { collectShardPositions } from '../sharded/sharded-page.js';
+import { ChangeFeed, feedTimeoutMs, type LogSource } from './feed.js';
 import { MergedLogs } from './merge.js';
 import type { PrepareRow } from './row-matcher.js';
 
@@ -27,7 +27,7 @@ export class ShardedFeed {
   readonly #isReplaced: LogSource['isReplaced'];
   readonly #feeds = new WeakMap<Shard, ChangeFeed>();
   /** The calls of `#readLogEnds` in flight, which new subscribers share. */
-  readonly #endReads = new Map<Space, Promise<Positions>>();
+  readonly #endReads = new Map<Space, Promise<ChangeLogPositions>>();
 
   constructor(router: BucketRouter, clock: Clock, isReplaced?: LogSource['isReplaced']) {
     this.#router = router;
@@ -41,8 +41,8 @@ export class ShardedFeed {
    */
   subscribe<T>(
     space: Space,
-    after: Position | Positions | null,
-    toEvent: (entry: Entry, positions: Positions) => T | null,
+    after: ChangeLogPosition | ChangeLogPositions | null,
+    toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null,
     prepare?: PrepareRow,
   ): ClosableGenerator<T> {
     const logs = new MergedLogs((shardName, position) => {
@@ -59,7 +59,7 @@ export class ShardedFeed {
   }
 
   /** Returns the feed of one shard, which is created on first use. */
-  feedOf(shard: Shard): ChangeFeed {
+  getShardFeed(shard: Shard): ChangeFeed {
     const existingFeed = this.#feeds.get(shard);
     if (existingFeed !== undefined) return existingFeed;
 
@@ -76,10 +76,10 @@ export class ShardedFeed {
   /** Subscribes to a shard once the gateway knows it. The generator throws CursorExpiredError if the shard stays unknown or is removed. */
   #openShardLog(
     name: string,
-    subscribe: (feed: ChangeFeed) => ClosableGenerator<Entry>,
-  ): ClosableGenerator<Entry> {
+    subscribe: (feed: ChangeFeed) => ClosableGenerator<ChangeLogEntry>,
+  ): ClosableGenerator<ChangeLogEntry> {
     const { shards } = this.#router;
-    const opening = waitForShard(shards, name).then((shard) => shard && subscribe(this.feedOf(shard)));
+    const opening = waitForShard(shards, name).then((shard) => shard && subscribe(this.getShardFeed(shard)));
 
     const readNext = async () => {
       const log = await opening;
@@ -97,7 +97,10 @@ export class ShardedFeed {
     return createGenerator(readNext, close);
   }
 
-  async #findStartPositions(space: Space, after: Position | Positions | null): Promise<Positions> {
+  async #findStartPositions(
+    space: Space,
+    after: ChangeLogPosition | ChangeLogPositions | null,
+  ): Promise<ChangeLogPositions> {
     const hasPositionsByShard = after !== null && !('number' in after);
     if (hasPositionsByShard) return after;
 
@@ -110,19 +113,19 @@ export class ShardedFeed {
     if (after === null) return ends;
 
     // A single position is from before the space was sharded, when the home shard had all rows. All changes on other shards are newer.
-    const homeShard = this.#router.map.ownerOf(homeBucket)?.name;
-    const positions = new Map<string, Position>();
-    for (const shard of ends.keys()) positions.set(shard, shard === homeShard ? after : beginning);
+    const homeShard = this.#router.map.findOwner(homeBucket)?.name;
+    const positions = new Map<string, ChangeLogPosition>();
+    for (const shard of ends.keys()) positions.set(shard, shard === homeShard ? after : logBeginning);
     return positions;
   }
 
   /** Reads the current end of the log on each shard that has buckets. */
-  async #readLogEnds(space: Space): Promise<Positions> {
-    const options = { deadlineAt: this.#clock.now() + waitLimitMs };
+  async #readLogEnds(space: Space): Promise<ChangeLogPositions> {
+    const options = { deadlineAt: this.#clock.now() + feedTimeoutMs };
     const scatter = new Scatter(this.#router, options, ({ shard, buckets }) =>
-      getEnd(shard.replicaSet, { space, buckets }, options),
+      readChangeLogEnd(shard.replicaSet, { space, buckets }, options),
     );
-    const ends = positionsOf(await scatter.all());
+    const ends = collectShardPositions(await scatter.readAllBuckets());
     if (ends === null) throw new TypeError('A reply without a position');
     return ends;
   }
@@ -131,7 +134,7 @@ export class ShardedFeed {
 /** Yields the event for each merged entry, unless it is null. Closes the logs at the end. */
 async function* generateEvents<T>(
   logs: MergedLogs,
-  toEvent: (entry: Entry, positions: Positions) => T | null,
+  toEvent: (entry: ChangeLogEntry, positions: ChangeLogPositions) => T | null,
 ): ClosableGenerator<T> {
   try {
     for (;;) {
@@ -162,7 +165,7 @@ function waitForShard(shards: Shards, name: string): Promise<Shard | undefined> 
     const finishIfKnown = (): void => {
       if (findShard(shards, name) !== undefined) finish();
     };
-    const timer = setTimeout(finish, waitLimitMs).unref();
+    const timer = setTimeout(finish, feedTimeoutMs).unref();
     const unsubscribe = shards.onChange(finishIfKnown);
     finishIfKnown();
   });

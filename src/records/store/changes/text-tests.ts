@@ -1,5 +1,5 @@
-import type { Matches, TextTest } from '../../protocol/changes.js';
-import type { TestText } from '../collated-conditions.js';
+import type { TextTestResults, TextTest } from '../../protocol/changes.js';
+import type { TextTester } from '../collated-conditions.js';
 
 /* A text test asks a node whether a string matches conditions under a collation, where the gateway could come to another result. */
 
@@ -12,16 +12,18 @@ interface TestBatch {
   /** The index of each test in `tests`, by the JSON of the test. */
   readonly indexByJson: Map<string, number>;
   /** The results in the order of `tests`. Resolves to undefined if the node is too old to run tests. */
-  readonly matches: Promise<Matches>;
+  readonly matches: Promise<TextTestResults>;
   characters: number;
 }
 
 /** Creates a function that runs one test. The tests of one event-loop iteration are sent together, and equal tests only once. */
-export function textTesterOf(send: (tests: readonly TextTest[]) => Promise<Matches>): TestText {
+export function createBatchingTextTester(
+  send: (tests: readonly TextTest[]) => Promise<TextTestResults>,
+): TextTester {
   let openBatch: TestBatch | null = null;
 
   /** Waits for the end of the iteration, during which `tests` is filled, and then sends the tests. */
-  async function sendSoon(tests: readonly TextTest[]): Promise<Matches> {
+  async function sendSoon(tests: readonly TextTest[]): Promise<TextTestResults> {
     await new Promise(setImmediate);
     if (openBatch?.tests === tests) openBatch = null;
     return send(tests);

@@ -1,10 +1,16 @@
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { allOf, anyOf, everyRow, notOf, type RowFilter } from '../../query/filter.js';
+import {
+  intersectFilters,
+  uniteFilters,
+  everyRow,
+  negateFilter,
+  type RowFilter,
+} from '../../query/filter.js';
 import { CursorExpiredError } from '../../query/position.js';
-import { firstRows } from '../../query/read.js';
+import { createFirstRowsRead } from '../../query/read.js';
 import { maxListLength } from '../../values/filter-operators.js';
-import { testRow, type TestScope } from '../row-tests.js';
+import { testRow, type RowTestScope } from '../row-tests.js';
 import type { BufferedLog } from './buffered-log.js';
 import type { ChangeFeed } from './feed.js';
 import {
@@ -41,7 +47,7 @@ interface CheckSources {
   readonly subscribedLog: BufferedLog;
   readonly relatedLogs: readonly BufferedLog[];
   /** Reads the current rows. */
-  readonly scope: TestScope;
+  readonly scope: RowTestScope;
 }
 
 /** The removed parents whose children can still have unsent changes. A removal is relevant if it can affect the subscriber's rules. */
@@ -197,9 +203,9 @@ export class VisibilityCheck {
         return this.#buildDifferenceFilter(rule, { changes, within: isFieldRule ? rowRule : everyRow });
       }),
     );
-    const affectedFilter = allOf([filter, anyOf(differenceFilters)]);
+    const affectedFilter = intersectFilters([filter, uniteFilters(differenceFilters)]);
 
-    const firstAffectedRow = firstRows(
+    const firstAffectedRow = createFirstRowsRead(
       { space, filter: everyRow, rule: affectedFilter, mode: scope.mode },
       1,
     );
@@ -223,12 +229,12 @@ export class VisibilityCheck {
     const { space } = this.#subscription;
     const scope = { ...this.#sources.scope, changes };
     const ruleBefore = await rewindFilter(space, rule, scope);
-    const becameHidden = allOf([ruleBefore, notOf(rule)]);
-    const becameVisible = allOf([rule, notOf(ruleBefore)]);
+    const becameHidden = intersectFilters([ruleBefore, negateFilter(rule)]);
+    const becameVisible = intersectFilters([rule, negateFilter(ruleBefore)]);
 
     // Only rows that are linked to a changed row can differ. Saying so lets the node use an index.
     const linkedRows = buildLinkedRowsFilter(space, rule, scope);
-    return allOf([linkedRows, anyOf([becameHidden, becameVisible]), within]);
+    return intersectFilters([linkedRows, uniteFilters([becameHidden, becameVisible]), within]);
   }
 
   #listUnsentRows(): readonly Row[] {

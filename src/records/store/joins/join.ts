@@ -1,13 +1,19 @@
 import { TooManyRelatedRowsError } from '../../model/errors.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { combined, type Related, type RowFilter } from '../../query/filter.js';
+import { createCompoundFilter, type RelationFilter, type RowFilter } from '../../query/filter.js';
 import type { ReadMode } from '../../query/read-mode.js';
-import { firstRows, type Read, type ReadKind, type Results, type Selection } from '../../query/read.js';
+import {
+  createFirstRowsRead,
+  type Read,
+  type ReadKind,
+  type ReadResults,
+  type ReadSelection,
+} from '../../query/read.js';
 import { groupRows } from '../groups.js';
 import type { TextJudge } from '../text-judge.js';
-import { beginGroups, countBytes, type Operation } from '../operation.js';
-import type { Reach, RelationOrigin } from './reach.js';
+import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../operation.js';
+import type { NodeReach, RelationOrigin } from './reach.js';
 import { RelationMatches } from './relation.js';
 import { batchRows, BatchScan, type RowBatch } from './scan.js';
 import { reconcileFiltersWithCursors } from './substitution.js';
@@ -18,12 +24,15 @@ const maxRowsRead = 250_000;
 
 export interface JoinScope {
   /** Tells which relations the nodes can evaluate. */
-  readonly reach: Reach;
+  readonly reach: NodeReach;
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
   /** Runs a read that the nodes can serve alone. */
-  readonly read: <Kind extends ReadKind>(read: Read<Kind>, operation: Operation) => Promise<Results[Kind]>;
-  readonly operation: Operation;
+  readonly read: <Kind extends ReadKind>(
+    read: Read<Kind>,
+    operation: StoreOperation,
+  ) => Promise<ReadResults[Kind]>;
+  readonly operation: StoreOperation;
   readonly mode: ReadMode;
 }
 
@@ -31,7 +40,8 @@ export interface JoinScope {
  * Keeps the budget of examined rows for a filter whose relations were replaced. Simple filters have no budget, but
  * any filter with `$and` has one, so this adds an empty `$and`.
  */
-const withBudget = (filter: RowFilter): RowFilter => combined({ $and: filter.$and ?? [] }, { ...filter });
+const withBudget = (filter: RowFilter): RowFilter =>
+  createCompoundFilter({ $and: filter.$and ?? [] }, { ...filter });
 
 const isPlan = (result: RowBatch | PushdownPlan): result is PushdownPlan => 'parts' in result;
 
@@ -45,9 +55,9 @@ const isPlan = (result: RowBatch | PushdownPlan): result is PushdownPlan => 'par
 export class Join {
   readonly #scope: JoinScope;
   readonly #scanScope: TwoSidedScanScope;
-  readonly #matchesByRelation = new Map<Related, RelationMatches>();
+  readonly #matchesByRelation = new Map<RelationFilter, RelationMatches>();
   /** The first page that was read of each space, without its rows: the node and the position in the change log. */
-  readonly #firstPages = new Map<Space, Results['page']>();
+  readonly #firstPages = new Map<Space, ReadResults['page']>();
   /** The average size of a row in the latest page of each space. */
   readonly #bytesPerRow = new Map<Space, number>();
   #rowsRead = 0;
@@ -62,11 +72,11 @@ export class Join {
     };
   }
 
-  async page(read: Read<'page'>): Promise<Results['page']> {
+  async readPage(read: Read<'page'>): Promise<ReadResults['page']> {
     const rows = await this.#findRows(read);
 
     const bytesPerRow = this.#bytesPerRow.get(read.space) ?? 0;
-    const error = countBytes(this.#scope.operation, rows.length * bytesPerRow);
+    const error = chargeResponseBytes(this.#scope.operation, rows.length * bytesPerRow);
     if (error !== null) throw error;
 
     // The first page has the earliest position, so a subscription that starts there misses no change.
@@ -74,7 +84,7 @@ export class Join {
     return { ...firstPage, rows };
   }
 
-  async count(selection: Selection): Promise<number> {
+  async count(selection: ReadSelection): Promise<number> {
     const scan = this.#createScan(selection);
     let count = 0;
     while (true) {
@@ -87,13 +97,13 @@ export class Join {
   }
 
   /** Aggregates the rows in the gateway, unless it turns out that the nodes can do so with a single read. */
-  async groups(read: Read<'groups'>): Promise<Results['groups']> {
+  async readGroups(read: Read<'groups'>): Promise<ReadResults['groups']> {
     const { operation } = this.#scope;
-    let singleRead: Selection | undefined;
+    let singleRead: ReadSelection | undefined;
     const rows = this.#readRowsToGroup(this.#createScan(read), (selection) => {
       singleRead = selection;
     });
-    const groups = await groupRows(read, rows, beginGroups(operation));
+    const groups = await groupRows(read, rows, beginAggregation(operation));
     if (singleRead === undefined) return groups;
 
     // An aggregation has no cursor, so the nodes start over, and the groups so far are dropped.
@@ -107,7 +117,7 @@ export class Join {
    * Returns the collector of the matching join values of a relation. It is cached, so that no value is looked up
    * twice.
    */
-  getMatches(space: Space, related: Related, origin: RelationOrigin): RelationMatches {
+  getMatches(space: Space, related: RelationFilter, origin: RelationOrigin): RelationMatches {
     const cached = this.#matchesByRelation.get(related);
     if (cached !== undefined) return cached;
 
@@ -121,8 +131,8 @@ export class Join {
     return matches;
   }
 
-  #createScan(selection: Selection): TwoSidedScan {
-    return new TwoSidedScan(firstRows(selection, batchRows.first), this.#scanScope);
+  #createScan(selection: ReadSelection): TwoSidedScan {
+    return new TwoSidedScan(createFirstRowsRead(selection, batchRows.first), this.#scanScope);
   }
 
   /**
@@ -131,7 +141,7 @@ export class Join {
    */
   async *#readRowsToGroup(
     scan: TwoSidedScan,
-    onSingleRead: (selection: Selection) => void,
+    onSingleRead: (selection: ReadSelection) => void,
   ): AsyncGenerator<readonly Row[], void> {
     let result = await scan.next();
     while (!isPlan(result)) {
@@ -148,7 +158,7 @@ export class Join {
   }
 
   /** Yields all matching rows, in any order. Each batch takes a limited amount of work, so a batch can be empty. */
-  async *#readBatches(selection: Selection): AsyncGenerator<RowBatch, void> {
+  async *#readBatches(selection: ReadSelection): AsyncGenerator<RowBatch, void> {
     const scan = this.#createScan(selection);
     let result = await scan.next();
     while (!isPlan(result)) {
@@ -222,13 +232,13 @@ export class Join {
   }
 
   /** Reads a page that the nodes can serve alone, and counts its rows against the limit of the join. */
-  async #readFromNodes(requested: Read<'page'>): Promise<Results['page']> {
+  async #readFromNodes(requested: Read<'page'>): Promise<ReadResults['page']> {
     const read = reconcileFiltersWithCursors(requested);
     const { space } = read;
     if (this.#rowsRead > maxRowsRead) throw new TooManyRelatedRowsError(maxRowsRead);
 
     // Intermediate rows are not kept, so their bytes are counted apart from the size of the response.
-    const operation: Operation = { ...this.#scope.operation, bytes: 0 };
+    const operation: StoreOperation = { ...this.#scope.operation, bytes: 0 };
     const page = await this.#scope.read({ ...read, filter: withBudget(read.filter) }, operation);
 
     this.#rowsRead += page.rows.length;

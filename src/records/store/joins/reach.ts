@@ -1,6 +1,12 @@
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
-import { endsOf, everyRow, relationsIn, type Related, type RowFilter } from '../../query/filter.js';
-import type { Selection } from '../../query/read.js';
+import {
+  getJoinFields,
+  everyRow,
+  listRelationFilters,
+  type RelationFilter,
+  type RowFilter,
+} from '../../query/filter.js';
+import type { ReadSelection } from '../../query/read.js';
 import { sharesBuckets } from '../sharded/bucket-of.js';
 
 /**
@@ -14,7 +20,7 @@ export interface JoinLink {
   /** The join field of the related space. */
   readonly far: SpaceField;
   /** The related space, with the conditions that a related row must match. */
-  readonly other: Omit<Selection, 'mode'>;
+  readonly other: Omit<ReadSelection, 'mode'>;
 }
 
 /** Where a relation occurs: in the filter of a client, or in a row-level rule. */
@@ -22,20 +28,20 @@ export type RelationOrigin = 'filter' | 'rule';
 
 /**
  * Decides which relations (conditions on related rows of another space) the nodes can evaluate themselves. A node
- * sees only the rows of its own shard. In select-only mode (`isPlain`), nodes evaluate no relations at all.
+ * sees only the rows of its own shard. In select-only mode (`isSelectOnly`), nodes evaluate no relations at all.
  */
-export class Reach {
+export class NodeReach {
   readonly #spaces: readonly Space[];
-  readonly #isPlain: boolean;
+  readonly #isSelectOnly: boolean;
 
-  constructor(spaces: readonly Space[], { isPlain }: { readonly isPlain: boolean }) {
+  constructor(spaces: readonly Space[], { isSelectOnly }: { readonly isSelectOnly: boolean }) {
     this.#spaces = spaces;
-    this.#isPlain = isPlain;
+    this.#isSelectOnly = isSelectOnly;
   }
 
-  resolveLink(space: Space, related: Related, origin: RelationOrigin): JoinLink {
+  resolveLink(space: Space, related: RelationFilter, origin: RelationOrigin): JoinLink {
     const other = findSpace(related.space, this.#spaces);
-    const [near, far] = endsOf(space, related, other);
+    const [near, far] = getJoinFields(space, related, other);
 
     // Inside a rule no other rule applies, so the filter of the relation replaces the rule of the related space.
     const filter = origin === 'rule' ? everyRow : related.filter;
@@ -44,16 +50,19 @@ export class Reach {
   }
 
   /** True if the nodes can evaluate all relations in the filter and the rule of a read. */
-  covers({ space, filter, rule = everyRow }: Omit<Selection, 'mode'>): boolean {
+  covers({ space, filter, rule = everyRow }: Omit<ReadSelection, 'mode'>): boolean {
     return this.coversFilter(space, filter) && this.coversFilter(space, rule);
   }
 
   coversFilter(space: Space, filter: RowFilter): boolean {
-    return filter === everyRow || relationsIn(filter).every((related) => this.coversRelation(space, related));
+    return (
+      filter === everyRow ||
+      listRelationFilters(filter).every((related) => this.coversRelation(space, related))
+    );
   }
 
   /** True if the nodes can evaluate a relation, and all relations that are nested in it. */
-  coversRelation(space: Space, related: Related): boolean {
+  coversRelation(space: Space, related: RelationFilter): boolean {
     const link = this.resolveLink(space, related, 'filter');
     return this.canFollow(link) && this.covers(link.other);
   }
@@ -63,7 +72,7 @@ export class Reach {
    * considered.
    */
   canFollow({ space, near, far, other }: JoinLink): boolean {
-    if (this.#isPlain) return false;
+    if (this.#isSelectOnly) return false;
     // All spaces without a sharding key are on the same shard.
     if (space.shardingKey === null) return other.space.shardingKey === null;
     return sharesBuckets({ space, field: near }, { space: other.space, field: far });

@@ -1,13 +1,13 @@
 import type { Row } from '../../model/row.js';
-import { keyOfValue } from '../../model/values.js';
-import { allOf } from '../../query/filter.js';
-import { keyOf, keyOrderOf, ordersBy, type Key } from '../../query/order.js';
+import { toEqualityKey } from '../../model/values.js';
+import { intersectFilters } from '../../query/filter.js';
+import { readSortKey, getPrimaryKeyOrder, listOrdersByField, type RowSortKey } from '../../query/order.js';
 import type { ReadMode } from '../../query/read-mode.js';
-import { firstRows, type Read, type Selection } from '../../query/read.js';
-import { firstSpellings } from '../../values/collation.js';
+import { createFirstRowsRead, type Read, type ReadSelection } from '../../query/read.js';
+import { createSpellingUnifier } from '../../values/collation.js';
 import { maxListLength } from '../../values/filter-operators.js';
 import type { StoredValue } from '../../values/stored-value.js';
-import { linkOf } from '../row-tests.js';
+import { readJoinValue } from '../row-tests.js';
 import type { JoinLink } from './reach.js';
 import { isReadLimitError, type RowBatch } from './scan.js';
 import { buildValuesFilter, splitIntoChunks } from './substitution.js';
@@ -22,7 +22,7 @@ const pageRowsPerValue = 2;
 interface RelatedRowSource {
   readonly mode: ReadMode;
   readonly readRows: (read: Read<'page'>) => Promise<readonly Row[]>;
-  readonly readBatches: (selection: Selection) => AsyncIterator<RowBatch, void>;
+  readonly readBatches: (selection: ReadSelection) => AsyncIterator<RowBatch, void>;
 }
 
 /** Identifies a join value in a map. Values that a node considers equal have the same key. */
@@ -40,7 +40,7 @@ export class RelationMatches {
   readonly #source: RelatedRowSource;
   readonly #matchingValues = new Map<ValueKey, StoredValue>();
   readonly #probedKeys = new Set<ValueKey>();
-  readonly #toCanonicalSpelling = firstSpellings();
+  readonly #toCanonicalSpelling = createSpellingUnifier();
   #batches: AsyncIterator<RowBatch, void> | undefined;
   #listingState: 'incomplete' | 'complete' | 'impossible';
 
@@ -110,7 +110,7 @@ export class RelationMatches {
    * Probes values page by page. One row is enough for a value, so each page omits the values that were already
    * found.
    */
-  async #probeChunk(values: readonly StoredValue[], after: Key | null = null): Promise<unknown> {
+  async #probeChunk(values: readonly StoredValue[], after: RowSortKey | null = null): Promise<unknown> {
     const read = this.#buildProbeRead(values, after);
     const rows = await this.#source.readRows(read);
     this.#recordMatches(rows);
@@ -124,34 +124,34 @@ export class RelationMatches {
     const chunks = splitIntoChunks(remainingValues, hasManyRowsPerValue ? 1 : maxListLength);
     const probes = chunks.map((chunk) => {
       // A single value is looked up directly, and needs no cursor.
-      const cursor = chunk.length > 1 ? keyOf(lastRowOfFullPage, read.order) : null;
+      const cursor = chunk.length > 1 ? readSortKey(lastRowOfFullPage, read.order) : null;
       return this.#probeChunk(chunk, cursor);
     });
     return Promise.all(probes);
   }
 
-  #buildProbeRead(values: readonly StoredValue[], after: Key | null): Read<'page'> {
+  #buildProbeRead(values: readonly StoredValue[], after: RowSortKey | null): Read<'page'> {
     const { far, other } = this.link;
     // Prefer an index that begins with the join field.
-    const joinFieldOrder = ordersBy(other.space, far).find(({ fixed }) => fixed.length === 0);
-    const order = joinFieldOrder ?? keyOrderOf(other.space);
+    const joinFieldOrder = listOrdersByField(other.space, far).find(({ fixed }) => fixed.length === 0);
+    const order = joinFieldOrder ?? getPrimaryKeyOrder(other.space);
 
-    const filter = allOf([buildValuesFilter(far, values), other.filter]);
+    const filter = intersectFilters([buildValuesFilter(far, values), other.filter]);
     const selection = { ...other, filter, mode: this.#source.mode };
     const limit = values.length > 1 ? pageRowsPerValue * values.length : 1;
-    return { ...firstRows(selection, limit), order, after };
+    return { ...createFirstRowsRead(selection, limit), order, after };
   }
 
   #recordMatches(relatedRows: readonly Row[]): void {
     for (const row of relatedRows) {
-      const value = linkOf(row, this.link.far);
+      const value = readJoinValue(row, this.link.far);
       if (value !== null) this.#matchingValues.set(this.#toKey(value), value);
     }
   }
 
   #toKey(value: StoredValue): ValueKey {
     const { far } = this.link;
-    const key = typeof value === 'number' ? value : keyOfValue(value, far);
+    const key = typeof value === 'number' ? value : toEqualityKey(value, far);
     return far.collation === null ? key : this.#toCanonicalSpelling(String(key));
   }
 }

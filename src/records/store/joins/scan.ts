@@ -1,8 +1,8 @@
 import { NotAvailableError } from '../../../replicaset/errors.js';
 import { BytesExceededError, FilterTooExpensiveError } from '../../model/errors.js';
 import type { Row } from '../../model/row.js';
-import { keyOf, type Key } from '../../query/order.js';
-import type { Read, Results, Selection } from '../../query/read.js';
+import { readSortKey, type RowSortKey } from '../../query/order.js';
+import type { Read, ReadResults, ReadSelection } from '../../query/read.js';
 
 export interface RowBatch {
   readonly rows: readonly Row[];
@@ -10,7 +10,7 @@ export interface RowBatch {
   readonly isLast: boolean;
 }
 
-export type ReadPage = (read: Read<'page'>) => Promise<Results['page']>;
+export type ReadPage = (read: Read<'page'>) => Promise<ReadResults['page']>;
 
 /** The number of rows in a batch. Most pages are filled by the first batch. The largest batch is about 200 kB. */
 export const batchRows = { first: 100, max: 2_000 } as const;
@@ -25,7 +25,7 @@ export const isReadLimitError = (error: unknown): error is Error =>
 /** Reads a sorted list in batches. The batches grow as the scan advances, and shrink if a node refuses their size. */
 export class BatchScan {
   /** The key after which the next batch begins. Null at the beginning of the list. */
-  after: Key | null;
+  after: RowSortKey | null;
   /** The number of rows that the scan has advanced past. */
   scannedRows = 0;
   readonly #list: Read<'page'>;
@@ -45,7 +45,7 @@ export class BatchScan {
    * Reads the next batch without advancing. The filter and the rule can differ between batches. Rejects like a
    * read.
    */
-  async peek({ filter, rule }: Pick<Selection, 'filter' | 'rule'>): Promise<RowBatch> {
+  async peek({ filter, rule }: Pick<ReadSelection, 'filter' | 'rule'>): Promise<RowBatch> {
     const limit = this.#batchSize;
     try {
       const { rows } = await this.#readPage({ ...this.#list, filter, rule, after: this.after, limit });
@@ -63,7 +63,7 @@ export class BatchScan {
   /** Moves the scan past a batch that `peek` has returned. */
   advance({ rows, isLast }: RowBatch): void {
     const lastRow = rows.at(-1);
-    if (lastRow !== undefined && !isLast) this.after = keyOf(lastRow, this.#list.order);
+    if (lastRow !== undefined && !isLast) this.after = readSortKey(lastRow, this.#list.order);
     this.scannedRows += rows.length;
     this.#batchSize = Math.min(growthFactor * this.#batchSize, this.#maxBatchSize);
   }

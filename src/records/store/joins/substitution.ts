@@ -1,14 +1,14 @@
 import type { SpaceField } from '../../model/space.js';
 import {
-  allOf,
-  anyOf,
-  combined,
+  intersectFilters,
+  uniteFilters,
+  createCompoundFilter,
   everyRow,
   noRow,
-  notOf,
-  relationsIn,
-  type Conditions,
-  type Related,
+  negateFilter,
+  listRelationFilters,
+  type FieldConditions,
+  type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
 import type { Read } from '../../query/read.js';
@@ -22,29 +22,32 @@ import type { StoredValue } from '../../values/stored-value.js';
  */
 
 /** Returns the filter that replaces a relation. `isNegated` is true inside an odd number of `$not`. */
-export type RelationReplacer = (related: Related, context: { readonly isNegated: boolean }) => RowFilter;
+export type RelationReplacer = (
+  related: RelationFilter,
+  context: { readonly isNegated: boolean },
+) => RowFilter;
 
 /** Replaces each relation of a filter. Simplifies the result to `everyRow` or `noRow` if the replacements decide it. */
-export function substitute(
+export function substituteRelations(
   filter: RowFilter,
   replace: RelationReplacer,
   { isNegated } = { isNegated: false },
 ): RowFilter {
-  if (relationsIn(filter).length === 0) return filter;
+  if (listRelationFilters(filter).length === 0) return filter;
 
   const { $and = [], $or, $not, $related = [], ...fields } = filter;
-  const substituteNested = (nested: RowFilter) => substitute(nested, replace, { isNegated });
+  const substituteNested = (nested: RowFilter) => substituteRelations(nested, replace, { isNegated });
   const parts: RowFilter[] = [fields, ...$and.map(substituteNested)];
-  if ($or) parts.push(anyOf($or.map(substituteNested)));
+  if ($or) parts.push(uniteFilters($or.map(substituteNested)));
   if ($not) {
-    const excluded = substitute($not, replace, { isNegated: !isNegated });
-    parts.push(notOf(excluded));
+    const excluded = substituteRelations($not, replace, { isNegated: !isNegated });
+    parts.push(negateFilter(excluded));
   }
   for (const related of $related) parts.push(replace(related, { isNegated }));
 
   if (parts.includes(noRow)) return noRow;
   const hasConditions = parts.some((part) => Object.keys(part).length > 0);
-  return hasConditions ? allOf(parts) : everyRow;
+  return hasConditions ? intersectFilters(parts) : everyRow;
 }
 
 /**
@@ -53,9 +56,9 @@ export function substitute(
  */
 export function splitIntoClauses({ $and = [], $or, $not, $related = [] }: RowFilter): readonly RowFilter[] {
   const clauses: RowFilter[] = [];
-  if ($or) clauses.push(combined({ $or }));
-  if ($not) clauses.push(combined({ $not }));
-  for (const related of $related) clauses.push(combined({ $related: [related] }));
+  if ($or) clauses.push(createCompoundFilter({ $or }));
+  if ($not) clauses.push(createCompoundFilter({ $not }));
+  for (const related of $related) clauses.push(createCompoundFilter({ $related: [related] }));
   for (const nested of $and) clauses.push(...splitIntoClauses(nested));
   return clauses;
 }
@@ -75,7 +78,7 @@ export function buildValuesFilter({ name, type }: SpaceField, values: readonly S
     // Unlike `in`, `eq` on a sharding key routes the read to one shard.
     return { [name]: { eq: chunk[0] ?? null } };
   });
-  return anyOf(alternatives);
+  return uniteFilters(alternatives);
 }
 
 /**
@@ -89,7 +92,7 @@ export function reconcileFiltersWithCursors(read: Read<'page'>): Read<'page'> {
   const cursors = [read.after, read.before].filter((cursor) => cursor !== null);
   if (cursors.length === 0) return read;
 
-  const contradictsCursor = (fieldName: string, { eq }: Conditions): boolean => {
+  const contradictsCursor = (fieldName: string, { eq }: FieldConditions): boolean => {
     if (eq === undefined) return false;
     return read.order.parts.some(
       (field, index) => field.name === fieldName && cursors.some((cursor) => cursor[index] !== eq),
@@ -97,12 +100,12 @@ export function reconcileFiltersWithCursors(read: Read<'page'>): Read<'page'> {
   };
 
   const rewrite = (filter: RowFilter): RowFilter => {
-    const parts = Object.entries<Conditions>(filter).flatMap(([key, conditions]) => {
+    const parts = Object.entries<FieldConditions>(filter).flatMap(([key, conditions]) => {
       if (key === '$and') return (filter.$and ?? []).map(rewrite);
       const part = { [key]: conditions };
-      return contradictsCursor(key, conditions) ? combined({ $or: [part, part] }) : part;
+      return contradictsCursor(key, conditions) ? createCompoundFilter({ $or: [part, part] }) : part;
     });
-    return allOf(parts);
+    return intersectFilters(parts);
   };
 
   const filter = rewrite(read.filter);

@@ -1,18 +1,25 @@
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { combined, everyRow, noRow, relationsIn, type Related, type RowFilter } from '../../query/filter.js';
-import type { Read, Selection } from '../../query/read.js';
+import {
+  createCompoundFilter,
+  everyRow,
+  noRow,
+  listRelationFilters,
+  type RelationFilter,
+  type RowFilter,
+} from '../../query/filter.js';
+import type { Read, ReadSelection } from '../../query/read.js';
 import type { StoredValue } from '../../values/stored-value.js';
-import { linkOf, matchRow } from '../row-tests.js';
+import { readJoinValue, matchRow } from '../row-tests.js';
 import type { TextJudge } from '../text-judge.js';
-import type { Reach, RelationOrigin } from './reach.js';
+import type { NodeReach, RelationOrigin } from './reach.js';
 import type { RelationMatches } from './relation.js';
 import { BatchScan, isReadLimitError, type ReadPage, type RowBatch } from './scan.js';
 import {
   buildValuesFilter,
   splitIntoChunks,
   splitIntoClauses,
-  substitute,
+  substituteRelations,
   type RelationReplacer,
 } from './substitution.js';
 
@@ -24,19 +31,19 @@ const maxInlinedValues = 1_000;
 
 export interface TwoSidedScanScope {
   /** Tells which relations the nodes can evaluate. */
-  readonly reach: Reach;
+  readonly reach: NodeReach;
   /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
   /** Reads a page that the nodes can serve alone. */
   readonly readPage: ReadPage;
   /** Returns the collector of the join values for which a relation has a matching row. */
-  readonly getMatches: (space: Space, related: Related, origin: RelationOrigin) => RelationMatches;
+  readonly getMatches: (space: Space, related: RelationFilter, origin: RelationOrigin) => RelationMatches;
 }
 
 /** A part of the filter or rule that each row must match, and that only the gateway can evaluate. */
 interface GatewayClause {
   readonly filter: RowFilter;
-  readonly relations: ReadonlyMap<Related, RelationMatches>;
+  readonly relations: ReadonlyMap<RelationFilter, RelationMatches>;
 }
 
 /** The rest of a list as reads that the nodes can serve alone, because join values have replaced the relations. */
@@ -65,7 +72,7 @@ export class TwoSidedScan {
   readonly #judge: TextJudge;
   readonly #clauses: readonly GatewayClause[];
   /** The relations that the nodes cannot evaluate. */
-  readonly #relations: ReadonlyMap<Related, RelationMatches>;
+  readonly #relations: ReadonlyMap<RelationFilter, RelationMatches>;
   /** True once a read of candidates has exceeded a limit of the nodes. */
   #wasRefused = false;
 
@@ -129,7 +136,7 @@ export class TwoSidedScan {
   /** Probes the relations of a clause for the join values of the rows, and returns the rows that match the clause. */
   async #filterByClause(rows: readonly Row[], { filter, relations }: GatewayClause): Promise<readonly Row[]> {
     const probes = [...relations.values()].map((matches) => {
-      const joinValues = rows.map((row) => linkOf(row, matches.link.near));
+      const joinValues = rows.map((row) => readJoinValue(row, matches.link.near));
       return matches.probe(joinValues);
     });
     await Promise.all(probes);
@@ -156,7 +163,7 @@ export class TwoSidedScan {
     if (largeRelations.length > 1 || !this.#shouldSplitBy(related, matches)) return null;
 
     const buildRead: PushdownPlan['buildRead'] = (part, extraRows = []) => {
-      const extraValues = extraRows.map((row) => linkOf(row, matches.link.near));
+      const extraValues = extraRows.map((row) => readJoinValue(row, matches.link.near));
       const values = [...new Set([...part, ...extraValues])];
       return { ...rest, ...this.#buildNodeFilters({ related, values }) };
     };
@@ -164,7 +171,7 @@ export class TwoSidedScan {
   }
 
   /** True if the values of a large relation should be spread over several reads. */
-  #shouldSplitBy(related: Related, matches: RelationMatches): boolean {
+  #shouldSplitBy(related: RelationFilter, matches: RelationMatches): boolean {
     // The reads return distinct rows only if every row must satisfy the relation: not inside `$or` or `$not`.
     const isRequired = this.#clauses.some(({ filter }) => filter.$related?.[0] === related);
     if (!isRequired) return false;
@@ -180,12 +187,12 @@ export class TwoSidedScan {
    * rows than the list.
    */
   #buildNodeFilters(override?: {
-    readonly related: Related;
+    readonly related: RelationFilter;
     readonly values: readonly StoredValue[];
-  }): Pick<Selection, 'filter' | 'rule'> {
+  }): Pick<ReadSelection, 'filter' | 'rule'> {
     const replace: RelationReplacer = (related, { isNegated }) => {
       const matches = this.#relations.get(related);
-      if (matches === undefined) return combined({ $related: [related] });
+      if (matches === undefined) return createCompoundFilter({ $related: [related] });
       if (related === override?.related) return buildValuesFilter(matches.link.near, override.values);
       if (matches.size <= maxInlinedValues) return buildValuesFilter(matches.link.near, matches.values);
       // The constant that excludes no candidate.
@@ -193,7 +200,7 @@ export class TwoSidedScan {
     };
 
     const { filter, rule } = this.#list;
-    return { filter: substitute(filter, replace), rule: rule && substitute(rule, replace) };
+    return { filter: substituteRelations(filter, replace), rule: rule && substituteRelations(rule, replace) };
   }
 }
 
@@ -206,8 +213,8 @@ function findGatewayClauses(
   for (const filter of splitIntoClauses(list[origin] ?? everyRow)) {
     if (reach.coversFilter(list.space, filter)) continue;
 
-    const relations = new Map<Related, RelationMatches>();
-    for (const related of relationsIn(filter))
+    const relations = new Map<RelationFilter, RelationMatches>();
+    for (const related of listRelationFilters(filter))
       relations.set(related, getMatches(list.space, related, origin));
     clauses.push({ filter, relations });
   }
@@ -218,10 +225,13 @@ function findGatewayClauses(
  * Returns the relations for which a row has a matching related row. The join values of the row must have been
  * probed.
  */
-function findSatisfiedRelations(row: Row, relations: GatewayClause['relations']): ReadonlySet<Related> {
-  const satisfied = new Set<Related>();
+function findSatisfiedRelations(
+  row: Row,
+  relations: GatewayClause['relations'],
+): ReadonlySet<RelationFilter> {
+  const satisfied = new Set<RelationFilter>();
   relations.forEach((matches, related) => {
-    if (matches.hasMatch(linkOf(row, matches.link.near))) satisfied.add(related);
+    if (matches.hasMatch(readJoinValue(row, matches.link.near))) satisfied.add(related);
   });
   return satisfied;
 }

@@ -2,7 +2,7 @@ import { EventEmitter, once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterUnavailableError, NodeOutdatedError, OverloadedError } from '../../../replicaset/errors.js';
 import type { Space } from '../../model/space.js';
-import type { Entry } from '../../protocol/changes.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
 import { CursorExpiredError } from '../../query/position.js';
 import type { ChangeFeed } from '../changes/feed.js';
 import { RecentChanges } from './recent-changes.js';
@@ -147,12 +147,12 @@ export class FollowedSpace {
     this.#events.emit('entry');
   }
 
-  #dispatchChange(shard: string, entry: Entry): void {
+  #dispatchChange(shard: string, entry: ChangeLogEntry): void {
     const { rows, changedFields } = toWatchedChange(this.space, entry);
     const change = { rows, changedFields, space: this.space, shard, number: entry.number };
     this.recentChanges.add(change);
     for (const row of rows)
-      this.watchIndex.find(row, changedFields, ({ watch, listener }) =>
+      this.watchIndex.forEachCandidate(row, changedFields, ({ watch, listener }) =>
         listener.considerChange(watch, change),
       );
   }

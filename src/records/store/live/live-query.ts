@@ -1,6 +1,6 @@
 import type { Space } from '../../model/space.js';
-import { stampedMode } from '../../query/read-mode.js';
-import type { Operation } from '../operation.js';
+import { getStampedMode } from '../../query/read-mode.js';
+import type { StoreOperation } from '../operation.js';
 import type { Reader } from '../reader.js';
 import {
   isTemporaryOutage,
@@ -13,7 +13,7 @@ import { maxChangesPerRun } from './recent-changes.js';
 import { LiveRun, type WatchedReads } from './run.js';
 import type { Watch, WatchedChange } from './watch.js';
 
-export interface LiveRequest<T> extends Pick<Operation, 'observer'> {
+export interface LiveRequest<T> extends Pick<StoreOperation, 'observer'> {
   /** The spaces that the query is known to read. Its runs can reveal more. */
   readonly spaces: readonly Space[];
   /** Identifies the caller. The runs of different callers take turns. */
@@ -58,7 +58,7 @@ export class LiveQuery<T> implements SpaceListener {
 
   #followedSpaces: readonly FollowedSpace[] = [];
   /** Makes the nodes report with each reply where the logs of the followed spaces end. */
-  #readMode = stampedMode([]);
+  #readMode = getStampedMode([]);
   /** The reads of the last run. */
   #reads: WatchedReads = new Map();
   /** The watches of `#reads`. */
@@ -134,7 +134,7 @@ export class LiveQuery<T> implements SpaceListener {
 
     const newlyFollowed = Array.from(newSpaces, (space) => this.#scope.follow(space, this));
     this.#followedSpaces = [...this.#followedSpaces, ...newlyFollowed];
-    this.#readMode = stampedMode(this.#followedSpaces.map(({ space }) => space.name));
+    this.#readMode = getStampedMode(this.#followedSpaces.map(({ space }) => space.name));
   }
 
   #findFollowedSpace(space: Space): FollowedSpace | undefined {

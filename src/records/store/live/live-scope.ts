@@ -11,7 +11,7 @@ interface LiveEnvironment {
   /** Provides the change logs of a space, one for each shard. */
   readonly attachSources: AttachSources;
   /** Returns the number of ordinary operations (all but the runs of live queries) that have begun so far. */
-  readonly countOthers: () => number;
+  readonly countOrdinaryOperations: () => number;
 }
 
 /** About 150 small queries start together, and two such rounds can be in flight. */
@@ -28,7 +28,10 @@ export class LiveScope {
 
   constructor(environment: LiveEnvironment) {
     this.environment = environment;
-    const pacerOptions = { clock: environment.clock, countOrdinaryOperations: environment.countOthers };
+    const pacerOptions = {
+      clock: environment.clock,
+      countOrdinaryOperations: environment.countOrdinaryOperations,
+    };
     this.pacers = {
       short: new Pacer({ ...pacerOptions, ...shortQueryLimits }),
       long: new Pacer({ ...pacerOptions, ...longQueryLimits }),

@@ -1,4 +1,4 @@
-import { unknownEnd, type Stamp } from '../../query/position.js';
+import { unknownLogEnd, type LogEndStamp } from '../../query/position.js';
 import type { FollowedSpace } from './followed-space.js';
 import type { RecentChange } from './recent-changes.js';
 import type { Watch } from './watch.js';
@@ -11,7 +11,7 @@ import type { Watch } from './watch.js';
 
 export interface ShardStamp {
   readonly shard: string;
-  readonly stamp: Stamp;
+  readonly stamp: LogEndStamp;
 }
 
 interface StampedRead {
@@ -47,8 +47,8 @@ export class StampTracker {
 }
 
 /** True if all logs are known to have ended at `ends` during a whole reply. */
-const staysAt = ({ first, last }: Stamp, ends: readonly number[]): boolean =>
-  ends.every((end, index) => end !== unknownEnd && first[index] === end && last[index] === end);
+const staysAt = ({ first, last }: LogEndStamp, ends: readonly number[]): boolean =>
+  ends.every((end, index) => end !== unknownLogEnd && first[index] === end && last[index] === end);
 
 export function isInGap(change: RecentChange, gap: LogGap): boolean {
   const isSameLog = change.space === gap.followedSpace.space && change.shard === gap.shard;
@@ -70,7 +70,7 @@ export function findLogGaps(
         const from = earliestEnds.get(shard)?.[index] ?? 0;
         const to = latestEnds[index] ?? 0;
         // An unknown end counts only if the space has a log on this shard.
-        const canHaveGrown = from === unknownEnd ? followedSpace.followsShard(shard) : to > from;
+        const canHaveGrown = from === unknownLogEnd ? followedSpace.followsShard(shard) : to > from;
         if (!canHaveGrown) continue;
 
         const dependsOnSpace = watches.some(({ space }) => space === followedSpace.space);

@@ -1,15 +1,15 @@
-import { timeoutSignal } from '../../../base/clock.js';
+import { createTimeoutSignal } from '../../../base/clock.js';
 import { BadInputError } from '../../../base/errors.js';
-import { keyOfId } from '../../model/ids.js';
+import { toCanonicalIdKey } from '../../model/ids.js';
 import { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
-import { countRequestOf, pageRequestOf, textOf } from '../../protocol/reads.js';
-import { unknownEnd, type Stamp } from '../../query/position.js';
+import { buildCountRequest, buildPageRequest, serializeListRequest } from '../../protocol/reads.js';
+import { unknownLogEnd, type LogEndStamp } from '../../query/position.js';
 import type { ReadMode } from '../../query/read-mode.js';
-import type { Read, ReadKind, Results } from '../../query/read.js';
+import type { Read, ReadKind, ReadResults } from '../../query/read.js';
 import { GroupBudget } from '../group-budget.js';
-import { concat } from '../lists.js';
-import { beginGroups, countBytes, type Operation } from '../operation.js';
+import { concatLists } from '../lists.js';
+import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../operation.js';
 import type { Reader } from '../reader.js';
 import type { FollowedSpace } from './followed-space.js';
 import type { RecentChange } from './recent-changes.js';
@@ -29,9 +29,9 @@ export type WatchedReads = ReadonlyMap<string, WatchedRead>;
 /** A read that one run has sent. */
 interface SentRead {
   readonly watchedRead: WatchedRead;
-  readonly result: Promise<Results[ReadKind]>;
+  readonly result: Promise<ReadResults[ReadKind]>;
   /** Counts the bytes of this read alone. They are charged to the query only if it uses the result. */
-  readonly operation: Operation;
+  readonly operation: StoreOperation;
   /** The stamp of each reply so far. */
   readonly stamps: readonly ShardStamp[];
   /** The indexes of the fields that the query has accessed in the returned rows. */
@@ -40,7 +40,7 @@ interface SentRead {
   pageRows: readonly Row[];
 }
 
-interface RunScope extends Pick<Operation, 'observer'> {
+interface RunScope extends Pick<StoreOperation, 'observer'> {
   readonly reader: Pick<Reader, 'read'>;
   readonly spaces: readonly Space[];
   /** The spaces whose change logs the query follows. */
@@ -90,14 +90,14 @@ export class LiveRun {
   }
 
   /** Reads like `Reader.read`, but always from the leader, and records that the query depends on the read. */
-  read<Kind extends ReadKind>(read: Read<Kind>, operation: Operation): Promise<Results[Kind]>;
-  async read(read: Read, operation: Operation): Promise<Results[ReadKind]> {
+  read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
+  async read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
     if (read.mode.target.kind === 'node' || read.mode.assurance === 'linearizable')
       throw new BadInputError(
         'read',
         'must have neither node nor LINEARIZABLE in a live query, which follows the leader',
       );
-    if (read.kind === 'groups') beginGroups(operation);
+    if (read.kind === 'groups') beginAggregation(operation);
 
     const key = buildReadKey(read);
     const equalRead = this.#usedReads.get(key);
@@ -107,7 +107,7 @@ export class LiveRun {
     this.#usedReads.set(key, sentRead);
     try {
       const result = await sentRead.result;
-      const limitError = countBytes(operation, sentRead.operation.bytes ?? 0);
+      const limitError = chargeResponseBytes(operation, sentRead.operation.bytes ?? 0);
       if (limitError !== null) throw limitError;
       return result;
     } catch (error) {
@@ -150,12 +150,12 @@ export class LiveRun {
     }));
     const gaps = findLogGaps(reads, this.#scope.followedSpaces);
     if (gaps.length === 0) return true;
-    if (gaps.some(({ from }) => from === unknownEnd)) return false;
+    if (gaps.some(({ from }) => from === unknownLogEnd)) return false;
 
     const unreadGaps = gaps.filter(({ followedSpace, shard, to }) => !followedSpace.hasReached(shard, to));
     if (unreadGaps.length > 0) {
       const done = new AbortController();
-      const signal = timeoutSignal(logTimeoutMs, done.signal);
+      const signal = createTimeoutSignal(logTimeoutMs, done.signal);
       try {
         for (const { followedSpace, shard, to } of unreadGaps)
           await followedSpace.waitForEntry(shard, to, signal);
@@ -183,7 +183,7 @@ export class LiveRun {
     const changesBySpace = this.#scope.followedSpaces.map(({ recentChanges }, index) =>
       recentChanges.listSince(this.#startOffsets[index] ?? 0),
     );
-    return concat(changesBySpace);
+    return concatLists(changesBySpace);
   }
 
   #createWatchedRead(read: Read): WatchedRead {
@@ -194,12 +194,12 @@ export class LiveRun {
   #send(watchedRead: WatchedRead): SentRead {
     const { reader, deadlineAt, mode, observer } = this.#scope;
     const stamps: ShardStamp[] = [];
-    const onStamp = (shard: string, stamp: Stamp): void => {
+    const onStamp = (shard: string, stamp: LogEndStamp): void => {
       const shardStamp = { shard, stamp };
       stamps.push(shardStamp);
       this.#stampTracker.add(shardStamp);
     };
-    const operation: Operation = { deadlineAt, onStamp, observer, groupBudget: this.#groupBudget };
+    const operation: StoreOperation = { deadlineAt, onStamp, observer, groupBudget: this.#groupBudget };
 
     // A read of the previous run has an outdated mode if the query follows more spaces now.
     const read = watchedRead.read.mode === mode ? watchedRead.read : { ...watchedRead.read, mode };
@@ -222,7 +222,7 @@ export class LiveRun {
 }
 
 /** Returns the result with rows that record each accessed field in `sentRead`. Also stores the rows of a page there. */
-function trackRows(result: Results[ReadKind], sentRead: SentRead): Results[ReadKind] {
+function trackRows(result: ReadResults[ReadKind], sentRead: SentRead): ReadResults[ReadKind] {
   const { space } = sentRead.watchedRead.read;
   const trackFields = (row: Row) => Row.observed(space, row, sentRead.usedFields);
   if (result instanceof Row) return trackFields(result);
@@ -235,9 +235,9 @@ function trackRows(result: Results[ReadKind], sentRead: SentRead): Results[ReadK
 
 function buildReadKey(read: Read): string {
   if (read.kind === 'row')
-    return `${read.space.name} ${keyOfId(read.space, read.id)} ${JSON.stringify(read.rule)}`;
-  const request = read.kind === 'page' ? pageRequestOf(read) : countRequestOf(read);
-  return textOf(request);
+    return `${read.space.name} ${toCanonicalIdKey(read.space, read.id)} ${JSON.stringify(read.rule)}`;
+  const request = read.kind === 'page' ? buildPageRequest(read) : buildCountRequest(read);
+  return serializeListRequest(request);
 }
 
 function hasManyReplies(stamps: readonly ShardStamp[]): boolean {

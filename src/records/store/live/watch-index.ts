@@ -53,7 +53,7 @@ export class WatchIndex<T> {
    * Visits the item of each watch that the row can match. It can also visit other items, and an item several times. `changedFields`
    * has the indexes of the updated fields, and is null if the row was added or removed.
    */
-  find(row: Row, changedFields: readonly number[] | null, visit: (item: T) => void): void {
+  forEachCandidate(row: Row, changedFields: readonly number[] | null, visit: (item: T) => void): void {
     for (const table of this.#tables.values()) {
       if (dependsOnChange(table, changedFields)) visitCandidates(table, row, visit);
     }

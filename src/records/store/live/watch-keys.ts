@@ -1,11 +1,11 @@
 import { Row } from '../../model/row.js';
 import type { Space, SpaceField } from '../../model/space.js';
-import type { Conditions, RowFilter } from '../../query/filter.js';
-import { fieldTypeOf } from '../../values/field-types.js';
+import type { FieldConditions, RowFilter } from '../../query/filter.js';
+import { getFieldType } from '../../values/field-types.js';
 import { findUsedOperators, maxListLength } from '../../values/filter-operators.js';
-import { searchableOf, wordsOf } from '../../values/words.js';
+import { toSearchableText, splitIntoSearchWords } from '../../values/words.js';
 import { foldCollatedString, toValueCode } from './value-codes.js';
-import type { Span } from './watch.js';
+import type { FieldSpan } from './watch.js';
 
 /*
  * Computes the keys under which the filter of a live query is indexed, so that a changed row can look up the filters that it may
@@ -51,7 +51,11 @@ const substringLengths = [16, 8, 4, 2, 1];
  * Returns the keys of a filter. Each row that matches the filter and is in `pageSpan` looks up at least one of them. `pageSpan` is the
  * range of values that a page covers, or null if the filter alone counts.
  */
-export function buildWatchKeys(space: Space, filter: RowFilter, pageSpan: Span | null): readonly KeyGroup[] {
+export function buildWatchKeys(
+  space: Space,
+  filter: RowFilter,
+  pageSpan: FieldSpan | null,
+): readonly KeyGroup[] {
   const { equalityFields, prefixes } = buildEqualityPrefixes(space, filter);
   const pageSuffix = pageSpan === null ? null : buildRangeSuffix(pageSpan);
   const suffix = pageSuffix ?? findFilterSuffix(space, filter);
@@ -88,9 +92,9 @@ function buildEqualityPrefixes(
 }
 
 /** Returns the values of `eq` or `in`, in each form in which a row can have them. Empty without these conditions. */
-function listEqualValues(field: SpaceField, conditions: Conditions): readonly unknown[] {
+function listEqualValues(field: SpaceField, conditions: FieldConditions): readonly unknown[] {
   const values = [conditions['eq'] ?? conditions['in'] ?? []].flat();
-  const { forms } = fieldTypeOf(field);
+  const { forms } = getFieldType(field);
   return forms === undefined ? values : values.flatMap(forms);
 }
 
@@ -107,7 +111,7 @@ function findFilterSuffix(space: Space, filter: RowFilter): KeySuffix | null {
   return buildSubstringSuffix(space.search, findLongestWord(filter.$search.text), { isCollated: false });
 }
 
-function findFieldSuffix(field: SpaceField, conditions: Conditions): KeySuffix | null {
+function findFieldSuffix(field: SpaceField, conditions: FieldConditions): KeySuffix | null {
   const substringOperator = findUsedOperators(conditions).findLast(
     ({ matchesSubstring }) => matchesSubstring,
   );
@@ -124,7 +128,7 @@ function findFieldSuffix(field: SpaceField, conditions: Conditions): KeySuffix |
 }
 
 /** Returns null if an end of the range is open, the codes of the ends have no common prefix, or a collation leaves codes unordered. */
-function buildRangeSuffix({ field, ends }: Span): KeySuffix | null {
+function buildRangeSuffix({ field, ends }: FieldSpan): KeySuffix | null {
   if (field.collation !== null || ends.some((end) => end == null)) return null;
   const encode = (value: unknown) => toValueCode(field, value) ?? '';
   const commonPrefix = findCommonPrefix(encode(ends[0]), encode(ends[1]));
@@ -148,14 +152,14 @@ function buildSubstringSuffix(
 ): KeySuffix | null {
   // Under a collation, some characters match quite different ones, such as "ß" and "ss".
   const isUnpredictable = (text: string) => isCollated && foldCollatedString(text) === null;
-  const searchWords = wordsOf(searchText).join(' ');
+  const searchWords = splitIntoSearchWords(searchText).join(' ');
   const length = substringLengths.find((candidate) => candidate <= searchWords.length);
   if (length === undefined || isUnpredictable(searchText)) return null;
 
   const listSubstrings = (row: Row, maxCount: number) => {
     const rowText = fields.map((field) => Row.readOrDefault(row, field)).join(' ');
     if (rowText.length > maxCount || isUnpredictable(rowText)) return null;
-    const rowWords = searchableOf(rowText);
+    const rowWords = toSearchableText(rowText);
     return Array.from({ length: rowWords.length }, (_, start) => rowWords.slice(start, start + length));
   };
   const id = [length, isCollated, ...fields.map(({ name }) => name)].join();
@@ -169,4 +173,4 @@ function findCommonPrefix(a: string, b: string): string {
 }
 
 const findLongestWord = (text: string): string =>
-  wordsOf(text).reduce((longest, word) => (word.length < longest.length ? longest : word), '');
+  splitIntoSearchWords(text).reduce((longest, word) => (word.length < longest.length ? longest : word), '');

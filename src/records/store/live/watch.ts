@@ -1,19 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Row } from '../../model/row.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
-import type { Entry } from '../../protocol/changes.js';
+import type { ChangeLogEntry } from '../../protocol/changes.js';
 import {
-  allOf,
-  anyOf,
-  endsOf,
+  intersectFilters,
+  uniteFilters,
+  getJoinFields,
   everyRow,
   noRow,
-  notOf,
-  relationsIn,
-  withId,
+  negateFilter,
+  listRelationFilters,
+  createIdFilter,
   type RowFilter,
 } from '../../query/filter.js';
-import { fieldsOfGrouping } from '../../query/grouping.js';
+import { listGroupingFields } from '../../query/grouping.js';
 import type { Read } from '../../query/read.js';
 import { listDecidingFields } from '../changes/rewind.js';
 import { createLenientMatcher } from '../changes/row-matcher.js';
@@ -28,7 +28,7 @@ export interface WatchedChange {
   readonly changedFields: readonly number[] | null;
 }
 
-export function toWatchedChange(space: Space, entry: Entry): WatchedChange {
+export function toWatchedChange(space: Space, entry: ChangeLogEntry): WatchedChange {
   const { previous, row } = entry;
   if (previous === null || row === null) return { rows: listRowVersions(entry), changedFields: null };
 
@@ -39,7 +39,7 @@ export function toWatchedChange(space: Space, entry: Entry): WatchedChange {
 const getFieldIndex = ({ index }: SpaceField): number => index;
 
 /** A range of the values of one field. Either of the two ends can be the lower one. */
-export interface Span {
+export interface FieldSpan {
   readonly field: SpaceField;
   readonly ends: readonly [unknown, unknown];
 }
@@ -105,7 +105,7 @@ export class Watch {
   }
 
   /** The values of the first sort field from the cursor of the page to its end. Null unless both are known. */
-  get span(): Span | null {
+  get span(): FieldSpan | null {
     const page = this.#page;
     const order = this.#order;
     const endKey = this.#endKey;
@@ -136,7 +136,7 @@ export class Watch {
     if (this.#page === null || this.#order === null) return null;
     const { limit, before } = this.#page;
     const lastRow = rows[limit - 1];
-    if (lastRow !== undefined) return this.#order.keyOf(lastRow);
+    if (lastRow !== undefined) return this.#order.readSortKey(lastRow);
     return before && this.#order.parseKey(before);
   }
 
@@ -145,7 +145,7 @@ export class Watch {
     const order = this.#order;
     if (order === null) return false;
 
-    const key = order.keyOf(row);
+    const key = order.readSortKey(row);
     if (this.#endKey !== null && order.isKnownBefore(this.#endKey, key)) return true;
 
     const startCursor = this.#page?.after;
@@ -156,22 +156,22 @@ export class Watch {
 /** Creates the watch for the space of a read, followed by one watch for each relation in its filter and its row-level rule. */
 export function createWatches(read: Read, spaces: readonly Space[]): readonly [Watch, ...Watch[]] {
   const { space, rule = everyRow } = read;
-  const requestedRows = read.kind === 'row' ? withId(space, read.id) : read.filter;
-  const filter = allOf([requestedRows, rule]);
+  const requestedRows = read.kind === 'row' ? createIdFilter(space, read.id) : read.filter;
+  const filter = intersectFilters([requestedRows, rule]);
   const decidingFields = [...listDecidingFields(space, filter, spaces), ...listOrderOrGroupFields(read)];
   return [new Watch(space, { filter, decidingFields, read }), ...createRelatedWatches(space, filter, spaces)];
 }
 
 function listOrderOrGroupFields(read: Read): readonly SpaceField[] {
-  if (read.kind === 'groups') return fieldsOfGrouping(read.grouping);
+  if (read.kind === 'groups') return listGroupingFields(read.grouping);
   if (read.kind === 'page') return read.order.parts;
   return [];
 }
 
 function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly Space[]): readonly Watch[] {
-  return relationsIn(filter).flatMap((related) => {
+  return listRelationFilters(filter).flatMap((related) => {
     const relatedSpace = findSpace(related.space, spaces);
-    const [ownField, relatedField] = endsOf(space, related, relatedSpace);
+    const [ownField, relatedField] = getJoinFields(space, related, relatedSpace);
 
     // The two fields are equal in joined rows, so the conditions on one also hold for the other. Strings are excepted, because the
     // two fields can have different collations.
@@ -180,7 +180,7 @@ function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly 
     const joinFilter: RowFilter =
       joinConditions === undefined ? everyRow : { [relatedField.name]: joinConditions };
 
-    const relatedFilter = allOf([related.filter, related.access ?? everyRow, joinFilter]);
+    const relatedFilter = intersectFilters([related.filter, related.access ?? everyRow, joinFilter]);
     const decidingFields = [relatedField, ...listDecidingFields(relatedSpace, relatedFilter, spaces)];
     const watch = new Watch(relatedSpace, { filter: relatedFilter, decidingFields, read: null });
     return [watch, ...createRelatedWatches(relatedSpace, relatedFilter, spaces)];
@@ -192,14 +192,14 @@ function createRelatedWatches(space: Space, filter: RowFilter, spaces: readonly 
  * matches every row that the filter could match.
  */
 function removeRelations(filter: RowFilter, { assumeMatch }: { assumeMatch: boolean }): RowFilter {
-  if (relationsIn(filter).length === 0) return filter;
+  if (listRelationFilters(filter).length === 0) return filter;
   const { $and = [], $or, $not, $related, ...fieldConditions } = filter;
   const convert = (subfilter: RowFilter) => removeRelations(subfilter, { assumeMatch });
-  return allOf([
+  return intersectFilters([
     fieldConditions,
     ...$and.map(convert),
-    $or ? anyOf($or.map(convert)) : everyRow,
-    $not ? notOf(removeRelations($not, { assumeMatch: !assumeMatch })) : everyRow,
+    $or ? uniteFilters($or.map(convert)) : everyRow,
+    $not ? negateFilter(removeRelations($not, { assumeMatch: !assumeMatch })) : everyRow,
     $related && !assumeMatch ? noRow : everyRow,
   ]);
 }

@@ -1,9 +1,9 @@
 import { homeBucket } from '../../../shards/bucket-router.js';
-import { bucketOfText } from '../../../shards/hash.js';
+import { hashToBucket } from '../../../shards/hash.js';
 import type { Id } from '../../model/ids.js';
-import { isShardedById, type Fields, type Space, type SpaceField } from '../../model/space.js';
-import type { Read, Selection } from '../../query/read.js';
-import { idOfStep, newRowOf, type Step } from '../../query/write.js';
+import { isShardedById, type NonEmptyFields, type Space, type SpaceField } from '../../model/space.js';
+import type { Read, ReadSelection } from '../../query/read.js';
+import { getStepRowId, getNewRowValues, type WriteStep } from '../../query/write.js';
 import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
 
 /*
@@ -16,12 +16,16 @@ import { isStoredValue, type StoredValue } from '../../values/stored-value.js';
  * Computes the bucket for the values of a sharding key. A generated id contains its bucket; any other key is
  * hashed.
  */
-export function bucketOf(key: Fields, values: readonly StoredValue[], bucketCount: number): number {
+export function computeBucket(
+  key: NonEmptyFields,
+  values: readonly StoredValue[],
+  bucketCount: number,
+): number {
   // A filter can ask for a negative id. No row has such an id, so any valid bucket will do.
   if (isShardedById(key)) return (Math.abs(Number(values[0])) % bucketCount) + 1;
 
-  const parts = key.map((field, index) => luaTextOf(values[index] ?? null, field));
-  return bucketOfText(parts.join(''), bucketCount);
+  const parts = key.map((field, index) => formatAsLuaString(values[index] ?? null, field));
+  return hashToBucket(parts.join(''), bucketCount);
 }
 
 /** Returns the bucket for an id. Null if the space is not sharded, or the id lacks a part of the sharding key. */
@@ -33,7 +37,7 @@ export function findBucketForId({ key, shardingKey }: Space, id: Id, bucketCount
     const index = key.findIndex((field) => field.name === name);
     return idParts[index] ?? null;
   });
-  return bucketOf(shardingKey, values, bucketCount);
+  return computeBucket(shardingKey, values, bucketCount);
 }
 
 /** Returns the bucket of a row of any space, sharded or not. Null if the id lacks a part of the sharding key. */
@@ -44,13 +48,13 @@ export const findBucketForRow = (space: Space, id: Id, bucketCount: number): num
  * Returns the bucket of the row that a step of a write changes. Null if the step does not give the whole sharding
  * key.
  */
-export function findBucketForStep(step: Step, bucketCount: number): number | null {
+export function findBucketForStep(step: WriteStep, bucketCount: number): number | null {
   const key = step.space.shardingKey;
-  const newRow = newRowOf(step);
-  if (key === null || newRow === null) return findBucketForRow(step.space, idOfStep(step), bucketCount);
+  const newRow = getNewRowValues(step);
+  if (key === null || newRow === null) return findBucketForRow(step.space, getStepRowId(step), bucketCount);
 
   const values = key.map(({ index }) => newRow[index] ?? null);
-  return values.includes(null) ? null : bucketOf(key, values, bucketCount);
+  return values.includes(null) ? null : computeBucket(key, values, bucketCount);
 }
 
 interface JoinSide {
@@ -73,7 +77,7 @@ export function sharesBuckets(a: JoinSide, b: JoinSide): boolean {
  * of the sharding key.
  */
 export function findBucketForSelection(
-  { space: { shardingKey }, filter, rule }: Selection,
+  { space: { shardingKey }, filter, rule }: ReadSelection,
   bucketCount: number,
 ): number | null {
   if (shardingKey === null) return null;
@@ -83,7 +87,7 @@ export function findBucketForSelection(
     return conditions?.['eq'];
   });
   if (!values.every(isStoredValue)) return null;
-  return bucketOf(shardingKey, values, bucketCount);
+  return computeBucket(shardingKey, values, bucketCount);
 }
 
 /** Returns the only bucket that a read needs, or null if the read needs every shard. */
@@ -99,7 +103,7 @@ const maxExactInteger = 2 ** 53;
 const minCdataInteger = 1e14;
 
 /** Formats a value as Lua's `tostring` formats that field of a tuple. Nodes hash this text. */
-export function luaTextOf(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {
+export function formatAsLuaString(value: StoredValue, { type }: Pick<SpaceField, 'type'>): string {
   if (type === 'string') return String(value);
   if (type === 'uuid') return String(value).toLowerCase();
 

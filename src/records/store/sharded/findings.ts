@@ -1,12 +1,12 @@
-import { keyOfId, type Id } from '../../model/ids.js';
-import { idOf, Row } from '../../model/row.js';
+import { toCanonicalIdKey, type Id } from '../../model/ids.js';
+import { readRowId, Row } from '../../model/row.js';
 import { findSpace, type Referrer, type Space, type SpaceField } from '../../model/space.js';
 import type { StepFinding } from '../../protocol/writes.js';
-import { everyRow, withEqual, type RowFilter } from '../../query/filter.js';
+import { everyRow, withEqualCondition, type RowFilter } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
-import { firstRows, rowById, type Readable } from '../../query/read.js';
-import { idOfStep, newValueOf, type Step } from '../../query/write.js';
-import { bucketOf, findBucketForRow, findBucketForStep, sharesBuckets } from './bucket-of.js';
+import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
+import { getStepRowId, getNewValue, type WriteStep } from '../../query/write.js';
+import { computeBucket, findBucketForRow, findBucketForStep, sharesBuckets } from './bucket-of.js';
 
 /*
  * A node cannot check ids and references against rows on other shards. So just before a write, the gateway reads
@@ -20,7 +20,7 @@ import { bucketOf, findBucketForRow, findBucketForStep, sharesBuckets } from './
 interface LookupScope {
   readonly spaces: readonly Space[];
   /** Reads without row-level rules, because uniqueness and references must also hold for hidden rows. */
-  readonly store: Readable;
+  readonly store: RowReadable;
   /** The filter of the rows that the caller can see, by the name of each space with rules. */
   readonly visible: Readonly<Record<string, RowFilter>>;
   readonly bucketCount: number;
@@ -51,7 +51,7 @@ function needsReferrerLookup(space: Space, referrer: Referrer, spaces: readonly 
 }
 
 /** True if the outcome of a step can depend on rows of other shards. */
-export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): boolean {
+export function needsFindings({ space, kind }: WriteStep, spaces: readonly Space[]): boolean {
   if (!idDeterminesBucket(space)) return true;
   if (kind === 'remove')
     return space.referrers.some((referrer) => needsReferrerLookup(space, referrer, spaces));
@@ -61,13 +61,16 @@ export function needsFindings({ space, kind }: Step, spaces: readonly Space[]): 
 }
 
 /** Reads one finding for each step. Rejects like a read. */
-export function readFindings(steps: readonly Step[], scope: LookupScope): Promise<readonly StepFinding[]> {
+export function readFindings(
+  steps: readonly WriteStep[],
+  scope: LookupScope,
+): Promise<readonly StepFinding[]> {
   return Promise.all(steps.map((step) => readFinding(step, steps, scope)));
 }
 
 async function readFinding(
-  step: Step,
-  steps: readonly Step[],
+  step: WriteStep,
+  steps: readonly WriteStep[],
   scope: LookupScope,
 ): Promise<StepFinding & { readonly referrer?: string }> {
   const allReferrers = step.kind === 'remove' ? step.space.referrers : [];
@@ -75,7 +78,7 @@ async function readFinding(
     needsReferrerLookup(step.space, referrer, scope.spaces),
   );
   const checkReferrer = (referrer: Referrer) =>
-    hasReferringRow(referrer, { id: idOfStep(step), steps }, scope);
+    hasReferringRow(referrer, { id: getStepRowId(step), steps }, scope);
 
   const [bucket, missing, hasReferringRows] = await Promise.all([
     findStoredBucket(step, scope),
@@ -93,37 +96,37 @@ async function readFinding(
  * the bucket.
  */
 async function findStoredBucket(
-  step: Step,
+  step: WriteStep,
   { store, visible, bucketCount }: LookupScope,
 ): Promise<number | null> {
   const { space } = step;
-  const id = idOfStep(step);
+  const id = getStepRowId(step);
   if (space.shardingKey === null || idDeterminesBucket(space) || id === null) return null;
 
   // An update or removal finds only visible rows. The id of a new row also conflicts with a hidden row.
   const rule = 'id' in step ? visible[space.name] : undefined;
-  const row = await store.read({ ...rowById(space, id, leaderMode), rule });
+  const row = await store.read({ ...createRowRead(space, id, leaderMode), rule });
   if (row === null) return null;
 
   const values = space.shardingKey.map((field) => Row.idPart(row, field));
-  return bucketOf(space.shardingKey, values, bucketCount);
+  return computeBucket(space.shardingKey, values, bucketCount);
 }
 
 /** Returns the names of the fields in which a step writes a reference to a missing or hidden row. */
 async function findMissingReferences(
-  step: Step,
+  step: WriteStep,
   { spaces, store, visible, bucketCount }: LookupScope,
 ): Promise<readonly string[]> {
   const stepBucket = findBucketForStep(step, bucketCount);
   const isTargetMissing = async (field: SpaceField): Promise<boolean> => {
-    const id = newValueOf(step, field);
+    const id = getNewValue(step, field);
     if (field.references === null || id === null) return false;
 
     const target = findSpace(field.references, spaces);
     // The node checks a reference within the same bucket itself.
     if (stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount)) return false;
 
-    const row = await store.read({ ...rowById(target, id, leaderMode), rule: visible[target.name] });
+    const row = await store.read({ ...createRowRead(target, id, leaderMode), rule: visible[target.name] });
     return row === null;
   };
 
@@ -138,22 +141,22 @@ async function findMissingReferences(
  */
 async function hasReferringRow(
   referrer: Referrer,
-  { id, steps }: { readonly id: Id; readonly steps: readonly Step[] },
+  { id, steps }: { readonly id: Id; readonly steps: readonly WriteStep[] },
   { spaces, store }: LookupScope,
 ): Promise<boolean> {
   const space = findSpace(referrer.space, spaces);
-  const changedIds = new Set<ReturnType<typeof keyOfId>>();
+  const changedIds = new Set<ReturnType<typeof toCanonicalIdKey>>();
   for (const step of steps) {
     const spaceName = step.space.renamedTo ?? step.space.name;
-    if (spaceName === referrer.space && 'id' in step) changedIds.add(keyOfId(space, step.id));
+    if (spaceName === referrer.space && 'id' in step) changedIds.add(toCanonicalIdKey(space, step.id));
   }
 
   const [firstIdPart = null] = [id].flat();
-  const filter = withEqual(everyRow, referrer.field, firstIdPart);
+  const filter = withEqualCondition(everyRow, referrer.field, firstIdPart);
   // Nodes refuse a read without a rule if the space has rules.
   const rule = space.hasRules ? everyRow : undefined;
   // One row more than the write changes is enough to find an unchanged row.
   const limit = changedIds.size + 1;
-  const { rows } = await store.read(firstRows({ space, filter, rule, mode: leaderMode }, limit));
-  return rows.some((row) => !changedIds.has(keyOfId(space, idOf(space, row))));
+  const { rows } = await store.read(createFirstRowsRead({ space, filter, rule, mode: leaderMode }, limit));
+  return rows.some((row) => !changedIds.has(toCanonicalIdKey(space, readRowId(space, row))));
 }

@@ -41,7 +41,7 @@ export class MergeOrder {
     });
   }
 
-  keyOf(row: Row): SortKey {
+  readSortKey(row: Row): SortKey {
     return this.parseKey(this.#sortFields.map(({ field }) => Row.raw(row, field)));
   }
 

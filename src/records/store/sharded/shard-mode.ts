@@ -29,6 +29,6 @@ export function adaptModeToShard(
   if (bookmark === null) return mode;
 
   // A bookmark that names no shard belongs to the home shard, which stores the unsharded spaces.
-  const bookmarkShard = bookmark.shard ?? map.ownerOf(homeBucket)?.name;
+  const bookmarkShard = bookmark.shard ?? map.findOwner(homeBucket)?.name;
   return bookmarkShard === shard.name ? mode : leaderMode;
 }

@@ -1,14 +1,14 @@
-import type { Answer } from '../../../shards/scatter.js';
+import type { ScatterReply } from '../../../shards/scatter.js';
 import type { Shard } from '../../../shards/shards.js';
 import { Row } from '../../model/row.js';
-import { pageRequestOf, type PageReply, type NodePageRequest } from '../../protocol/reads.js';
-import { beginning, type Position, type Positions } from '../../query/position.js';
-import type { Read, Results } from '../../query/read.js';
-import { concat, mergePages, type ListPart, type SortedRun } from '../lists.js';
+import { buildPageRequest, type PageReply, type NodePageRequest } from '../../protocol/reads.js';
+import { logBeginning, type ChangeLogPosition, type ChangeLogPositions } from '../../query/position.js';
+import type { Read, ReadResults } from '../../query/read.js';
+import { concatLists, mergePages, type ListPart, type SortedRun } from '../lists.js';
 import { MergeOrder } from './merge-order.js';
 
 /** The reply of one shard to the request for a page. */
-type ShardPage = ListPart<'page'> & Answer<PageReply>;
+type ShardPage = ListPart<'page'> & ScatterReply<PageReply>;
 
 interface PageSenders {
   /** Sends a request to the shards that can have matching rows. */
@@ -22,8 +22,11 @@ interface PageSenders {
  * Reads a page of a sharded space: reads a page from each shard that can have matching rows, and merges these
  * pages.
  */
-export async function readShardedPage(read: Read<'page'>, senders: PageSenders): Promise<Results['page']> {
-  const request = pageRequestOf(read);
+export async function readShardedPage(
+  read: Read<'page'>,
+  senders: PageSenders,
+): Promise<ReadResults['page']> {
+  const request = buildPageRequest(read);
   const { budget: _, ...requestWithoutBudget } = request;
 
   const pages = await senders.sendToMatching(request);
@@ -45,7 +48,7 @@ export async function readShardedPage(read: Read<'page'>, senders: PageSenders):
 
   // The positions in the change logs are computed on demand: a page of one bucket needs another read for them.
   const readPositions = async () => {
-    if (firstPage.isWholeShard) return positionsOf(pages);
+    if (firstPage.isWholeShard) return collectShardPositions(pages);
     const laterPages = await senders.sendToAll({ ...requestWithoutBudget, limit: 1 });
     return completePositions(firstPage, laterPages);
   };
@@ -70,28 +73,30 @@ async function mergeRuns(
   { order, isCollated, mergeOnNode }: MergeOptions,
 ): Promise<SortedRun> {
   const getSortKey = (entry: SortedRun[number]) =>
-    entry instanceof Row ? order.keyOf(entry) : order.parseKey(entry.result.scanned_to);
+    entry instanceof Row ? order.readSortKey(entry) : order.parseKey(entry.result.scanned_to);
   const keysByRun = runs.map((run) => run.map(getSortKey));
 
-  let sortedIndexes = isCollated ? null : order.sortIndexes(concat(keysByRun));
+  let sortedIndexes = isCollated ? null : order.sortIndexes(concatLists(keysByRun));
   if (sortedIndexes === null) {
     const { merged } = await mergeOnNode(keysByRun);
     if (merged === undefined) throw new TypeError('A reply without an order');
     sortedIndexes = merged;
   }
 
-  const entries = concat(runs);
+  const entries = concatLists(runs);
   return sortedIndexes.flatMap((index) => entries[index] ?? []);
 }
 
-type ReplyWithPosition = Answer<{ readonly position: Position | null }>;
+type ReplyWithPosition = ScatterReply<{ readonly position: ChangeLogPosition | null }>;
 
 /**
  * Returns the end of each shard's change log at the start of a read, from where a subscription misses no change.
  * Returns null if a shard has not reported its position.
  */
-export function positionsOf(replies: readonly ReplyWithPosition[]): Positions | null {
-  const positions = new Map<string, Position>(replies.map(({ shard }) => [shard.name, beginning]));
+export function collectShardPositions(replies: readonly ReplyWithPosition[]): ChangeLogPositions | null {
+  const positions = new Map<string, ChangeLogPosition>(
+    replies.map(({ shard }) => [shard.name, logBeginning]),
+  );
 
   // Only the first round of requests, which asks for whole shards, has safe positions. By a later round,
   // a bucket that was read on another shard can have arrived and changed.
@@ -111,11 +116,11 @@ export function positionsOf(replies: readonly ReplyWithPosition[]): Positions | 
 function completePositions(
   page: ReplyWithPosition,
   laterReplies: readonly ReplyWithPosition[],
-): Positions | null {
+): ChangeLogPositions | null {
   const replies = laterReplies.map((reply) => {
     const hasBucket = !reply.buckets.intersection(page.buckets).isEmpty;
     return hasBucket ? { ...reply, isWholeShard: false } : reply;
   });
   replies.push({ ...page, isWholeShard: true });
-  return positionsOf(replies);
+  return collectShardPositions(replies);
 }

@@ -2,15 +2,15 @@ import type { Clock } from '../../../base/clock.js';
 import { BadInputError } from '../../../base/errors.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
 import { BucketSet } from '../../../shards/bucket-set.js';
-import { Scatter, type Answer, type Question } from '../../../shards/scatter.js';
+import { Scatter, type ScatterReply, type ScatterRequest } from '../../../shards/scatter.js';
 import type { Shard } from '../../../shards/shards.js';
 import type { Row } from '../../model/row.js';
 import type { Space } from '../../model/space.js';
 import type { ListCalls } from '../../protocol/reads.js';
 import { everyRow } from '../../query/filter.js';
-import type { Read, Results, Selection } from '../../query/read.js';
+import type { Read, ReadResults, ReadSelection } from '../../query/read.js';
 import { assertCanContinue, type ListPart } from '../lists.js';
-import type { Operation } from '../operation.js';
+import type { StoreOperation } from '../operation.js';
 import { ShardReader, type ListRead } from '../shard-reader.js';
 import { findBucketForId, findBucketForSelection } from './bucket-of.js';
 import { adaptModeToShard } from './shard-mode.js';
@@ -25,14 +25,14 @@ interface BucketLocation {
 
 /** The replies to one request for a list. Together they cover each requested bucket exactly once. */
 type ShardParts<Kind extends keyof ListCalls> = readonly (ListPart<Kind> &
-  Answer<ListCalls[Kind]['reply']>)[];
+  ScatterReply<ListCalls[Kind]['reply']>)[];
 
 interface ShardedReadOptions {
   readonly clock: Clock;
 }
 
 /** Refuses a linearizable read, because calls to several shards are not one snapshot. @throws BadInputError */
-export function assertNotLinearizable({ mode }: Selection): void {
+export function assertNotLinearizable({ mode }: ReadSelection): void {
   if (mode.assurance !== 'linearizable') return;
   throw new BadInputError(
     'read.consistency',
@@ -55,7 +55,7 @@ export class ShardedReads {
   }
 
   /** Reads a row of a sharded space by its id. Asks all shards if the id does not tell the bucket. */
-  async findRow(read: Read<'row'>, operation: Operation): Promise<Row | null> {
+  async findRow(read: Read<'row'>, operation: StoreOperation): Promise<Row | null> {
     const router = this.#router;
     const readOnShard = (target: { shard: Shard; needsLeader: boolean }) => {
       const reader = this.#getReader(target.shard, read.space);
@@ -65,14 +65,14 @@ export class ShardedReads {
 
     const bucket = findBucketForId(read.space, read.id, router.bucketCount);
     if (bucket === null) {
-      const replies = await new Scatter(router, operation, readOnShard).all();
+      const replies = await new Scatter(router, operation, readOnShard).readAllBuckets();
       const replyWithRow = replies.find(({ result }) => result.row !== null);
       return replyWithRow?.result.row ?? null;
     }
 
     // The router tries again whenever the callback returns undefined.
     return router.retry(operation, async (failures) => {
-      const shard = router.map.ownerOf(bucket);
+      const shard = router.map.findOwner(bucket);
       if (shard === null) return undefined;
 
       // A retry goes to the leader, because a lagging follower can be wrong about its buckets.
@@ -88,7 +88,7 @@ export class ShardedReads {
   /** Creates the function that sends a request to all shards that can have rows of a list. */
   createListSender<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
-    operation: Operation,
+    operation: StoreOperation,
   ): (request: ListCalls[Kind]['request']) => Promise<ShardParts<Kind>> {
     const send = async (
       request: ListCalls[Kind]['request'],
@@ -96,7 +96,9 @@ export class ShardedReads {
     ): Promise<ShardParts<Kind>> => {
       const scatter = new Scatter(this.#router, operation, this.#createShardCall(read, request, operation));
       const replies =
-        location === null ? await scatter.all() : await scatter.some(location.buckets, location.shard);
+        location === null
+          ? await scatter.readAllBuckets()
+          : await scatter.readBuckets(location.buckets, location.shard);
 
       return replies.map((reply) => {
         // Continues a scan that the node has stopped early, for the buckets of this reply only.
@@ -113,7 +115,7 @@ export class ShardedReads {
     return (request) => send(request, firstLocation);
   }
 
-  readPage(read: Read<'page'>, operation: Operation): Promise<Results['page']> {
+  readPage(read: Read<'page'>, operation: StoreOperation): Promise<ReadResults['page']> {
     return readShardedPage(read, {
       sendToMatching: this.createListSender(read, operation),
       sendToAll: (request) => {
@@ -131,7 +133,7 @@ export class ShardedReads {
    * Returns the read of a list with a mode that its shards can serve. Rejects a linearizable list of a sharded
    * space.
    */
-  async prepareList<T extends Selection>(read: T, operation: Operation): Promise<T> {
+  async prepareList<T extends ReadSelection>(read: T, operation: StoreOperation): Promise<T> {
     if (read.space.shardingKey === null) return this.adaptToHomeShard(read, operation);
     assertNotLinearizable(read);
     return read;
@@ -141,28 +143,28 @@ export class ShardedReads {
    * Returns the read with its mode adapted to the home shard. Waits until the home shard is known, if the mode
    * depends on it.
    */
-  async adaptToHomeShard<T extends Selection>(read: T, operation: Operation): Promise<T> {
+  async adaptToHomeShard<T extends ReadSelection>(read: T, operation: StoreOperation): Promise<T> {
     if (read.mode.target.kind === 'leader') return read;
 
     const router = this.#router;
-    const shard = await router.retry(operation, async () => router.map.ownerOf(homeBucket) ?? undefined);
+    const shard = await router.retry(operation, async () => router.map.findOwner(homeBucket) ?? undefined);
     return { ...read, mode: adaptModeToShard(read.mode, { shard }, router) };
   }
 
   /** Locates the only bucket that can have matching rows. Returns null if all buckets must be read. */
-  #locateSingleBucket(selection: Selection): BucketLocation | null {
+  #locateSingleBucket(selection: ReadSelection): BucketLocation | null {
     const bucket = findBucketForSelection(selection, this.#router.bucketCount);
     if (bucket === null) return null;
-    return { buckets: BucketSet.range(bucket, bucket), shard: this.#router.map.ownerOf(bucket) };
+    return { buckets: BucketSet.range(bucket, bucket), shard: this.#router.map.findOwner(bucket) };
   }
 
   /** Creates the function that sends a request to one shard, for some or all of its buckets. */
   #createShardCall<Kind extends keyof ListCalls>(
     read: ListRead<Kind>,
     request: ListCalls[Kind]['request'],
-    operation: Operation,
+    operation: StoreOperation,
   ) {
-    return (target: Question): Promise<ListCalls[Kind]['reply']> => {
+    return (target: ScatterRequest): Promise<ListCalls[Kind]['reply']> => {
       const mode = adaptModeToShard(read.mode, target, this.#router);
       const reader = this.#getReader(target.shard, read.space);
       return reader.readList({ ...read, mode }, { ...request, buckets: target.buckets }, operation);

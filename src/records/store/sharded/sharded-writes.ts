@@ -1,25 +1,30 @@
-import { unknownOutcomeOf, type FailedAttempts } from '../../../replicaset/errors.js';
-import type { WriteOptions } from '../../../replicaset/replica-set.js';
+import { toOutcomeUnknownError, type FailedAttempts } from '../../../replicaset/errors.js';
+import type { ReplicaSetRequestOptions } from '../../../replicaset/replica-set.js';
 import { homeBucket, type BucketRouter } from '../../../shards/bucket-router.js';
-import { bucketOfText } from '../../../shards/hash.js';
+import { hashToBucket } from '../../../shards/hash.js';
 import { isRejected, type Reply } from '../../../tarantool/reply.js';
 import { ReadNotRepeatableError, SeveralShardsError } from '../../model/errors.js';
 import type { Id } from '../../model/ids.js';
 import type { Space } from '../../model/space.js';
 import { encodeRepeatedRead } from '../../protocol/reads.js';
 import { parseRejection } from '../../protocol/rejection.js';
-import { encodeAccess, buildWriteArguments, type Attempt, type WriteRequest } from '../../protocol/writes.js';
+import {
+  encodeAccess,
+  buildWriteArguments,
+  type WriteAttempt,
+  type WriteRequest,
+} from '../../protocol/writes.js';
 import { leaderMode } from '../../query/read-mode.js';
-import type { Readable, SeenRead } from '../../query/read.js';
+import type { RowReadable, SeenRead } from '../../query/read.js';
 import { isComputed, type Write } from '../../query/write.js';
 import { Join, type JoinScope } from '../joins/join.js';
-import { Reach } from '../joins/reach.js';
-import type { Operation } from '../operation.js';
+import { NodeReach } from '../joins/reach.js';
+import type { StoreOperation } from '../operation.js';
 import type { TextJudge } from '../text-judge.js';
 import { findBucketForRead, findBucketForRow, findBucketForStep } from './bucket-of.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
-import { hasCrossShardRules, solveRules } from './write-rules.js';
+import { hasCrossShardRules, rewriteRulesForOneShard } from './write-rules.js';
 
 /**
  * Calls `draw` for random ids until an id falls on the shard that the write already uses for its steps, reads or
@@ -27,12 +32,12 @@ import { hasCrossShardRules, solveRules } from './write-rules.js';
  */
 export type IdDrawer = <T extends Id>(space: Space, draw: () => T) => T;
 
-type SendOptions = WriteOptions & Pick<Attempt, 'author'>;
+type SendOptions = ReplicaSetRequestOptions & Pick<WriteAttempt, 'author'>;
 
 interface ShardedWriteScope {
   readonly spaces: readonly Space[];
   /** Opens a reader that applies no row-level rules. */
-  readonly openUnrestricted: (operation: Operation) => Readable;
+  readonly openUnrestricted: (operation: StoreOperation) => RowReadable;
   readonly judge: TextJudge;
 }
 
@@ -44,12 +49,12 @@ interface ShardedWriteScope {
 export class ShardedWrites {
   readonly #router: BucketRouter;
   readonly #scope: ShardedWriteScope;
-  readonly #reach: Reach;
+  readonly #reach: NodeReach;
 
   constructor(router: BucketRouter, scope: ShardedWriteScope) {
     this.#router = router;
     this.#scope = scope;
-    this.#reach = new Reach(scope.spaces, { isPlain: false });
+    this.#reach = new NodeReach(scope.spaces, { isSelectOnly: false });
   }
 
   /**
@@ -102,8 +107,8 @@ export class ShardedWrites {
 
   #areOnSameShard(bucket: number, otherBucket: number): boolean {
     if (bucket === otherBucket) return true;
-    const shard = this.#router.map.ownerOf(bucket);
-    return shard !== null && shard === this.#router.map.ownerOf(otherBucket);
+    const shard = this.#router.map.findOwner(bucket);
+    return shard !== null && shard === this.#router.map.findOwner(otherBucket);
   }
 
   /** Looks up the rows and references of the steps on other shards. */
@@ -120,7 +125,7 @@ export class ShardedWrites {
   async #encodeRulesForOneShard(
     access: NonNullable<Write['access']>,
     { steps }: Write,
-    options: WriteOptions,
+    options: ReplicaSetRequestOptions,
   ) {
     const { spaces, openUnrestricted, judge } = this.#scope;
     const reach = this.#reach;
@@ -128,7 +133,7 @@ export class ShardedWrites {
     const join = new Join({ reach, judge, read, operation: { ...options }, mode: leaderMode });
     const store = openUnrestricted({ ...options });
 
-    const localRules = await solveRules(access, steps, { spaces, reach, join, store });
+    const localRules = await rewriteRulesForOneShard(access, steps, { spaces, reach, join, store });
     return encodeAccess(localRules);
   }
 
@@ -151,7 +156,7 @@ export class ShardedWrites {
     // Steps that custom code has computed can differ between attempts.
     const stableStep = isComputed(origin) ? undefined : steps[0];
     const stepBucket = stableStep && findBucketForStep(stableStep, bucketCount);
-    return stepBucket ?? bucketOfText(idempotencyKey, bucketCount);
+    return stepBucket ?? hashToBucket(idempotencyKey, bucketCount);
   }
 
   /**
@@ -167,13 +172,13 @@ export class ShardedWrites {
     const attempts: FailedAttempts[] = [];
     const onRetried = (failed: readonly FailedAttempts[]) => void attempts.push(...failed);
     try {
-      return await this.#router.withBucket(request.bucket, options, (shard) => {
+      return await this.#router.callBucketOwner(request.bucket, options, (shard) => {
         for (const space of write.spaces) assertSameSharding(space, shard, this.#router.bucketCount);
         const args = buildWriteArguments(write, request, options.author);
         return shard.replicaSet.write('records.write', args, { ...options, onRetried });
       });
     } catch (error) {
-      throw unknownOutcomeOf(attempts, error) ?? error;
+      throw toOutcomeUnknownError(attempts, error) ?? error;
     }
   }
 
@@ -207,7 +212,7 @@ export class ShardedWrites {
     // A row without a bucket can be stored together with any other row.
     const firstKnownBucket = rowBuckets.find((bucket) => bucket !== null);
     const buckets = rowBuckets.map((bucket) => Number(bucket ?? firstKnownBucket));
-    const shards = buckets.map((bucket) => this.#router.map.ownerOf(bucket) ?? bucket);
+    const shards = buckets.map((bucket) => this.#router.map.findOwner(bucket) ?? bucket);
 
     const groupKeys = new Set(shards).size > 1 ? shards : buckets;
     const distinctKeys = [...new Set(groupKeys)];

@@ -1,5 +1,5 @@
 import { NotAvailableError } from '../../../replicaset/errors.js';
-import { bucketStatusOf } from '../../../replicaset/view.js';
+import { findBucketStatus } from '../../../replicaset/view.js';
 import type { Shard } from '../../../shards/shards.js';
 import type { BucketStatus } from '../../../tarantool/node-status.js';
 import { isShardedById, type Space, type SpaceField } from '../../model/space.js';
@@ -45,7 +45,7 @@ export function findKeyConflict(space: Space, { keys }: BucketStatus): string | 
 
 /** @throws NotAvailableError if the shard computes other buckets for the rows of the space than the gateway does */
 export function assertSameSharding(space: Space, { replicaSet }: Shard, bucketCount: number): void {
-  const status = bucketStatusOf(replicaSet.view);
+  const status = findBucketStatus(replicaSet.view);
   // If only one side has a key, the nodes refuse the request themselves. The gateway cannot decide that case,
   // because the polled status can be older than a new space.
   const nodesHaveKey = status?.keys?.some((key) => key.space === space.name) === true;

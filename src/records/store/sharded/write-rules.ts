@@ -3,23 +3,23 @@ import type { Id } from '../../model/ids.js';
 import type { Row } from '../../model/row.js';
 import { findSpace, type Space, type SpaceField } from '../../model/space.js';
 import {
-  anyOf,
-  combined,
+  uniteFilters,
+  createCompoundFilter,
   everyRow,
-  notOf,
-  relationsIn,
-  type Related,
+  negateFilter,
+  listRelationFilters,
+  type RelationFilter,
   type RowFilter,
 } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
-import { firstRows, rowById, type Readable } from '../../query/read.js';
-import { newValueOf, type Step, type Write } from '../../query/write.js';
+import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
+import { getNewValue, type WriteStep, type Write } from '../../query/write.js';
 import type { StoredValue } from '../../values/stored-value.js';
 import type { Join } from '../joins/join.js';
-import type { JoinLink, Reach } from '../joins/reach.js';
+import type { JoinLink, NodeReach } from '../joins/reach.js';
 import type { RelationMatches } from '../joins/relation.js';
-import { buildValuesFilter, substitute } from '../joins/substitution.js';
-import { linkOf } from '../row-tests.js';
+import { buildValuesFilter, substituteRelations } from '../joins/substitution.js';
+import { readJoinValue } from '../row-tests.js';
 
 /*
  * Rewrites the row-level rules of a write so that one shard can evaluate them. A rule can have a relation, such as
@@ -37,11 +37,11 @@ type WriteRules = NonNullable<Write['access']>;
 interface RuleScope {
   readonly spaces: readonly Space[];
   /** Tells which relations a node can evaluate itself. */
-  readonly reach: Reach;
+  readonly reach: NodeReach;
   /** Evaluates relations in the gateway. */
   readonly join: Join;
   /** Reads without row-level rules. */
-  readonly store: Readable;
+  readonly store: RowReadable;
 }
 
 /**
@@ -70,9 +70,9 @@ export function hasCrossShardRules(
  * Returns the rules with join values in place of relations to other shards. Rejects like a read, or with
  * RuleTooExpensiveError.
  */
-export async function solveRules(
+export async function rewriteRulesForOneShard(
   rules: WriteRules,
-  steps: readonly Step[],
+  steps: readonly WriteStep[],
   scope: RuleScope,
 ): Promise<WriteRules> {
   const rewriter = new RuleRewriter(steps, scope);
@@ -110,12 +110,12 @@ interface Bounds {
 type LoadRows = () => Promise<readonly Row[]>;
 
 class RuleRewriter {
-  readonly #steps: readonly Step[];
+  readonly #steps: readonly WriteStep[];
   readonly #scope: RuleScope;
-  readonly #boundsByRelation = new Map<Related, Promise<Bounds>>();
+  readonly #boundsByRelation = new Map<RelationFilter, Promise<Bounds>>();
   readonly #affectedRows = new Map<Space, Promise<readonly Row[]>>();
 
-  constructor(steps: readonly Step[], scope: RuleScope) {
+  constructor(steps: readonly WriteStep[], scope: RuleScope) {
     this.#steps = steps;
     this.#scope = scope;
   }
@@ -127,7 +127,7 @@ class RuleRewriter {
   }
 
   async #approximateFilter(space: Space, filter: RowFilter, loadRows: LoadRows): Promise<Bounds> {
-    const pendingEntries = relationsIn(filter).map(async (related) => {
+    const pendingEntries = listRelationFilters(filter).map(async (related) => {
       const bounds =
         this.#boundsByRelation.get(related) ?? this.#approximateRelation(space, related, loadRows);
       this.#boundsByRelation.set(related, bounds);
@@ -137,7 +137,7 @@ class RuleRewriter {
 
     // Negation swaps the bounds: `not X` is certain where X is not even possible.
     const substituteBound = (bound: keyof Bounds, boundInsideNot: keyof Bounds) =>
-      substitute(filter, (related, { isNegated }) => {
+      substituteRelations(filter, (related, { isNegated }) => {
         const bounds = relationBounds.get(related);
         if (bounds === undefined) throw new TypeError('A relation that was not solved');
         return isNegated ? bounds[boundInsideNot] : bounds[bound];
@@ -148,7 +148,7 @@ class RuleRewriter {
     };
   }
 
-  #approximateRelation(space: Space, related: Related, loadRows: LoadRows): Promise<Bounds> {
+  #approximateRelation(space: Space, related: RelationFilter, loadRows: LoadRows): Promise<Bounds> {
     const matches = this.#scope.join.getMatches(space, related, 'rule');
     if (this.#scope.reach.canFollow(matches.link))
       return this.#approximateLocalRelation(related, matches.link, loadRows);
@@ -156,7 +156,11 @@ class RuleRewriter {
   }
 
   /** Keeps a relation that stays within the shard, and rewrites only the relations that are nested in its filter. */
-  async #approximateLocalRelation(related: Related, link: JoinLink, loadRows: LoadRows): Promise<Bounds> {
+  async #approximateLocalRelation(
+    related: RelationFilter,
+    link: JoinLink,
+    loadRows: LoadRows,
+  ): Promise<Bounds> {
     let intermediateRows: Promise<readonly Row[]> | undefined;
     const loadIntermediateRows = () => {
       intermediateRows ??= this.#readIntermediateRows(link, loadRows);
@@ -164,7 +168,7 @@ class RuleRewriter {
     };
     const nested = await this.#approximateFilter(link.other.space, related.filter, loadIntermediateRows);
 
-    const buildRelation = (filter: RowFilter) => combined({ $related: [{ ...related, filter }] });
+    const buildRelation = (filter: RowFilter) => createCompoundFilter({ $related: [{ ...related, filter }] });
     return { certain: buildRelation(nested.certain), possible: buildRelation(nested.possible) };
   }
 
@@ -182,15 +186,15 @@ class RuleRewriter {
     const failingValues = values.filter((value) => !matches.hasMatch(value));
     // Null relates to no row. A new row has null in place of an id that is not generated yet.
     const hasNull = { [joinField.name]: { is_null: true } };
-    const knownToFail = anyOf([buildValuesFilter(joinField, failingValues), hasNull]);
-    return { certain: buildValuesFilter(joinField, matchingValues), possible: notOf(knownToFail) };
+    const knownToFail = uniteFilters([buildValuesFilter(joinField, failingValues), hasNull]);
+    return { certain: buildValuesFilter(joinField, matchingValues), possible: negateFilter(knownToFail) };
   }
 
   /** Returns the distinct values, except null, that a field has in the stored rows or gets from the steps. */
   #collectJoinValues(space: Space, field: SpaceField, rows: readonly Row[]): readonly StoredValue[] {
-    const values = new Set(rows.map((row) => linkOf(row, field)));
+    const values = new Set(rows.map((row) => readJoinValue(row, field)));
     for (const step of this.#steps) {
-      if (isSameSpace(step.space, space)) values.add(newValueOf(step, field));
+      if (isSameSpace(step.space, space)) values.add(getNewValue(step, field));
     }
     values.delete(null);
     return [...values];
@@ -208,21 +212,23 @@ class RuleRewriter {
   }
 
   /** Starts a read for each row of `space` that one step changes or refers to. */
-  #lookUpAffectedRows(step: Step, space: Space): readonly Promise<Row | null>[] {
+  #lookUpAffectedRows(step: WriteStep, space: Space): readonly Promise<Row | null>[] {
     const writesSpace = isSameSpace(step.space, space);
     const referenceFields = step.space.fields.filter(
       ({ references }) => references === getCurrentName(space),
     );
-    const ids: Id[] = referenceFields.map((field) => newValueOf(step, field));
+    const ids: Id[] = referenceFields.map((field) => getNewValue(step, field));
     if (writesSpace && 'id' in step) ids.push(step.id);
 
     const { store } = this.#scope;
-    const lookups = ids.filter((id) => id !== null).map((id) => store.read(rowById(space, id, leaderMode)));
+    const lookups = ids
+      .filter((id) => id !== null)
+      .map((id) => store.read(createRowRead(space, id, leaderMode)));
     if (!writesSpace || step.kind !== 'upsert') return lookups;
 
     // An upsert finds its row by a unique key. A key with a null finds no row.
-    if (step.by.some((field) => newValueOf(step, field) === null)) return lookups;
-    const keyConditions = step.by.map((field) => [field.name, { eq: newValueOf(step, field) }] as const);
+    if (step.by.some((field) => getNewValue(step, field) === null)) return lookups;
+    const keyConditions = step.by.map((field) => [field.name, { eq: getNewValue(step, field) }] as const);
     const rowsWithKey = this.#readRows(space, Object.fromEntries(keyConditions), 1);
     lookups.push(rowsWithKey.then(([row]) => row ?? null));
     return lookups;
@@ -245,7 +251,9 @@ class RuleRewriter {
   async #readRows(space: Space, filter: RowFilter, limit: number): Promise<readonly Row[]> {
     // Nodes refuse a read without a rule if the space has rules.
     const rule = space.hasRules ? everyRow : undefined;
-    const page = await this.#scope.store.read(firstRows({ space, filter, rule, mode: leaderMode }, limit));
+    const page = await this.#scope.store.read(
+      createFirstRowsRead({ space, filter, rule, mode: leaderMode }, limit),
+    );
     return page.rows;
   }
 }

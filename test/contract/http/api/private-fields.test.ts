@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { permissionsWith } from '../../../../src/auth/field-permissions.js';
+import { listAllPermissions } from '../../../../src/auth/field-permissions.js';
 import type { Authenticator } from '../../../../src/auth/identity.js';
 import { identityWith } from '../../../support/fakes/identities.js';
 import { recordsWith, spaces } from '../departments.js';
@@ -11,7 +11,7 @@ let gateway: GatewayUnderTest;
 afterEach(() => gateway.stop());
 
 async function startWithout(...missing: readonly string[]): Promise<void> {
-  const given = permissionsWith(spaces).filter((permission) => !missing.includes(permission));
+  const given = listAllPermissions(spaces).filter((permission) => !missing.includes(permission));
   await startFor({ identify: () => identityWith(...given) });
 }
 
@@ -120,7 +120,7 @@ test('a private value cannot be found out by repeating the mutation of another c
   await startFor({
     identify: ({ authorization }) =>
       authorization === 'admin'
-        ? identityWith(...permissionsWith(spaces))
+        ? identityWith(...listAllPermissions(spaces))
         : identityWith('employees:write', 'emails:read', 'salaries:read'),
   });
   const first = await gateway.post(changedMentor(1), {}, { authorization: 'admin' });

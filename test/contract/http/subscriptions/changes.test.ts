@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { permissionsWith } from '../../../../src/auth/field-permissions.js';
+import { listAllPermissions } from '../../../../src/auth/field-permissions.js';
 import { RowChange } from '../../../../src/records/store/changes/row-change.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { identityWith } from '../../../support/fakes/identities.js';
@@ -23,7 +23,7 @@ beforeEach(async () => {
     // The token names the permission that a client lacks.
     authenticator: {
       identify: ({ authorization }) =>
-        identityWith(...permissionsWith(spaces).filter((each) => each !== authorization)),
+        identityWith(...listAllPermissions(spaces).filter((each) => each !== authorization)),
     },
   });
 });

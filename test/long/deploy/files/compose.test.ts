@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { accessModeOf } from '../../../../src/config/access-mode.js';
+import { decideAccessMode } from '../../../../src/config/access-mode.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
 import { parseSettings } from '../../../../src/config/settings.js';
 import { healthPaths } from '../../../../src/http/health.js';
@@ -97,7 +97,7 @@ describe('deploy/compose/compose.yaml', () => {
       };
       expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
       const settings = parseSettings(variables, { cwd: '/', packageRoot });
-      expect(accessModeOf(settings)).toBe('token-required');
+      expect(decideAccessMode(settings)).toBe('token-required');
       expect(Number.parseInt(grace, 10) * 1000).toBeGreaterThan(
         settings.stopDelayMs + settings.stopTimeoutMs + 5_000,
       );

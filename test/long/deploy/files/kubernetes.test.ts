@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { accessModeOf } from '../../../../src/config/access-mode.js';
+import { decideAccessMode } from '../../../../src/config/access-mode.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
 import { parseSettings } from '../../../../src/config/settings.js';
 import { healthPaths } from '../../../../src/http/health.js';
@@ -207,7 +207,7 @@ test('gateway.yaml sets nothing that is no setting, and leaves the gateway the t
   const variables = { ...Object.fromEntries(given), ...settingsOfGateway };
   expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
   const settings = parseSettings(variables, { cwd: '/', packageRoot });
-  expect(accessModeOf(settings)).toBe('token-required');
+  expect(decideAccessMode(settings)).toBe('token-required');
   expect([settings.port, settings.metricsAddress?.port]).toEqual(
     ports.map(({ containerPort }) => containerPort),
   );

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../../../src/cli/command-line.js';
-import { accessModeOf } from '../../../../src/config/access-mode.js';
+import { decideAccessMode } from '../../../../src/config/access-mode.js';
 import { parseSettings } from '../../../../src/config/settings.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { readDeployed, readEnvironment, readUnit, settingNames } from '../../../support/hosts/deploy.js';
@@ -24,7 +24,7 @@ describe('deploy/systemd/employee-gateway.service', () => {
     const variables = await readEnvironment('systemd/gateway.env.example');
     expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
     const settings = parseSettings(variables, { cwd: '/', packageRoot });
-    expect(accessModeOf(settings)).toBe('token-required');
+    expect(decideAccessMode(settings)).toBe('token-required');
     const { stopDelayMs, stopTimeoutMs } = settings;
     const [seconds] = gateway?.get('TimeoutStopSec') ?? [];
     expect(Number(seconds) * 1000).toBeGreaterThan(stopDelayMs + stopTimeoutMs + 5_000);

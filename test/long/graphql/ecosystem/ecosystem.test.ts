@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { urlOf } from '../../../../src/base/address.js';
+import { getServerUrl } from '../../../../src/base/address.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
@@ -98,7 +98,7 @@ test.each(['production', 'development'])(
     }).listen(0, '127.0.0.1');
     onTestFinished(() => void mock.close());
     await once(mock, 'listening');
-    const options = JSON.stringify({ endpointUrl: urlOf(mock, '127.0.0.1'), sendTraces: false });
+    const options = JSON.stringify({ endpointUrl: getServerUrl(mock, '127.0.0.1'), sendTraces: false });
     await saveRecipe('plugins.ts', 'UsageReporting', (code) =>
       code.replace('Reporting()', `Reporting(${options})`),
     );

@@ -198,16 +198,16 @@ export async function startShop(
   tables: readonly Table[],
   { kind, keep, rules }: { kind: Kind; keep: Keep; rules: Readonly<Record<string, object>> },
 ): Promise<TestCluster> {
-  const isPlain = kind.traits.includes('plain');
+  const isSelectOnly = kind.traits.includes('plain');
   const spaces = tables.map((table) => {
     const read = rules[table.name];
     return [
       table.name,
-      { ...declarationOf(table), ...(read && { read }), ...(isPlain && { rows: valuesOf(table) }) },
+      { ...declarationOf(table), ...(read && { read }), ...(isSelectOnly && { rows: valuesOf(table) }) },
     ] as const;
   });
   const cluster = await kind.start(Object.fromEntries(spaces), keep);
-  for (const table of isPlain ? [] : tables) {
+  for (const table of isSelectOnly ? [] : tables) {
     const [rows, isSharded] = [
       valuesOf(table),
       kind.traits.includes('sharded') && !onHomeShard.has(table.name),

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { ownApplication } from '../../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import type { Adjust } from '../../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../../tools/testkit/repeat-until-aborted.js';
@@ -212,10 +212,10 @@ test.runIf(versionWithoutSearch.status === 0)(
   async () => {
     const [current, older] = [await leader(), await follower()];
     execFileSync('tar', ['-x'], { cwd: cluster().directory, input: versionWithoutSearch.stdout });
-    cluster().setApplication(join(cluster().directory, relative(packageRoot, ownApplication)));
+    cluster().setApplication(join(cluster().directory, relative(packageRoot, bundledApplicationDir)));
     await declare(undefined);
     await restart(older);
-    cluster().setApplication(ownApplication);
+    cluster().setApplication(bundledApplicationDir);
     await declare(['title', 'body']);
     await transferTo(older);
     await cluster().evaluate(older, "box.space.articles:replace({20003, 'Okapi'})");

@@ -1,7 +1,7 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ownApplication } from '../../../../src/node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
@@ -23,7 +23,7 @@ afterAll(() => Promise.all(gateways.map((gateway) => gateway.end('SIGKILL'))));
 /** Creates the application with one more migration. Resolves to its folder. */
 async function nextVersion(): Promise<string> {
   const folder = join(cluster().directory, 'next-version');
-  await cp(ownApplication, folder, { recursive: true });
+  await cp(bundledApplicationDir, folder, { recursive: true });
   const migration = join(packageRoot, 'examples/migrations');
   await cp(migration, join(folder, 'records/migrations'), { recursive: true });
   return folder;

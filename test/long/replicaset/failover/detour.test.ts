@@ -7,7 +7,7 @@ import { readConfiguration } from '../../../../src/config/configuration.js';
 import { createGateway } from '../../../../src/gateway.js';
 import type { ReplicaSetObserver } from '../../../../src/replicaset/replica-set.js';
 import type { NodeView } from '../../../../src/replicaset/view.js';
-import { firstShard } from '../../../../src/shards/shards.js';
+import { getFirstShard } from '../../../../src/shards/shards.js';
 import { TarantoolNode, type NodePhase } from '../../../../src/tarantool/node.js';
 import { Tunnel } from '../../../../src/tarantool/tunnel.js';
 import { ChangeSubscriber, loadList } from '../../../../tools/testkit/change-subscriber.js';
@@ -51,7 +51,7 @@ async function startGateway(settings: Readonly<Record<string, string>> = {}) {
     await client.stop();
     await gateway.stop();
   });
-  const { replicaSet } = firstShard(gateway.shards);
+  const { replicaSet } = getFirstShard(gateway.shards);
   const relay = () => replicaSet.view.nodes.find(({ name }) => name === replicaSet.view.leader)?.via;
   return {
     url,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { plain } from '../../../../src/base/terminal.js';
+import { paintWithoutColors } from '../../../../src/base/terminal.js';
 import { directName } from '../../../../tools/bench/bench-targets.js';
 import { renderResults, renderSummary } from '../../../../tools/bench/report.js';
 import type { Results } from '../../../../tools/bench/results.js';
@@ -22,7 +22,7 @@ const results = [
 ];
 
 test('the report has a table for each workload', () => {
-  expect(renderResults(results, plain)).toBe(`
+  expect(renderResults(results, paintWithoutColors)).toBe(`
 point read     requests/s  x mercurius+jit      p50 ms  p99 ms  CPU µs
 mercurius+jit  12,000      1.00 (0.90 to 1.10)  1.3     10.0    62
 this gateway   9,000       0.75 (0.65 to 0.85)  1.3     10.0    62

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { plain } from '../../../../src/base/terminal.js';
+import { paintWithoutColors } from '../../../../src/base/terminal.js';
 import { evaluate } from '../../../../tools/chaos/evaluation.js';
 import { renderSummary } from '../../../../tools/chaos/report.js';
 import { summarize } from '../../../../tools/chaos/results.js';
@@ -10,7 +10,7 @@ const failuresOf = (run: Run): Readonly<Record<string, readonly string[]>> =>
   Object.fromEntries(
     evaluate(run).flatMap(({ name, problems }) => (problems.length === 0 ? [] : [[name, problems]])),
   );
-const summaryOf = (run: Run) => renderSummary(summarize(run, evaluate(run)), plain);
+const summaryOf = (run: Run) => renderSummary(summarize(run, evaluate(run)), paintWithoutColors);
 
 describe('The evaluation of a run', () => {
   test('passes if every acknowledged employee is on every node once', async () => {

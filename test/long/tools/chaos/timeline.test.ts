@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Paint, plain } from '../../../../src/base/terminal.js';
+import { type Paint, paintWithoutColors } from '../../../../src/base/terminal.js';
 import { findEvents, renderTimeline } from '../../../../tools/chaos/timeline.js';
 import { createRun, injected } from './run-fixture.js';
 
@@ -10,7 +10,7 @@ test('The timeline has the events of the first fault in order, in milliseconds s
     {},
     { faults: [injected(10_000, {}, { recoveredAt: 11_000 }), injected(12_000)] },
   );
-  expect(renderTimeline(findEvents(run), plain)).toBe(
+  expect(renderTimeline(findEvents(run), paintWithoutColors)).toBe(
     `
       ms  event
       +0  SIGKILL for the leader, a

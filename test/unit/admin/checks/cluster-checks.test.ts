@@ -23,7 +23,7 @@ import { packageRoot } from '../../../../src/base/package-root.js';
 import { parseSettings } from '../../../../src/config/settings.js';
 import { NodeError, type NodeErrorCode } from '../../../../src/tarantool/errors.js';
 import type { NodeDiagnosis } from '../../../../src/tarantool/node-diagnosis.js';
-import type { NodeStatus, ReplicationLink } from '../../../../src/tarantool/node-status.js';
+import type { NodeStatus, ReplicationLinkStatus } from '../../../../src/tarantool/node-status.js';
 import { afterResignation, healthy, sick } from '../../../support/fakes/node-health.js';
 
 const settings = parseSettings({}, { cwd: '/', packageRoot });
@@ -32,7 +32,7 @@ const names = cluster.nodes.map(({ name }) => name);
 const [first = '', second = '', third = ''] = names;
 
 const follow = { status: 'follow', lagSeconds: 0.002, idleSeconds: 0.1, message: null };
-const linkTo = (peer: string, changes: Partial<typeof follow> = {}): ReplicationLink => ({
+const linkTo = (peer: string, changes: Partial<typeof follow> = {}): ReplicationLinkStatus => ({
   peer,
   upstream: { ...follow, ...changes },
   downstream: follow,

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { error, ok, toJson } from '../../../../src/admin/checks/findings.js';
+import { error, ok, renderFindingsAsJson } from '../../../../src/admin/checks/findings.js';
 
 test('check --json has the names of version 0.1.0 beside those of today', () => {
   const good = { item: 'leader', ...ok('a leads') };
   const bad = { item: 'nodes', ...error('b is not running', 'start it') };
-  expect(JSON.parse(toJson([bad, good]))).toEqual({
+  expect(JSON.parse(renderFindingsAsJson([bad, good]))).toEqual({
     ok: false,
     well: false,
     errors: 1,

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { excessPrivileges } from '../../../../src/admin/checks/node-config-checks.js';
+import { findExcessPrivileges } from '../../../../src/admin/checks/node-config-checks.js';
 
 const execute = (name: string) => ({ object: 'function', name, privileges: 'execute' });
 
 test('the functions that a config.yaml of version 0.1 grants are no excess, and others are', () => {
   const rights = [execute('records.get'), execute('employees.get'), execute('employees.write')];
-  expect(excessPrivileges({ user: 'gateway', rights })).toEqual([]);
-  expect(excessPrivileges({ user: 'gateway', rights: [...rights, execute('LUA')] })).toEqual([
+  expect(findExcessPrivileges({ user: 'gateway', rights })).toEqual([]);
+  expect(findExcessPrivileges({ user: 'gateway', rights: [...rights, execute('LUA')] })).toEqual([
     'execute on function LUA',
   ]);
 });

@@ -10,7 +10,7 @@ import { packageRoot } from '../../../../src/base/package-root.js';
 
 function findingsOf(yaml: string, ...versions: readonly string[]): readonly string[] {
   const doubtfulOptions = findDoubtfulOptions(asMap(parseTarantoolYaml(yaml).value));
-  return checkOptions({ doubtfulOptions, isPlain: false }, versions).map(
+  return checkOptions({ doubtfulOptions, isSelectOnly: false }, versions).map(
     ({ level, text }) => `${level}: ${text}`,
   );
 }

@@ -2,11 +2,11 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { renderFindings, runChecks, summarize } from '../../../../src/admin/checks/findings.js';
+import { renderFindings, runChecks, summarizeFindings } from '../../../../src/admin/checks/findings.js';
 import { gatherSettingsFacts, settingsChecks } from '../../../../src/admin/checks/settings-checks.js';
 import { readConfiguration } from '../../../../src/config/configuration.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import { plain } from '../../../../src/base/terminal.js';
+import { paintWithoutColors } from '../../../../src/base/terminal.js';
 
 let directory: string;
 let own: string;
@@ -245,11 +245,11 @@ describe('the checks of the settings', () => {
 
   test('print a line for each finding, its fix, and a summary', async () => {
     const findings = await findingsOf({ ...production(), RATE_LIMIT: '0', WEB_UIS: 'on' });
-    const text = renderFindings(findings, plain);
+    const text = renderFindings(findings, paintWithoutColors);
     expect(text).toMatch(/^ok {7}authentication {5}clients need a token$/m);
     expect(text).toMatch(/^error {4}rate-limit {9}RATE_LIMIT is 0: .*\n {28}Fix: unset RATE_LIMIT$/m);
     expect(text).toMatch(/\n\nFailed: 1 error, 1 warning$/);
-    expect(summarize(findings)).toMatchObject({ ok: false, errors: 1, warnings: 1 });
+    expect(summarizeFindings(findings)).toMatchObject({ ok: false, errors: 1, warnings: 1 });
     const painted = renderFindings(findings, (style, part) => `<${style}>${part}</>`);
     expect(painted).toContain('<red>error</>    rate-limit ');
     expect(painted.replaceAll(/<.*?>/g, '')).toBe(text);

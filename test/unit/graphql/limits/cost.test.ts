@@ -10,7 +10,7 @@ import {
 import { describe, expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../../src/graphql/build-schema.js';
 import { createCostEstimator } from '../../../../src/graphql/limits/cost.js';
-import { fieldCostsOf } from '../../../../src/graphql/limits/field-costs.js';
+import { collectFieldCosts } from '../../../../src/graphql/limits/field-costs.js';
 import { defaultLimits } from '../../../../src/graphql/limits/limits.js';
 import { declare } from '../../../support/spaces.js';
 
@@ -99,7 +99,7 @@ describe('the cost of an operation', () => {
 });
 
 test('every list in the schema has a size', () => {
-  const costs = fieldCostsOf(schema);
+  const costs = collectFieldCosts(schema);
   const sized = new Set<string>();
   const lists: string[] = [];
   for (const type of Object.values(schema.getTypeMap()).filter(isObjectType)) {
@@ -110,7 +110,7 @@ test('every list in the schema has a size', () => {
       if (isListType(fieldType)) lists.push(coordinate);
       if (cost?.items !== undefined) sized.add(coordinate);
       const valueType = isNonNullType(field.type) ? field.type.ofType : field.type;
-      for (const name of Object.keys(cost?.itemsOf ?? {})) sized.add(`${String(valueType)}.${name}`);
+      for (const name of Object.keys(cost?.nestedListSizes ?? {})) sized.add(`${String(valueType)}.${name}`);
     }
   }
   expect([...sized].toSorted()).toEqual(lists.toSorted());

@@ -1,10 +1,10 @@
 import { parse } from 'graphql';
 import { describe, expect, test } from 'vitest';
-import { defaultLimits, type Limits } from '../../../../src/graphql/limits/limits.js';
+import { defaultLimits, type OperationLimits } from '../../../../src/graphql/limits/limits.js';
 import { checkDocumentLimits } from '../../../../src/graphql/limits/document-limits.js';
 
 /** Returns the extensions of the error, or null. */
-function violationOf(text: string, limits: Partial<Limits>): unknown {
+function violationOf(text: string, limits: Partial<OperationLimits>): unknown {
   try {
     checkDocumentLimits(parse(text), { ...defaultLimits, ...limits });
     return null;
@@ -14,7 +14,7 @@ function violationOf(text: string, limits: Partial<Limits>): unknown {
 }
 
 describe('the limits of a document', () => {
-  test.each<[string, string, Partial<Limits>]>([
+  test.each<[string, string, Partial<OperationLimits>]>([
     ['fields at the maximum depth', '{ a { b { c } } }', { depth: 3 }],
     [
       'the depth of several operations is that of the deepest',
@@ -44,7 +44,7 @@ describe('the limits of a document', () => {
     expect(violationOf(text, limits)).toBeNull();
   });
 
-  test.each<[string, string, Partial<Limits>]>([
+  test.each<[string, string, Partial<OperationLimits>]>([
     [
       'depth, also through fragments',
       '{ a { ...F } } fragment F on A { b { ...G } } fragment G on B { c }',

@@ -23,8 +23,8 @@ const spaces = declare({
 const schema = buildGatewaySchema(spaces, []);
 const measure = createIntrospectionMeter(schema, {
   plan: createPlanner(schema),
-  costOf: createCostEstimator(schema),
-  leastMax: 0,
+  estimateCost: createCostEstimator(schema),
+  alwaysAllowedSize: 0,
 });
 
 function sizeOf(text: string): ReturnType<typeof measure> {

@@ -17,8 +17,8 @@ test('a subject can use the tokens of one second at once, then one whenever it i
 
 test('waitMsOf takes no token', () => {
   const limiter = new RateLimiter(1, new ManualClock());
-  expect([limiter.waitMsOf('a'), limiter.waitMsOf('a'), limiter.take('a')]).toEqual([0, 0, 0]);
-  expect(limiter.waitMsOf('a')).toBe(1_000);
+  expect([limiter.peekWaitMs('a'), limiter.peekWaitMs('a'), limiter.take('a')]).toEqual([0, 0, 0]);
+  expect(limiter.peekWaitMs('a')).toBe(1_000);
 });
 
 test('the bucket refills up to the tokens of one second', () => {

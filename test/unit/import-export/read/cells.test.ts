@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { withParameters } from '../../../../src/import-export/import/options.js';
+import { rewriteFlagsAsParameters } from '../../../../src/import-export/import/options.js';
 import { parseReadOptions } from '../../../../src/import-export/read/options.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read, type Options } from './reading.js';
@@ -151,7 +151,7 @@ test('a label in a reference is told to be an id', async () => {
 });
 
 test('over HTTP, a message names parameters, and keeps the texts of the file', () => {
-  expect(withParameters('"a --by b": use --dates dmy, or --upsert')).toBe(
+  expect(rewriteFlagsAsParameters('"a --by b": use --dates dmy, or --upsert')).toBe(
     '"a --by b": use the parameter dates=dmy, or the parameter upsert',
   );
 });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { withParameters } from '../../../../src/import-export/import/options.js';
+import { rewriteFlagsAsParameters } from '../../../../src/import-export/import/options.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read, type Options } from './reading.js';
 
@@ -75,7 +75,7 @@ test('a file with tabs and the quotes of CSV is no dump', async () => {
 });
 
 test('over HTTP, the advice has no quotes of a shell', () => {
-  expect(withParameters("use --null '\\N' if it does, or --null '' to")).toBe(
+  expect(rewriteFlagsAsParameters("use --null '\\N' if it does, or --null '' to")).toBe(
     'use the parameter null=\\N if it does, or the parameter null= to',
   );
 });

@@ -3,13 +3,13 @@ import { openFile } from '../../../../src/import-export/read/open-file.js';
 import {
   UnreadableFileError,
   type FileRow,
-  type Problem,
-  type ReadOptions,
+  type FileProblem,
+  type FileReadOptions,
 } from '../../../../src/import-export/read/row-file.js';
-import type { Format } from '../../../../src/import-export/file-job.js';
+import type { FileFormat } from '../../../../src/import-export/file-job.js';
 import type { Space } from '../../../../src/records/model/space.js';
 
-export type Options = ReadOptions & { readonly format?: Format; readonly chunkSize?: number };
+export type Options = FileReadOptions & { readonly format?: FileFormat; readonly chunkSize?: number };
 
 /** All rows and problems of a file. */
 export async function read(
@@ -22,7 +22,7 @@ export async function read(
     bytes.subarray(at * chunkSize, (at + 1) * chunkSize),
   );
   const rows: FileRow[] = [];
-  const fatal: Problem[] = [];
+  const fatal: FileProblem[] = [];
   const warnings: string[] = [];
   try {
     const file = await openFile(space, () => Readable.from(chunks), { format, ...options });

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { encoders } from '../../../../src/import-export/export/encoders.js';
-import type { Format } from '../../../../src/import-export/file-job.js';
+import { encoderFactories } from '../../../../src/import-export/export/encoders.js';
+import type { FileFormat } from '../../../../src/import-export/file-job.js';
 import type { SpaceField } from '../../../../src/records/model/space.js';
-import { parseValue } from '../../../../src/records/model/values.js';
-import { fieldTypeOf } from '../../../../src/records/values/field-types.js';
+import { parseValueToStore } from '../../../../src/records/model/values.js';
+import { getFieldType } from '../../../../src/records/values/field-types.js';
 import { isAcceptedBy } from '../../../../src/records/values/scalars.js';
 import { jsonScalar } from '../../../../src/records/values/json.js';
 import { spaceWith } from '../../spaces/declared.js';
@@ -97,11 +97,11 @@ const tables = fc.record({
 });
 
 const toOutput = (input: unknown, field: SpaceField): unknown =>
-  input == null ? input : fieldTypeOf(field).scalar.serialize(input);
+  input == null ? input : getFieldType(field).scalar.serialize(input);
 const toStored = (input: unknown, field: SpaceField): unknown =>
-  input == null ? input : parseValue(input, field, '');
+  input == null ? input : parseValueToStore(input, field, '');
 
-test.each<[Format, Record<string, string>, Options]>([
+test.each<[FileFormat, Record<string, string>, Options]>([
   ['csv', {}, {}],
   ['csv', { delimiter: 'semicolon', decimal: 'comma' }, { decimal: 'comma' }],
   ['csv', { delimiter: 'tab' }, { decimal: 'point' }],
@@ -110,10 +110,10 @@ test.each<[Format, Record<string, string>, Options]>([
   await fc.assert(
     fc.asyncProperty(tables, async ({ columns, rows, chunkSize }) => {
       const titled = columns.map((field) => ({ field, title: field.graphqlName }));
-      const encoder = encoders[format](titled, new Map(Object.entries(parameters)));
+      const encoder = encoderFactories[format](titled, new Map(Object.entries(parameters)));
       const content =
         encoder.head +
-        encoder.rows(rows.map((row) => columns.map((field) => toOutput(row[field.index], field))));
+        encoder.encodeRows(rows.map((row) => columns.map((field) => toOutput(row[field.index], field))));
       const { values, messages } = await read(space, content, { format, chunkSize, ...options });
       expect(messages).toEqual([]);
       expect(values).toEqual(

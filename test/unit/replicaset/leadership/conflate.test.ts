@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Listener } from '../../../../src/leadership/broadcaster.js';
+import type { BroadcastListener } from '../../../../src/leadership/broadcaster.js';
 import { conflate } from '../../../../src/leadership/conflate.js';
 
 /** A source of numbers from 0 with one reader. */
 function setUp() {
-  const listeners = new Set<Listener<number>>();
+  const listeners = new Set<BroadcastListener<number>>();
   const values = conflate(
     () => 0,
     (push) => {

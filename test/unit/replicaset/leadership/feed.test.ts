@@ -31,7 +31,7 @@ const summary = ({ sequence, kind, term, leader, previousLeader, leaderlessMs }:
 
 describe('leadership changes', () => {
   test('begin with the current state, even before the first election', async () => {
-    expect(summary(await next(feed.of().leadershipChanges()))).toEqual({
+    expect(summary(await next(feed.getShardFeed().leadershipChanges()))).toEqual({
       sequence: 0,
       kind: 'CURRENT',
       term: 1,
@@ -42,7 +42,7 @@ describe('leadership changes', () => {
   });
 
   test('arrive in order: the loss, then the election', async () => {
-    const changes = feed.of().leadershipChanges();
+    const changes = feed.getShardFeed().leadershipChanges();
     await next(changes);
     const loss = next(changes);
     replicaSet.loseLeader();
@@ -68,7 +68,7 @@ describe('leadership changes', () => {
   test('begin with the leaderless time if there is no leader', async () => {
     replicaSet.loseLeader();
     clock.advance(250);
-    expect(summary(await next(feed.of().leadershipChanges()))).toMatchObject({
+    expect(summary(await next(feed.getShardFeed().leadershipChanges()))).toMatchObject({
       sequence: 1,
       kind: 'CURRENT',
       leader: null,
@@ -79,11 +79,14 @@ describe('leadership changes', () => {
 
   test('have no leaderless time if it began before the gateway started', async () => {
     replicaSet.observe({ state: 'electing', leader: null });
-    expect(await next(feed.of().leadershipChanges())).toMatchObject({ leader: null, leaderlessMs: null });
+    expect(await next(feed.getShardFeed().leadershipChanges())).toMatchObject({
+      leader: null,
+      leaderlessMs: null,
+    });
   });
 
   test('arrive when a node has another package or declaration, not when that gets older', async () => {
-    const topologies = feed.of().topologyChanges();
+    const topologies = feed.getShardFeed().topologyChanges();
     await next(topologies);
     const declaration = { hash: 'a', ageSeconds: 1, ofGateways: [], release: null, needsOutline: false };
     const first = next(topologies);
@@ -96,7 +99,7 @@ describe('leadership changes', () => {
   });
 
   test('give a slow subscriber only the newest one, with a gap in the sequence', async () => {
-    const changes = feed.of().leadershipChanges();
+    const changes = feed.getShardFeed().leadershipChanges();
     await next(changes);
     replicaSet.loseLeader();
     replicaSet.elect('instance002');
@@ -116,9 +119,9 @@ describe('leadership changes', () => {
   });
 
   test('remove all listeners, wherever the subscribers stop', async () => {
-    const waiting = feed.of().leadershipChanges();
-    const busy = feed.of().leadershipChanges();
-    const unused = feed.of().leadershipChanges();
+    const waiting = feed.getShardFeed().leadershipChanges();
+    const busy = feed.getShardFeed().leadershipChanges();
+    const unused = feed.getShardFeed().leadershipChanges();
     await Promise.all([next(waiting), next(busy)]);
     const pending = waiting.next();
     expect(replicaSet.listenerCount).toBe(1);
@@ -130,7 +133,7 @@ describe('leadership changes', () => {
 
 describe('topology changes', () => {
   test('begin with the current state, and arrive when a node is lost', async () => {
-    const topologies = feed.of().topologyChanges();
+    const topologies = feed.getShardFeed().topologyChanges();
     expect((await next(topologies)).nodes.map(({ role }) => role)).toEqual([
       'LEADER',
       'FOLLOWER',
@@ -142,7 +145,7 @@ describe('topology changes', () => {
   });
 
   test('arrive when a replication stream stops, not when lag or log positions change', async () => {
-    const topologies = feed.of().topologyChanges();
+    const topologies = feed.getShardFeed().topologyChanges();
     await next(topologies);
     const changed = next(topologies);
     const stream = { status: 'follow', lagSeconds: 2, idleSeconds: 3, message: null };
@@ -179,7 +182,7 @@ describe('topology changes', () => {
   });
 
   test('arrive when the problems of declared spaces change, not when the same ones are reported again', async () => {
-    const topologies = feed.of().topologyChanges();
+    const topologies = feed.getShardFeed().topologyChanges();
     expect((await next(topologies)).declarationProblems).toEqual([]);
     const problem = {
       space: 'rooms',
@@ -201,7 +204,7 @@ describe('topology changes', () => {
   });
 
   test('give a slow subscriber only the newest one', async () => {
-    const topologies = feed.of().topologyChanges();
+    const topologies = feed.getShardFeed().topologyChanges();
     await next(topologies);
     replicaSet.observeNode('instance003', { reach: 'unreachable' });
     replicaSet.loseLeader();
@@ -214,13 +217,13 @@ describe('topology changes', () => {
   });
 
   test('need one listener for all subscribers, and none without subscribers', async () => {
-    const sources = Array.from({ length: 100 }, () => feed.of().topologyChanges());
+    const sources = Array.from({ length: 100 }, () => feed.getShardFeed().topologyChanges());
     await Promise.all(sources.map(next));
     expect(replicaSet.listenerCount).toBe(1);
     await Promise.all(sources.map((source) => source.return(undefined)));
     expect(replicaSet.listenerCount).toBe(0);
 
-    const late = feed.of().topologyChanges();
+    const late = feed.getShardFeed().topologyChanges();
     await next(late);
     const changed = next(late);
     replicaSet.loseLeader();
@@ -235,15 +238,15 @@ describe('the history', () => {
     replicaSet.loseLeader();
     expect(
       feed
-        .of()
+        .getShardFeed()
         .history(2)
         .map(({ sequence }) => sequence),
     ).toEqual([2, 3]);
-    expect(feed.of().history(1000)).toHaveLength(3);
+    expect(feed.getShardFeed().history(1000)).toHaveLength(3);
   });
 
   test.each([0, -1, 1001])('rejects a request for %d changes', (last) => {
-    expect(() => feed.of().history(last)).toThrow('last must be from 1 to 1000');
+    expect(() => feed.getShardFeed().history(last)).toThrow('last must be from 1 to 1000');
   });
 });
 
@@ -290,12 +293,12 @@ describe('with shards', () => {
 
   test('a subscription ends when its shard is removed', async () => {
     shards.add('b', other);
-    const changes = feed.of('b').leadershipChanges();
+    const changes = feed.getShardFeed('b').leadershipChanges();
     expect(await next(changes)).toMatchObject({ shard: 'b' });
     const waiting = changes.next();
     shards.remove('b');
     expect(await waiting).toMatchObject({ done: true });
     expect(other.listenerCount).toBe(0);
-    expect(() => feed.of('b')).toThrow('shard must be one of a');
+    expect(() => feed.getShardFeed('b')).toThrow('shard must be one of a');
   });
 });

@@ -16,7 +16,7 @@ beforeEach(() => {
 
 test('the topology changes when a sickness or a detour begins or ends, but not with its duration', () => {
   let changes = 0;
-  feed.of('b').onChange(() => (changes += 1));
+  feed.getShardFeed('b').onChange(() => (changes += 1));
   const steps: readonly Parameters<FakeReplicaSet['observeNode']>[] = [
     ['instance001', {}, healthy({ pauseSeconds: 0.3 })],
     ['instance001', {}, sick({ seconds: 1 })],
@@ -47,7 +47,7 @@ test('only the shard of a sick node has it, and only while the node is reachable
 test('a detour is no election, and a new subscriber still gets the reason of the last one', async () => {
   replicaSet.elect('instance002', { reason: 'slow-disk' });
   replicaSet.reachLeader('instance003');
-  const changes = feed.of('b').leadershipChanges();
+  const changes = feed.getShardFeed('b').leadershipChanges();
   expect((await changes.next()).value).toMatchObject({
     kind: 'CURRENT',
     isElection: false,
@@ -60,7 +60,7 @@ test('a detour is no election, and a new subscriber still gets the reason of the
   replicaSet.observe({ leader: 'instance002' });
   replicaSet.reachLeader('instance001');
   replicaSet.elect('instance002');
-  const history = feed.of('b').history(10);
+  const history = feed.getShardFeed('b').history(10);
   expect(history.map(({ kind, isElection, via }) => [kind, isElection, via])).toEqual([
     ['ELECTED', true, null],
     ['ELECTED', false, 'instance003'],

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { nodeNamed, topologyOf } from '../../../../src/leadership/topology.js';
+import { findClusterNode, toTopology } from '../../../../src/leadership/topology.js';
 import { FakeReplicaSet } from '../../../support/fakes/fake-replica-set.js';
 import { ManualClock } from '../../../support/fakes/manual-clock.js';
 
@@ -11,7 +11,7 @@ beforeEach(() => {
 test('the leader is the only writable node', () => {
   // It does not know yet that another node was elected.
   replicaSet.observeNode('instance003', {}, { role: 'leader', writable: true });
-  const { leader, writable, quorum, nodes } = topologyOf(replicaSet.view);
+  const { leader, writable, quorum, nodes } = toTopology(replicaSet.view);
   expect({ leader: leader?.name, writable, quorum }).toEqual({
     leader: 'instance001',
     writable: true,
@@ -26,7 +26,7 @@ test('the leader is the only writable node', () => {
 
 test('without a leader no node is writable, whatever the nodes report', () => {
   replicaSet.observe({ state: 'electing', leader: null });
-  const { leader, writable, nodes } = topologyOf(replicaSet.view);
+  const { leader, writable, nodes } = toTopology(replicaSet.view);
   expect({ leader, writable }).toEqual({ leader: null, writable: false });
   expect(nodes.some((node) => node.writable)).toBe(false);
 });
@@ -36,7 +36,7 @@ test('an unreachable node keeps its last term and version, but not its role and 
     reach: 'unreachable',
     problem: 'connect ECONNREFUSED 127.0.0.1:3302',
   });
-  const node = topologyOf(replicaSet.view).nodes[1];
+  const node = toTopology(replicaSet.view).nodes[1];
   expect(node).toMatchObject({
     role: 'UNREACHABLE',
     reachable: false,
@@ -58,7 +58,7 @@ test('a node without an observation has a name and an address', () => {
     status: node.name === 'instance002' ? null : node.status,
   }));
   replicaSet.observe({ nodes });
-  expect(topologyOf(replicaSet.view).nodes[1]).toMatchObject({
+  expect(toTopology(replicaSet.view).nodes[1]).toMatchObject({
     name: 'instance002',
     uri: '127.0.0.1:3302',
     role: 'UNREACHABLE',
@@ -70,15 +70,15 @@ test('a node without an observation has a name and an address', () => {
 
 test('a node that has not joined has no log position', () => {
   replicaSet.observeNode('instance002', {}, { lsn: -1 });
-  expect(nodeNamed('instance002', replicaSet.view)?.lsn).toBeNull();
+  expect(findClusterNode('instance002', replicaSet.view)?.lsn).toBeNull();
 });
 
 test('nodeNamed() returns null for null and for unknown names', () => {
-  expect(nodeNamed(null, replicaSet.view)).toBeNull();
-  expect(nodeNamed('instance009', replicaSet.view)).toBeNull();
+  expect(findClusterNode(null, replicaSet.view)).toBeNull();
+  expect(findClusterNode('instance009', replicaSet.view)).toBeNull();
 });
 
 test('a replication stream has the deprecated names of its delays, too', () => {
-  const { upstream } = topologyOf(replicaSet.view).nodes[0]?.replication[0] ?? {};
+  const { upstream } = toTopology(replicaSet.view).nodes[0]?.replication[0] ?? {};
   expect(upstream).toMatchObject({ lagSeconds: 0.001, lag: 0.001, idleSeconds: 0.2, idle: 0.2 });
 });

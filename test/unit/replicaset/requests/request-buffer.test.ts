@@ -73,14 +73,14 @@ const lastLookMs = 1;
 describe('a queue', () => {
   it('is idle, buffers without a node, drains with one, and is idle when all are answered', async () => {
     const { buffer, enterMany, serve, answerAll } = bufferFor();
-    expect(buffer.stateOf(leader)).toBe('idle');
+    expect(buffer.getQueueState(leader)).toBe('idle');
     enterMany(2);
-    expect(buffer.stateOf(leader)).toBe('buffering');
+    expect(buffer.getQueueState(leader)).toBe('buffering');
     serve('leader', 'a in term 5');
     await settle();
-    expect(buffer.stateOf(leader)).toBe('draining');
+    expect(buffer.getQueueState(leader)).toBe('draining');
     await answerAll();
-    expect(buffer.stateOf(leader)).toBe('idle');
+    expect(buffer.getQueueState(leader)).toBe('idle');
   });
 
   it('resumes requests first in, first out', async () => {
@@ -107,7 +107,7 @@ describe('a queue', () => {
     serve('replica', 'replica');
     await settle();
     expect(ends).toEqual(['read released']);
-    expect([buffer.stateOf(leader), buffer.stateOf(replica)]).toEqual(['buffering', 'draining']);
+    expect([buffer.getQueueState(leader), buffer.getQueueState(replica)]).toEqual(['buffering', 'draining']);
   });
 });
 
@@ -146,7 +146,7 @@ describe('a drain', () => {
     await answerAll();
     expect(underWay.size).toBe(16);
     serve('leader', null);
-    expect(buffer.stateOf(leader)).toBe('buffering');
+    expect(buffer.getQueueState(leader)).toBe('buffering');
     // Replies to calls of the former drain resume no request.
     await answerAll();
     expect(underWay.size).toBe(0);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { chooseNode, type Choice } from '../../../../src/replicaset/selection.js';
+import { chooseNode, type NodeChoice } from '../../../../src/replicaset/selection.js';
 import type { NodeView, ReplicaSetView } from '../../../../src/replicaset/view.js';
 import type { NodeStatus } from '../../../../src/tarantool/node-status.js';
 import { followerOf, leaderOf, statusOf, upstream } from '../notation.js';
@@ -36,8 +36,8 @@ function viewOf(leader: string | null, ...nodes: readonly NodeView[]): ReplicaSe
   };
 }
 
-const use = (node: string): Choice => ({ kind: 'use', node });
-const wait: Choice = { kind: 'wait' };
+const use = (node: string): NodeChoice => ({ kind: 'use', node });
+const wait: NodeChoice = { kind: 'wait' };
 const plain = { turn: 0, avoid: null };
 const replica = { kind: 'replica' } as const;
 const named = (name: string) => ({ kind: 'node', name }) as const;

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { parseValue as parseLiteral } from 'graphql';
 import { describe, expect, test } from 'vitest';
-import { dateTime } from '../../../../src/records/values/date-time.js';
+import { dateTimeScalar } from '../../../../src/records/values/date-time.js';
 import { compareExactly } from '../../../../src/records/values/exact-number.js';
 import { bigIntScalar as bigInt, decimalScalar as decimal } from '../../../../src/records/values/scalars.js';
 const asJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value));
@@ -92,9 +92,9 @@ describe('a DateTime', () => {
     ['9999-12-31T23:59:59.999999999Z', '9999-12-31T23:59:59.999999999Z'],
     ['+012026-01-01T00:00:00Z', '+012026-01-01T00:00:00.000Z'],
   ])('%s keeps all digits', (given, stored) => {
-    expect(asJson(dateTime.parseValue(given))).toBe(stored);
-    expect(asJson(dateTime.parseLiteral(parseLiteral(JSON.stringify(given))))).toBe(stored);
-    expect(asJson(dateTime.serialize(dateTime.parseValue(given)))).toBe(stored);
+    expect(asJson(dateTimeScalar.parseValue(given))).toBe(stored);
+    expect(asJson(dateTimeScalar.parseLiteral(parseLiteral(JSON.stringify(given))))).toBe(stored);
+    expect(asJson(dateTimeScalar.serialize(dateTimeScalar.parseValue(given)))).toBe(stored);
   });
 
   test.each([
@@ -111,21 +111,21 @@ describe('a DateTime', () => {
     5,
     null,
   ])('cannot be %j', (given) => {
-    expect(() => dateTime.parseValue(given)).toThrow(
+    expect(() => dateTimeScalar.parseValue(given)).toThrow(
       /^DateTime must be an existing date with time and offset, such as "2026-01-31T12:00:00Z" or /,
     );
   });
 
   test('of a node has at least milliseconds', () => {
-    expect(dateTime.serialize('2026-01-01T00:00:00Z')).toBe('2026-01-01T00:00:00.000Z');
-    expect(dateTime.serialize('2026-01-01T00:00:00.123456Z')).toBe('2026-01-01T00:00:00.123456Z');
-    expect(dateTime.serialize('+012026-01-01T00:00:00Z')).toBe('+012026-01-01T00:00:00.000Z');
+    expect(dateTimeScalar.serialize('2026-01-01T00:00:00Z')).toBe('2026-01-01T00:00:00.000Z');
+    expect(dateTimeScalar.serialize('2026-01-01T00:00:00.123456Z')).toBe('2026-01-01T00:00:00.123456Z');
+    expect(dateTimeScalar.serialize('+012026-01-01T00:00:00Z')).toBe('+012026-01-01T00:00:00.000Z');
   });
 
   test('of another resolver is in UTC, too', () => {
     for (const value of [new Date(0), 0, '1970-01-01T01:00:00+01:00'])
-      expect(asJson(dateTime.serialize(value))).toBe('1970-01-01T00:00:00.000Z');
-    expect(() => dateTime.serialize('yesterday')).toThrow();
+      expect(asJson(dateTimeScalar.serialize(value))).toBe('1970-01-01T00:00:00.000Z');
+    expect(() => dateTimeScalar.serialize('yesterday')).toThrow();
   });
 });
 
@@ -160,8 +160,8 @@ test('a time that is read is accepted as it is', () => {
   fc.assert(
     fc.property(time, ([date, nanoseconds]) => {
       const text = date.toISOString().replace('Z', `${String(nanoseconds).padStart(6, '0')}Z`);
-      const read = asJson(dateTime.serialize(text));
-      expect(asJson(dateTime.parseValue(read))).toBe(asJson(dateTime.parseValue(text)));
+      const read = asJson(dateTimeScalar.serialize(text));
+      expect(asJson(dateTimeScalar.parseValue(read))).toBe(asJson(dateTimeScalar.parseValue(text)));
     }),
     runs,
   );

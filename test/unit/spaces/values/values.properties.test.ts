@@ -9,17 +9,17 @@ import {
 } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { expect, test } from 'vitest';
-import { keyOfValue, parseValue } from '../../../../src/records/model/values.js';
-import { decodeCursor, encodeCursor, fingerprintOf } from '../../../../src/records/query/cursor.js';
+import { toEqualityKey, parseValueToStore } from '../../../../src/records/model/values.js';
+import { decodeCursor, encodeCursor, fingerprintFilter } from '../../../../src/records/query/cursor.js';
 import { parseFilter } from '../../../../src/records/query/parse-filter.js';
-import { dateTime } from '../../../../src/records/values/date-time.js';
+import { dateTimeScalar } from '../../../../src/records/values/date-time.js';
 import { bigIntScalar, decimalScalar } from '../../../../src/records/values/scalars.js';
-import { problemWithText } from '../../../../src/records/values/texts.js';
+import { findTextProblem } from '../../../../src/records/values/texts.js';
 import { fieldWith, orderBy, spaceWith } from '../declared.js';
 
 const text = fc
   .string({ unit: 'binary', minLength: 1, maxLength: 20 })
-  .filter((value) => problemWithText(value, { min: 1, max: 200, isMultiline: true }) === null);
+  .filter((value) => findTextProblem(value, { min: 1, max: 200, isMultiline: true }) === null);
 const decimal = fc
   .tuple(fc.bigInt({ min: -(10n ** 18n), max: 10n ** 18n }), fc.nat(10 ** 9))
   .map(([whole, fraction]) => `${whole}.${fraction}`);
@@ -35,26 +35,26 @@ test.each<[declared: object, scalar: GraphQLScalarType, values: fc.Arbitrary<unk
   [{ type: 'boolean' }, GraphQLBoolean, fc.boolean()],
   [{ type: 'uuid' }, GraphQLUUID, fc.uuid()],
   [{ type: 'decimal' }, decimalScalar, decimal],
-  [{ type: 'datetime' }, dateTime, time],
+  [{ type: 'datetime' }, dateTimeScalar, time],
 ])('%j: a value is equal by every way in and out', (declared, scalar, values) => {
   const field = fieldWith(declared);
   const space = spaceWith({ name: 'value', ...declared });
-  const scope = { order: orderBy(field), filterFingerprint: fingerprintOf({}) };
+  const scope = { order: orderBy(field), filterFingerprint: fingerprintFilter({}) };
   fc.assert(
     fc.property(values, (value) => {
       const json = JSON.stringify(value);
-      const literal = parseValue(scalar.parseLiteral(parseLiteral(json)), field, 'input');
-      const stored = parseValue(scalar.parseValue(JSON.parse(json)), field, 'input');
+      const literal = parseValueToStore(scalar.parseLiteral(parseLiteral(json)), field, 'input');
+      const stored = parseValueToStore(scalar.parseValue(JSON.parse(json)), field, 'input');
       expect(stored).toEqual(literal);
-      const key = keyOfValue(stored, field);
+      const key = toEqualityKey(stored, field);
 
       const read: unknown = JSON.parse(JSON.stringify(scalar.serialize(stored)));
-      expect(keyOfValue(parseValue(scalar.parseValue(read), field, 'input'), field)).toBe(key);
+      expect(toEqualityKey(parseValueToStore(scalar.parseValue(read), field, 'input'), field)).toBe(key);
       expect(decodeCursor(encodeCursor([stored, 7], scope), scope, 'after')).toEqual([stored, 7]);
       expect(parseFilter(space, { value: { eq: scalar.parseValue(read) } })).toEqual({
         value: { eq: stored },
       });
-      expect(keyOfValue(fieldWith({ ...declared, default: JSON.parse(json) }).default, field)).toBe(key);
+      expect(toEqualityKey(fieldWith({ ...declared, default: JSON.parse(json) }).default, field)).toBe(key);
     }),
     { numRuns: 100 },
   );

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseSerialId } from '../../../../src/records/model/ids.js';
-import { parseValue } from '../../../../src/records/model/values.js';
+import { parseValueToStore } from '../../../../src/records/model/values.js';
 import type { StoredValue } from '../../../../src/records/values/stored-value.js';
 import { fieldWith } from '../declared.js';
 
@@ -70,7 +70,7 @@ test.each<[declared: object, given: unknown, stored?: StoredValue]>([
   [big, '18446744073709551615'],
   [bigInteger, '-9223372036854775808'],
 ])('%j can be %j', (declared, given, stored) => {
-  expect(parseValue(given, fieldWith(declared), 'input.value')).toBe(stored ?? given);
+  expect(parseValueToStore(given, fieldWith(declared), 'input.value')).toBe(stored ?? given);
 });
 
 test.each<[declared: object, given: unknown, reason: string]>([
@@ -111,7 +111,7 @@ test.each<[declared: object, given: unknown, reason: string]>([
     'must be a whole number from 1 to 9007199254740991',
   ],
 ])('%j cannot be %j', (declared, given, reason) => {
-  expect(() => parseValue(given, fieldWith(declared), 'input.value')).toThrow(
+  expect(() => parseValueToStore(given, fieldWith(declared), 'input.value')).toThrow(
     badInput('input.value', reason),
   );
 });

@@ -1,5 +1,5 @@
 import type {
-  Change,
+  LeadershipHistoryEntry,
   NodeState,
   StreamState,
   TopologyState,
@@ -13,7 +13,11 @@ export const instant = (second: number): number => Date.parse(at(second));
 
 const named = (name: string | null) => (name === null ? null : { name });
 
-export const lost = (sequence: number, name: string, { second = sequence, term = 1 } = {}): Change => ({
+export const lost = (
+  sequence: number,
+  name: string,
+  { second = sequence, term = 1 } = {},
+): LeadershipHistoryEntry => ({
   shard: null,
   sequence,
   kind: 'LOST',
@@ -38,7 +42,7 @@ export const elected = (
   sequence: number,
   name: string,
   { second = sequence, term = sequence, after = null, ms = null }: Elected = {},
-): Change => ({
+): LeadershipHistoryEntry => ({
   shard: null,
   sequence,
   kind: 'ELECTED',

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import {
-  lastLeaderlessInterval,
-  leaderIntervalsOf,
-  timelineSpanOf,
-  timelineOf,
+  findLastLeaderlessInterval,
+  toLeaderIntervals,
+  chooseTimelineSpanMs,
+  layOutTimeline,
 } from '../../../../web/console/state/leader-intervals.js';
 import { elected, instant, lost } from './cluster-fixtures.js';
 
@@ -14,7 +14,7 @@ const changes = [
 ];
 
 test('each change starts an interval that ends at the next change', () => {
-  expect(leaderIntervalsOf(changes).map(({ leader, from, until }) => [leader, from, until])).toEqual([
+  expect(toLeaderIntervals(changes).map(({ leader, from, until }) => [leader, from, until])).toEqual([
     ['a', instant(0), instant(30)],
     [null, instant(30), instant(31)],
     ['b', instant(31), null],
@@ -23,13 +23,13 @@ test('each change starts an interval that ends at the next change', () => {
 
 describe('the last time without a leader', () => {
   test('is the last completed one, with the leaders before and after it', () => {
-    const last = lastLeaderlessInterval([...changes, lost(4, 'b')]);
+    const last = findLastLeaderlessInterval([...changes, lost(4, 'b')]);
     expect(last).toMatchObject({ from: 'a', to: 'b', ms: 980, term: 2 });
   });
 
   test('does not include the first election after the gateway started', () => {
-    expect(lastLeaderlessInterval([elected(1, 'a')])).toBeNull();
-    expect(lastLeaderlessInterval([])).toBeNull();
+    expect(findLastLeaderlessInterval([elected(1, 'a')])).toBeNull();
+    expect(findLastLeaderlessInterval([])).toBeNull();
   });
 });
 
@@ -37,7 +37,7 @@ describe('the timeline', () => {
   const minute = 60_000;
 
   test('shows the intervals of its span', () => {
-    const segments = timelineOf(leaderIntervalsOf(changes), instant(60), minute);
+    const segments = layOutTimeline(toLeaderIntervals(changes), instant(60), minute);
     expect(segments.map(({ leader, x, width }) => [leader, x, Math.round(width)])).toEqual([
       ['a', 0, 50],
       [null, 50, 2],
@@ -51,29 +51,29 @@ describe('the timeline', () => {
       lost(2, 'a', { second: 30 }),
       elected(3, 'b', { second: 30.01 }),
     ];
-    const [, leaderless] = timelineOf(leaderIntervalsOf(brief), instant(60), minute);
+    const [, leaderless] = layOutTimeline(toLeaderIntervals(brief), instant(60), minute);
     expect(leaderless?.width).toBe(1);
   });
 
   test('leaves out intervals before its start', () => {
-    expect(timelineOf(leaderIntervalsOf(changes), instant(300), minute).map(({ leader }) => leader)).toEqual([
-      'b',
-    ]);
+    expect(
+      layOutTimeline(toLeaderIntervals(changes), instant(300), minute).map(({ leader }) => leader),
+    ).toEqual(['b']);
   });
 
   test('spans the last 6 changes, from 1 to 60 minutes', () => {
-    expect(timelineSpanOf([], instant(0))).toBe(minute);
-    expect(timelineSpanOf(leaderIntervalsOf(changes), instant(100))).toBe(2 * minute);
-    expect(timelineSpanOf(leaderIntervalsOf(changes), instant(100_000))).toBe(60 * minute);
+    expect(chooseTimelineSpanMs([], instant(0))).toBe(minute);
+    expect(chooseTimelineSpanMs(toLeaderIntervals(changes), instant(100))).toBe(2 * minute);
+    expect(chooseTimelineSpanMs(toLeaderIntervals(changes), instant(100_000))).toBe(60 * minute);
   });
 });
 
 test('a detour starts no interval and is no time without a leader, unless the leader was lost before', () => {
   const detour = { ...elected(4, 'b', { second: 40, term: 2, ms: 0 }), isElection: false, via: 'c' };
-  expect(leaderIntervalsOf([...changes, detour])).toEqual(leaderIntervalsOf(changes));
-  expect(lastLeaderlessInterval([...changes, detour])).toMatchObject({ ms: 980 });
+  expect(toLeaderIntervals([...changes, detour])).toEqual(toLeaderIntervals(changes));
+  expect(findLastLeaderlessInterval([...changes, detour])).toMatchObject({ ms: 980 });
 
   const afterLoss = [...changes, lost(4, 'b', { second: 39 }), { ...detour, leaderlessMs: 400 }];
-  expect(leaderIntervalsOf(afterLoss).at(-1)).toMatchObject({ leader: 'b', from: instant(40) });
-  expect(lastLeaderlessInterval(afterLoss)).toMatchObject({ ms: 400 });
+  expect(toLeaderIntervals(afterLoss).at(-1)).toMatchObject({ leader: 'b', from: instant(40) });
+  expect(findLastLeaderlessInterval(afterLoss)).toMatchObject({ ms: 400 });
 });

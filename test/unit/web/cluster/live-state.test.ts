@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { leaderlessSince, ofShard } from '../../../../web/console/state/live-state.js';
+import { findLeaderlessStart, selectShardState } from '../../../../web/console/state/live-state.js';
 import { at, lost, topology } from './cluster-fixtures.js';
 
-const live = ofShard(
+const live = selectShardState(
   {
     link: 'live',
     problem: '',
@@ -13,9 +13,9 @@ const live = ofShard(
 );
 
 test('the time without a leader does not depend on the difference between two clocks', () => {
-  expect(leaderlessSince(live)).toBe(7_000);
+  expect(findLeaderlessStart(live)).toBe(7_000);
 });
 
 test('the time without a leader is unknown without a connection', () => {
-  expect(leaderlessSince({ ...live, link: 'lost' })).toBeNull();
+  expect(findLeaderlessStart({ ...live, link: 'lost' })).toBeNull();
 });

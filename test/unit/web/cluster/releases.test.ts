@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { deviatingNodes } from '../../../../web/console/state/releases.js';
+import { findDeviatingNodes } from '../../../../web/console/state/releases.js';
 import { node } from './cluster-fixtures.js';
 
 test('the reachable nodes that differ from most others are marked', () => {
@@ -9,7 +9,7 @@ test('the reachable nodes that differ from most others are marked', () => {
     node('c', []),
     node('d', [], { packageVersion: '0.4.0', reachable: false }),
   ];
-  expect(deviatingNodes(nodes, 'declarationHash')).toEqual(['a']);
-  expect(deviatingNodes(nodes, 'packageVersion')).toEqual([]);
-  expect(deviatingNodes([], 'packageVersion')).toEqual([]);
+  expect(findDeviatingNodes(nodes, 'declarationHash')).toEqual(['a']);
+  expect(findDeviatingNodes(nodes, 'packageVersion')).toEqual([]);
+  expect(findDeviatingNodes([], 'packageVersion')).toEqual([]);
 });

@@ -3,7 +3,7 @@ import {
   type Canvas,
   type Point,
   layOutStreams,
-  canvasFor,
+  chooseCanvas,
   layOutNodes,
 } from '../../../../web/console/state/topology-layout.js';
 import { follow, node, topology } from './cluster-fixtures.js';
@@ -13,7 +13,7 @@ const overlap = (a: Point, b: Point, { nodeWidth, nodeHeight }: Canvas): boolean
 
 describe.each(['wide', 'narrow'] as const)('on a %s screen', (screen) => {
   test.each([1, 2, 3, 5, 7])('%s nodes do not overlap and fit into the canvas', (count) => {
-    const canvas = canvasFor(count, screen);
+    const canvas = chooseCanvas(count, screen);
     const centres = layOutNodes(count, canvas);
     expect(centres).toHaveLength(count);
     for (const [index, centre] of centres.entries()) {
@@ -33,7 +33,7 @@ const leaders = [3, 5, 7].flatMap((count) =>
 test.each(leaders)(
   'on a wide screen, labels of the leader streams do not overlap: %j',
   ({ names, index }) => {
-    const canvas = canvasFor(names.length, 'wide');
+    const canvas = chooseCanvas(names.length, 'wide');
     const streams = layOutStreams(topology(names, { leader: { name: names[index] ?? '' } }), canvas);
     const labels = streams.flatMap(({ label }) => (label === null ? [] : [label]));
     const labelled = streams.filter(({ isFromLeader, label }) => isFromLeader && label !== null);
@@ -57,13 +57,13 @@ test.each([
   [['a', 'b', 'c'], true],
   [['a', 'b', 'c', 'd', 'e'], false],
 ])('on a narrow screen, the streams of %j have labels: %s', (names, hasLabels) => {
-  const streams = layOutStreams(topology(names), canvasFor(names.length, 'narrow'));
+  const streams = layOutStreams(topology(names), chooseCanvas(names.length, 'narrow'));
   expect(streams.some(({ label }) => label !== null)).toBe(hasLabels);
 });
 
 describe('streams', () => {
   const names = ['a', 'b', 'c'];
-  const canvas = canvasFor(3, 'wide');
+  const canvas = chooseCanvas(3, 'wide');
   const between = (from: string, to: string, of = topology(names)) =>
     layOutStreams(of, canvas).find((stream) => stream.from === from && stream.to === to);
 

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { Abilities } from '../../../fetch-spaces.js';
-import { type LiveState, ofShard } from '../../state/live-state.js';
+import { type LiveState, selectShardState } from '../../state/live-state.js';
 import '../../style/cluster.css';
 import { LeadershipPanel } from './leadership-panel.js';
 import { OperationsPanel } from './operations-panel.js';
@@ -19,7 +19,7 @@ interface Props {
 export function ClusterView({ live, abilities, onAnnounce }: Props) {
   // Null selects the first shard.
   const [selectedShard, selectShard] = useState<string | null>(null);
-  const shardState = ofShard(live, selectedShard);
+  const shardState = selectShardState(live, selectedShard);
   // The name is missing before the first snapshot, and in a cluster without sharding.
   const shardName = shardState.snapshot?.topology.shard;
   const allNodes = live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? [];

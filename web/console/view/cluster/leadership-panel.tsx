@@ -1,13 +1,13 @@
-import type { Change } from '../../graphql/operations.js';
-import { formatDuration, formatTime, splitDuration } from '../../state/format.js';
+import type { LeadershipHistoryEntry } from '../../graphql/operations.js';
+import { formatTimeSpan, formatTime, splitDuration } from '../../state/format.js';
 import {
-  lastLeaderlessInterval,
-  leaderIntervalsOf,
-  timelineSpanOf,
-  timelineOf,
+  findLastLeaderlessInterval,
+  toLeaderIntervals,
+  chooseTimelineSpanMs,
+  layOutTimeline,
 } from '../../state/leader-intervals.js';
-import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
-import { describeWay, sicknessLabels } from '../../state/messages.js';
+import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
+import { describeLeaderRoute, sicknessLabels } from '../../state/messages.js';
 import { useNow } from '../hooks.js';
 
 const maxListedChanges = 8;
@@ -27,7 +27,7 @@ export function LeadershipPanel({ live }: { live: LiveState<ShardSnapshot> }) {
         </p>
       ) : (
         <>
-          <LeaderlessTime snapshot={snapshot} since={leaderlessSince(live)} />
+          <LeaderlessTime snapshot={snapshot} since={findLeaderlessStart(live)} />
           {snapshot.history.length > 0 && <Timeline snapshot={snapshot} />}
           <RecentChanges snapshot={snapshot} />
         </>
@@ -50,7 +50,7 @@ function LeaderlessTime({ snapshot: { topology, history }, since }: LeaderlessTi
     return <KeyFigure {...duration} caption="No leader. Requests are queued." class="open" />;
   }
 
-  const lastGap = lastLeaderlessInterval(history);
+  const lastGap = findLastLeaderlessInterval(history);
   if (lastGap === null) {
     const caption = `${topology.leader.name} leads. This gateway has seen no loss of a leader.`;
     return <KeyFigure value="0" unit="interruptions" caption={caption} />;
@@ -77,9 +77,9 @@ function KeyFigure(props: { value: string; unit: string; caption: string; class?
 /** Draws the terms of the leaders along a time axis, and on top of them the gaps without a leader. */
 function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
   const now = Date.parse(at);
-  const intervals = leaderIntervalsOf(history);
-  const spanMs = timelineSpanOf(intervals, now);
-  const segments = timelineOf(intervals, now, spanMs);
+  const intervals = toLeaderIntervals(history);
+  const spanMs = chooseTimelineSpanMs(intervals, now);
+  const segments = layOutTimeline(intervals, now, spanMs);
   const leaderSegments = segments.filter(({ leader }) => leader !== null);
   const leaderlessSegments = segments.filter(({ leader }) => leader === null);
 
@@ -107,7 +107,7 @@ function Timeline({ snapshot: { history, at } }: { snapshot: ShardSnapshot }) {
         ))}
       </svg>
       <p class="scale muted" aria-hidden="true">
-        <span>{formatDuration(spanMs)} ago</span>
+        <span>{formatTimeSpan(spanMs)} ago</span>
         <span>now</span>
       </p>
     </div>
@@ -130,7 +130,7 @@ function RecentChanges({ snapshot }: { snapshot: ShardSnapshot }) {
 }
 
 /** Describes the loss of a leader. `reason` is the health problem for which the leader has resigned, if any. */
-function LeaderLost({ change: { previousLeader, reason } }: { change: Change }) {
+function LeaderLost({ change: { previousLeader, reason } }: { change: LeadershipHistoryEntry }) {
   return (
     <span>
       <strong>{previousLeader?.name ?? 'The leader'}</strong>{' '}
@@ -143,14 +143,14 @@ function LeaderLost({ change: { previousLeader, reason } }: { change: Change }) 
  * Describes an election, or a new route from the gateway to the same leader.
  * `via` is the node through which the gateway reaches the leader, or null for a direct connection.
  */
-function LeaderFound({ change }: { change: Change }) {
+function LeaderFound({ change }: { change: LeadershipHistoryEntry }) {
   const { leader, previousLeader, leaderlessMs, isElection, via, reason } = change;
   const followsGap = leaderlessMs !== null && (isElection || leaderlessMs > 0);
   return (
     <span>
-      <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeWay(via)}{' '}
-      {followsGap && <span class="muted">after {formatDuration(leaderlessMs)}</span>}
-      {isElection && via !== null && <small class="cause">{describeWay(via)}</small>}
+      <strong>{leader?.name ?? 'A leader'}</strong> {isElection ? 'elected' : describeLeaderRoute(via)}{' '}
+      {followsGap && <span class="muted">after {formatTimeSpan(leaderlessMs)}</span>}
+      {isElection && via !== null && <small class="cause">{describeLeaderRoute(via)}</small>}
       {reason !== null && (
         <small class="cause">
           {previousLeader?.name} resigned: {sicknessLabels[reason]}

@@ -1,8 +1,8 @@
-import type { LocalAction, LocalNode } from '../../api/local-nodes.js';
+import type { NodeProcessAction, LocalNodeInfo } from '../../api/local-nodes.js';
 import type { NodeState } from '../../graphql/operations.js';
 import { formatTime, formatUptime } from '../../state/format.js';
 import type { ShardSnapshot } from '../../state/live-state.js';
-import { describeWay, roleOf, sicknessLabels } from '../../state/messages.js';
+import { describeLeaderRoute, describeNodeRole, sicknessLabels } from '../../state/messages.js';
 import { Button } from '../button.js';
 
 /** What the buttons of the table do. */
@@ -10,7 +10,7 @@ export interface NodeActions {
   /** True while an action is in flight. All buttons are disabled then. */
   readonly isBusy: boolean;
   readonly makeLeader: (nodeName: string) => void;
-  readonly controlProcess: (nodeName: string, action: LocalAction) => void;
+  readonly controlProcess: (nodeName: string, action: NodeProcessAction) => void;
 }
 
 /** The names of the nodes, across all shards, that differ from most other nodes. */
@@ -27,7 +27,7 @@ interface Props {
   /** True if the user may transfer the leadership. */
   readonly canManage: boolean;
   /** The processes of the nodes, if `npm start` runs them on a developer's machine. Otherwise null. */
-  readonly localNodes: readonly LocalNode[] | null;
+  readonly localNodes: readonly LocalNodeInfo[] | null;
   readonly actions: NodeActions;
 }
 
@@ -87,7 +87,7 @@ interface NodeRowProps {
   /** The time of the snapshot, in ISO 8601. */
   readonly now: string;
   /** The state of the node's process. Undefined unless the node runs locally. */
-  readonly processState: LocalNode['state'] | undefined;
+  readonly processState: LocalNodeInfo['state'] | undefined;
   readonly canMakeLeader: boolean;
   readonly deviating: DeviatingNodes;
   readonly actions: NodeActions;
@@ -125,10 +125,10 @@ function StateCell({ node, now, processState }: NodeRowProps) {
   const sickness = node.health?.sickness;
   return (
     <td>
-      <span class="role">{roleOf(node)}</span>{' '}
+      <span class="role">{describeNodeRole(node)}</span>{' '}
       <span class="muted">{processState === 'frozen' ? 'frozen' : describeAvailability(node, now)}</span>
       {sickness != null && <mark class="ailment">{sicknessLabels[sickness.reason]}</mark>}
-      {node.via !== null && <mark class="ailment">{describeWay(node.via)}</mark>}
+      {node.via !== null && <mark class="ailment">{describeLeaderRoute(node.via)}</mark>}
     </td>
   );
 }
@@ -142,7 +142,7 @@ function describeAvailability(node: NodeState, now: string): string {
   return readOnlyReason === null ? '' : `read-only: ${readOnlyReason}`;
 }
 
-const actionsByProcessState: Readonly<Record<LocalNode['state'], readonly LocalAction[]>> = {
+const actionsByProcessState: Readonly<Record<LocalNodeInfo['state'], readonly NodeProcessAction[]>> = {
   running: ['freeze', 'kill'],
   frozen: ['resume', 'kill'],
   ended: ['start'],

@@ -1,8 +1,8 @@
 import type { TopologyState } from '../../graphql/operations.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
-import { detailsOf, replicaSetStatusOf } from '../../state/messages.js';
-import { describeBuckets, progressOf } from '../../state/shards.js';
+import { describeTopologyDetails, describeReplicaSetStatus } from '../../state/messages.js';
+import { describeBuckets, measureRebalancing } from '../../state/shards.js';
 import { HealthLabels } from '../health-labels.js';
 
 interface Props {
@@ -33,7 +33,7 @@ export function ShardsPanel(props: Props) {
 
 /** Shows how many buckets are on their target shards. Renders nothing until every shard has reported its buckets. */
 function RebalancingProgress({ topologies }: { topologies: readonly TopologyState[] }) {
-  const progress = progressOf(topologies);
+  const progress = measureRebalancing(topologies);
   if (progress === null) return null;
 
   const { placed, total, isMoving } = progress;
@@ -49,7 +49,7 @@ function RebalancingProgress({ topologies }: { topologies: readonly TopologyStat
 
 function ShardCard({ topology, live, selectedShard, onSelect }: Props & { topology: TopologyState }) {
   const { shard, buckets } = topology;
-  const { tone, headline } = replicaSetStatusOf(topology, live.link);
+  const { tone, headline } = describeReplicaSetStatus(topology, live.link);
   return (
     <label class={`shard ${tone}`} data-testid={`shard-${shard}`}>
       <strong>
@@ -59,7 +59,7 @@ function ShardCard({ topology, live, selectedShard, onSelect }: Props & { topolo
       </strong>
       <span class="shard-status">{headline}</span>
       {live.link === 'live' && <HealthLabels topologies={[topology]} />}
-      <span class="muted">{detailsOf([topology])}</span>
+      <span class="muted">{describeTopologyDetails([topology])}</span>
       <span class="muted">{buckets === null ? 'Buckets unknown' : describeBuckets(buckets)}</span>
       {buckets?.preparing != null && <span class="preparing">Preparing: {buckets.preparing}</span>}
     </label>

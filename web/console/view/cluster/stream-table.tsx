@@ -1,6 +1,6 @@
 import type { LinkState, StreamState, TopologyState } from '../../graphql/operations.js';
 import { formatLag } from '../../state/format.js';
-import { stateOf } from '../../state/topology-layout.js';
+import { classifyStream } from '../../state/topology-layout.js';
 
 /** A collapsible table of replication: for each node and each of its peers, the status of the streams in both directions. */
 export function StreamTable({ topology: { nodes } }: { topology: TopologyState }) {
@@ -45,7 +45,7 @@ function StreamStatus({ stream }: { stream: StreamState | null }) {
 
   const lagSeconds = stream.status === 'follow' ? stream.lagSeconds : null;
   return (
-    <span class={stateOf(stream)}>
+    <span class={classifyStream(stream)}>
       {stream.status}
       {lagSeconds !== null && `, lag ${formatLag(lagSeconds)}`}
     </span>

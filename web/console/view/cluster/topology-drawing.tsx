@@ -1,15 +1,15 @@
 import type { NodeState, TopologyState } from '../../graphql/operations.js';
-import { formatDuration, formatLag } from '../../state/format.js';
-import { describeTopology, hasQuorum, roleOf, shorten } from '../../state/messages.js';
+import { formatTimeSpan, formatLag } from '../../state/format.js';
+import { describeTopology, hasQuorum, describeNodeRole, truncateMiddle } from '../../state/messages.js';
 import {
   type Canvas,
   type Point,
-  type Stream,
+  type StreamArrowLayout,
   layOutStreams,
-  canvasFor,
+  chooseCanvas,
   layOutNodes,
 } from '../../state/topology-layout.js';
-import { useMedia, useNow } from '../hooks.js';
+import { useMediaQuery, useNow } from '../hooks.js';
 
 interface Props {
   readonly topology: TopologyState;
@@ -20,8 +20,8 @@ interface Props {
 /** Draws one replica set: a box for each node, and an arrow for each replication stream from one node to another. */
 export function TopologyDrawing({ topology, leaderlessSince }: Props) {
   const { nodes } = topology;
-  const isNarrowScreen = useMedia('(max-width: 640px)');
-  const canvas = canvasFor(nodes.length, isNarrowScreen ? 'narrow' : 'wide');
+  const isNarrowScreen = useMediaQuery('(max-width: 640px)');
+  const canvas = chooseCanvas(nodes.length, isNarrowScreen ? 'narrow' : 'wide');
   const centers = layOutNodes(nodes.length, canvas);
   const streams = layOutStreams(topology, canvas);
 
@@ -78,7 +78,7 @@ function ArrowheadMarkers() {
   );
 }
 
-function StreamArrow({ stream }: { stream: Stream }) {
+function StreamArrow({ stream }: { stream: StreamArrowLayout }) {
   const { from, to, start, end, state, isFromLeader, isMinor } = stream;
   const kind = isFromLeader && state === 'follows' ? 'leading' : state;
   return (
@@ -101,7 +101,7 @@ const streamStateLabels = { follows: '', broken: 'broken', other: 'joining', unk
 const baselineOffsets = { streamLabel: 4, nodeName: -5, nodeRole: 16 };
 
 /** Labels an arrow with the replication lag, or else with the state of the stream, if the layout has room for a label. */
-function StreamLabel({ stream }: { stream: Stream }) {
+function StreamLabel({ stream }: { stream: StreamArrowLayout }) {
   const { label: position, state, lag, isFromLeader } = stream;
   const text = lag === null ? streamStateLabels[state] : formatLag(lag);
   if (text === '' || position === null) return null;
@@ -134,7 +134,7 @@ function NodeBox({ node, center, canvas }: { node: NodeState; center: Point; can
       <title>{`${node.name}, ${node.uri}`}</title>
       <rect width={width} height={height} rx="10" />
       <text class="name" x={width / 2} y={height / 2 + baselineOffsets.nodeName} text-anchor="middle">
-        {shorten(node.name, canvas.nameLength)}
+        {truncateMiddle(node.name, canvas.nameLength)}
       </text>
       <text class="role" x={width / 2} y={height / 2 + baselineOffsets.nodeRole} text-anchor="middle">
         {formatNodeCaption(node, width)}
@@ -152,7 +152,7 @@ const minWidthForDetails = 130;
 function formatNodeCaption(node: NodeState, boxWidth: number): string {
   const hasRoomForDetails = boxWidth >= minWidthForDetails;
   const isReadOnlyLeader = node.role === 'LEADER' && !node.writable;
-  const role = isReadOnlyLeader ? 'Elected' : roleOf(node);
+  const role = isReadOnlyLeader ? 'Elected' : describeNodeRole(node);
   if (isSick(node)) return hasRoomForDetails ? `${role} · sick` : 'Sick';
 
   const isTermKnown = node.reachable && node.term !== null;
@@ -186,7 +186,7 @@ function NoLeaderNotice({ canvas, topology, leaderlessSince }: Props & { canvas:
       <text class="duration" x={width / 2} y="44" text-anchor="middle">
         {leaderlessSince === null
           ? 'no leader yet'
-          : `no leader for ${formatDuration(now - leaderlessSince)}`}
+          : `no leader for ${formatTimeSpan(now - leaderlessSince)}`}
       </text>
     </g>
   );

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
-import { actOnNode, type LocalAction, type LocalNode } from '../../api/local-nodes.js';
-import { query } from '../../api/query.js';
+import { actOnNode, type NodeProcessAction, type LocalNodeInfo } from '../../api/local-nodes.js';
+import { queryGateway } from '../../api/query.js';
 import { type NodeState, TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
-import { leaderlessSince, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
+import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError, listHealthNotices } from '../../state/messages.js';
-import { deviatingNodes } from '../../state/releases.js';
+import { findDeviatingNodes } from '../../state/releases.js';
 import { DeviationNotice, type NodeActions, NodeTable } from './node-table.js';
 import { StreamTable } from './stream-table.js';
 import { TopologyDrawing } from './topology-drawing.js';
@@ -28,8 +28,8 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
   const { localNodes, updateLocalNodes } = useLocalNodes(managedTopology);
   const { actions, problem } = useNodeActions(onAnnounce, updateLocalNodes);
   const deviating = {
-    package: deviatingNodes(allNodes, 'packageVersion'),
-    declaration: deviatingNodes(allNodes, 'declarationHash'),
+    package: findDeviatingNodes(allNodes, 'packageVersion'),
+    declaration: findDeviatingNodes(allNodes, 'declarationHash'),
   };
 
   return (
@@ -41,7 +41,7 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
         <TopologyPlaceholder link={live.link} />
       ) : (
         <>
-          <TopologyDrawing topology={snapshot.topology} leaderlessSince={leaderlessSince(live)} />
+          <TopologyDrawing topology={snapshot.topology} leaderlessSince={findLeaderlessStart(live)} />
           {problem !== null && (
             <p class="problem" role="alert">
               {problem}
@@ -73,7 +73,7 @@ function TopologyPlaceholder({ link }: { link: LiveState['link'] }) {
   return <div class="placeholder drawing" aria-hidden="true" />;
 }
 
-const successPhrases: Readonly<Record<LocalAction, string>> = {
+const successPhrases: Readonly<Record<NodeProcessAction, string>> = {
   kill: 'was killed',
   freeze: 'was frozen',
   resume: 'was resumed',
@@ -83,7 +83,7 @@ const successPhrases: Readonly<Record<LocalAction, string>> = {
 /** Returns the handlers for the buttons of the node table, and in `problem` why the last action has failed, or null. */
 function useNodeActions(
   onSuccess: (message: string) => void,
-  updateLocalNodes: (nodes: readonly LocalNode[]) => void,
+  updateLocalNodes: (nodes: readonly LocalNodeInfo[]) => void,
 ) {
   const [isBusy, setIsBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
@@ -103,12 +103,12 @@ function useNodeActions(
 
   function makeLeader(nodeName: string): void {
     void runAndReport(async () => {
-      await query(TransferLeadership, { to: nodeName });
+      await queryGateway(TransferLeadership, { to: nodeName });
       return `Leadership was transferred to ${nodeName}`;
     });
   }
 
-  function controlProcess(nodeName: string, action: LocalAction): void {
+  function controlProcess(nodeName: string, action: NodeProcessAction): void {
     void runAndReport(async () => {
       const nodes = await actOnNode(nodeName, action);
       updateLocalNodes(nodes);

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { type LocalNode, hasLocalNodes, listLocalNodes } from '../../api/local-nodes.js';
+import { type LocalNodeInfo, hasLocalNodes, listLocalNodes } from '../../api/local-nodes.js';
 import type { TopologyState } from '../../graphql/operations.js';
 
 /**
@@ -8,13 +8,13 @@ import type { TopologyState } from '../../graphql/operations.js';
  * Nothing is listed while `topology` is null.
  */
 export function useLocalNodes(topology: TopologyState | null) {
-  const [localNodes, setLocalNodes] = useState<readonly LocalNode[] | null>(null);
+  const [localNodes, setLocalNodes] = useState<readonly LocalNodeInfo[] | null>(null);
   const updateCount = useRef(0);
 
   const [isLocalCluster, setIsLocalCluster] = useState(false);
   useEffect(() => void hasLocalNodes().then(setIsLocalCluster), []);
 
-  function updateLocalNodes(nodes: readonly LocalNode[]): void {
+  function updateLocalNodes(nodes: readonly LocalNodeInfo[]): void {
     updateCount.current += 1;
     setLocalNodes(nodes);
   }

@@ -1,20 +1,20 @@
-import { download, type FileRequest } from '../../api/files.js';
-import type { Search } from '../../graphql/records.js';
+import { downloadExport, type FileRequest } from '../../api/files.js';
+import type { SearchStrategy } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { fromAddress } from '../../state/address.js';
-import { type ListRequest, variablesOf } from '../../state/list-request.js';
-import { searchesOf } from '../../state/search.js';
+import { unescapeRowId } from '../../state/address.js';
+import { type ConsoleListRequest, buildListVariables } from '../../state/list-request.js';
+import { listSearchStrategies } from '../../state/search.js';
 
 /**
  * Downloads all rows of a list, with the list's filter and order. The text in the search box can be matched in several ways
  * (`Search`). If the cluster refuses the most thorough search, a cheaper search is tried, as for the list on the screen.
  */
 export async function downloadList(
-  list: ListRequest,
+  list: ConsoleListRequest,
   request: FileRequest,
   onBytes: (bytes: number) => void,
 ): Promise<Blob> {
-  const searches = searchesOf(list.space);
+  const searches = listSearchStrategies(list.space);
   // Without a search text, all searches lead to the same request.
   const hasSearchText = list.address.search.trim() !== '';
   const searchesToTry = hasSearchText ? searches : [searches[0]];
@@ -23,7 +23,7 @@ export async function downloadList(
   for (const search of searchesToTry) {
     const parameters = { ...request.parameters, ...buildRowParameters(list, search) };
     try {
-      return await download({ ...request, parameters }, onBytes);
+      return await downloadExport({ ...request, parameters }, onBytes);
     } catch (error) {
       if (!isSearchRefusal(error)) throw error;
       lastRefusal = error;
@@ -33,14 +33,14 @@ export async function downloadList(
 }
 
 /** Builds the query parameters that select and order the exported rows. */
-function buildRowParameters(list: ListRequest, search: Search): FileRequest['parameters'] {
+function buildRowParameters(list: ConsoleListRequest, search: SearchStrategy): FileRequest['parameters'] {
   const isSingleRow = list.address.id !== '';
   if (isSingleRow) {
-    const id = fromAddress(list.address.id);
+    const id = unescapeRowId(list.address.id);
     return { filter: JSON.stringify({ id: { eq: id } }) };
   }
 
-  const { filter, orderBy } = variablesOf(list, search);
+  const { filter, orderBy } = buildListVariables(list, search);
   return { filter: JSON.stringify(filter), 'order-by': JSON.stringify(orderBy) };
 }
 

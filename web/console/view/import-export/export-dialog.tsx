@@ -1,13 +1,13 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { type FieldDescription, wordsOf } from '../../../spaces.js';
+import { type FieldDescription, camelCaseToWords } from '../../../spaces.js';
 import { ApiError } from '../../graphql/response.js';
-import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
+import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
 import { formatCount } from '../../state/format.js';
-import type { ListRequest } from '../../state/list-request.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import '../../style/files.css';
 import { Button } from '../button.js';
 import { Dialog } from '../dialog.js';
-import { columnsOf } from '../table/columns.js';
+import { getVisibleColumns } from '../table/columns.js';
 import { downloadList, saveDownloadedFile } from './download-list.js';
 
 const formats = [
@@ -22,7 +22,7 @@ const formats = [
 
 type FileFormat = (typeof formats)[number];
 
-interface Props extends ListRequest {
+interface Props extends ConsoleListRequest {
   /** Closes the dialog. `message` reports a finished export. */
   readonly onClose: (message?: string) => void;
 }
@@ -35,7 +35,7 @@ export function ExportDialog({ onClose, ...list }: Props) {
   const { receivedBytes, failure, exportFile } = useExport(list, onClose);
 
   const allColumns = space.fields.filter(({ isReadable }) => isReadable);
-  const tableColumns = columnsOf(space, address).filter(({ isReadable }) => isReadable);
+  const tableColumns = getVisibleColumns(space, address).filter(({ isReadable }) => isReadable);
   const isFiltered = address.filter.length > 0 || address.search.trim() !== '' || address.id !== '';
   const isFilterInvalid = hasInvalidCondition(list);
   const problem = isFilterInvalid ? 'The filter is invalid: correct it first.' : failure;
@@ -48,7 +48,7 @@ export function ExportDialog({ onClose, ...list }: Props) {
   }
 
   return (
-    <Dialog title={`Export ${wordsOf(space.many)}`} onClose={onClose}>
+    <Dialog title={`Export ${camelCaseToWords(space.many)}`} onClose={onClose}>
       <form class="file-form" onSubmit={submit}>
         <p class="muted">{isFiltered ? 'All matching rows' : 'All rows'}, in the order of the list.</p>
         <FormatChoice value={format} onChange={setFormat} />
@@ -83,9 +83,9 @@ export function ExportDialog({ onClose, ...list }: Props) {
   );
 }
 
-function hasInvalidCondition({ spaces, space, address }: ListRequest): boolean {
+function hasInvalidCondition({ spaces, space, address }: ConsoleListRequest): boolean {
   return address.filter.some(
-    (condition) => problemOfCondition(filterFieldsOf(space, spaces), condition) !== null,
+    (condition) => findConditionProblem(listFilterFields(space, spaces), condition) !== null,
   );
 }
 
@@ -104,7 +104,7 @@ function FormatChoice({ value, onChange }: { value: FileFormat; onChange: (forma
 }
 
 /** Downloads and saves the file. `receivedBytes` is null unless a download is running. Unmounting aborts the download. */
-function useExport(list: ListRequest, onSuccess: (message: string) => void) {
+function useExport(list: ConsoleListRequest, onSuccess: (message: string) => void) {
   const [receivedBytes, setReceivedBytes] = useState<number | null>(null);
   const [failure, setFailure] = useState<string | null>(null);
   const unmounted = useMemo(() => new AbortController(), []);

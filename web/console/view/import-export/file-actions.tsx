@@ -1,14 +1,14 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { ownCopyType } from '../../state/copied-text.js';
-import type { ListRequest } from '../../state/list-request.js';
+import { consoleCopyType } from '../../state/copied-text.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import { Button } from '../button.js';
 import { lazy } from '../lazy.js';
-import { type Corner, focusedCorner } from '../table/grid-focus.js';
+import { type PasteCorner, findPasteCorner } from '../table/grid-focus.js';
 
 const ExportDialog = lazy(async () => (await import('./export-dialog.js')).ExportDialog);
 const ImportDialog = lazy(async () => (await import('./import-dialog.js')).ImportDialog);
 
-interface Props extends ListRequest {
+interface Props extends ConsoleListRequest {
   /** Shows a status, and reads the list again. */
   readonly onFinish: (message: string) => void;
 }
@@ -20,7 +20,7 @@ type OpenDialog =
       /** The initial text of the dialog. Null lets the user choose a file instead. */
       readonly pastedText: string | null;
       /** The table cell that had the focus during the paste, if any. */
-      readonly targetCell: Corner | null;
+      readonly targetCell: PasteCorner | null;
     };
 
 /** Matches the elements that handle a paste themselves: an open dialog, or a focused text input. */
@@ -43,7 +43,7 @@ function ButtonsAndDialogs({ onFinish, ...list }: Props) {
 
   /** Opens the import dialog when the user pastes text outside of inputs and dialogs. */
   function handlePaste(event: ClipboardEvent): void {
-    const consoleText = event.clipboardData?.getData(ownCopyType) ?? '';
+    const consoleText = event.clipboardData?.getData(consoleCopyType) ?? '';
     const plainText = event.clipboardData?.getData('text/plain') ?? '';
     const pastedText = consoleText || plainText;
     // This is recorded for every paste, because the user can also paste into the open import dialog.
@@ -53,7 +53,7 @@ function ButtonsAndDialogs({ onFinish, ...list }: Props) {
     if (hasOtherReceiver || pastedText.trim() === '') return;
 
     event.preventDefault();
-    setDialog({ kind: 'import', pastedText, targetCell: focusedCorner() });
+    setDialog({ kind: 'import', pastedText, targetCell: findPasteCorner() });
   }
 
   useLayoutEffect(() => {

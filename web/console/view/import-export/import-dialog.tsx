@@ -1,26 +1,26 @@
 import { useState } from 'preact/hooks';
-import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import type { ListRequest } from '../../state/list-request.js';
+import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import '../../style/files.css';
 import { Dialog } from '../dialog.js';
 import { Select } from '../select.js';
-import { columnsOf } from '../table/columns.js';
-import type { Corner } from '../table/grid-focus.js';
+import { getVisibleColumns } from '../table/columns.js';
+import type { PasteCorner } from '../table/grid-focus.js';
 import { buildUploadParameters, type ImportAnswers, overwriteCellsMode } from './import-answers.js';
 import { describeImportOutcome, ImportFooter } from './import-footer.js';
 import { ImportFindings } from './import-report.js';
-import { beginsWithHeader, coveredFields } from './pasted-rows.js';
+import { beginsWithHeader, findOverwrittenFields } from './pasted-rows.js';
 import { PastedText } from './pasted-text.js';
 import { ImportQuestions } from './questions.js';
 import { type ImportSession, type UploadSource, useImport } from './use-import.js';
 
-interface Props extends ListRequest {
+interface Props extends ConsoleListRequest {
   /** The initial text of the dialog. Null lets the user choose a file instead. */
   readonly pastedText: string | null;
   /** The last pasted text if it was copied from this console. Otherwise empty. */
   readonly textFromConsole: string;
   /** The table cell on which the text was pasted, if any: its field, and the ids of the rows from that cell down. */
-  readonly targetCell: Corner | null;
+  readonly targetCell: PasteCorner | null;
   /** Closes the dialog. `message` is given if rows may have changed. */
   readonly onClose: (message?: string) => void;
 }
@@ -36,7 +36,7 @@ export function ImportDialog(props: Props) {
   const { source, setSource, answers, setAnswers, mode, chooseMode, chooseFile } = useImportChoices(
     canOverwriteCells ? { by: overwriteCellsMode } : {},
   );
-  const targetRowIds = mode === overwriteCellsMode && targetCell !== null ? targetCell.ids : null;
+  const targetRowIds = mode === overwriteCellsMode && targetCell !== null ? targetCell.rowIds : null;
 
   const session = useImport(space.many, source, buildUploadParameters(source, answers));
   const { mayHaveWritten, problems, summary } = session;
@@ -48,7 +48,10 @@ export function ImportDialog(props: Props) {
   const dismiss = () => onClose(describeWrittenRows(session));
 
   return (
-    <Dialog title={`${pastedText === null ? 'Import' : 'Paste'} ${wordsOf(space.many)}`} onClose={dismiss}>
+    <Dialog
+      title={`${pastedText === null ? 'Import' : 'Paste'} ${camelCaseToWords(space.many)}`}
+      onClose={dismiss}
+    >
       <div class="file-form import">
         <fieldset class="file-form" disabled={mayHaveWritten}>
           {pastedText === null ? (
@@ -131,7 +134,7 @@ function useImportChoices(initialAnswers: ImportAnswers) {
 function findTargetFields({ pastedText, targetCell, space, address }: Props): readonly string[] | null {
   if (!pastedText || targetCell === null) return null;
   if (!space.can.update || beginsWithHeader(pastedText, space.fields)) return null;
-  return coveredFields(pastedText, columnsOf(space, address), targetCell.name);
+  return findOverwrittenFields(pastedText, getVisibleColumns(space, address), targetCell.fieldName);
 }
 
 /** Returns the key by which the rows that could not be added would update stored rows. Undefined if no offer is due. */
@@ -159,7 +162,7 @@ function listModes(space: SpaceDescription): { mode: string; label: string }[] {
   if (!space.can.update) return modes;
 
   for (const keyFields of space.upsertKeys) {
-    const keyTitle = keyFields.map(wordsOf).join(' and ');
+    const keyTitle = keyFields.map(camelCaseToWords).join(' and ');
     modes.push({ mode: keyFields.join(','), label: `Update by ${keyTitle}, add the others` });
   }
   return modes;

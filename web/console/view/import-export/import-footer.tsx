@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { ImportSummary } from '../../../../src/import-export/import/report.js';
-import { counted, formatCount } from '../../state/format.js';
+import { formatCountWithNoun, formatCount } from '../../state/format.js';
 import { Button } from '../button.js';
 import { ImportProgressBar } from './import-report.js';
 import { UpdateQuestion } from './questions.js';
@@ -99,7 +99,7 @@ function ImportButtons({ session, proposedKey, onDismiss, onImported }: Props) {
     const changesRows = validRowCount > (summary?.unchanged ?? 0);
     const isBlockedByProblems = problems.length > 0 && !skipsInvalid;
     return {
-      label: offersRows ? `Import ${counted(validRowCount, 'row')}` : 'Import',
+      label: offersRows ? `Import ${formatCountWithNoun(validRowCount, 'row')}` : 'Import',
       run: changesRows && !isBlockedByProblems ? importRows : null,
     };
   }
@@ -128,7 +128,7 @@ function ImportButtons({ session, proposedKey, onDismiss, onImported }: Props) {
 /** Says what an import has done or, after a dry run, what it would do. */
 export function describeImportOutcome(summary: ImportSummary): string {
   const { outcome, rows, added, updated, unchanged = 0, skipped, problemCount } = summary;
-  const problemNote = problemCount === 0 ? '' : ` ${counted(problemCount, 'problem')}.`;
+  const problemNote = problemCount === 0 ? '' : ` ${formatCountWithNoun(problemCount, 'problem')}.`;
   if (outcome === 'refused') return `Nothing was imported.${problemNote}`;
 
   const validRowCount = added + updated;
@@ -139,11 +139,11 @@ export function describeImportOutcome(summary: ImportSummary): string {
   if (outcome === 'imported') {
     const effects = `${formatCount(added)} added, ${formatCount(changed)} updated`;
     const skippedNote = skipped === 0 ? '' : `, ${formatCount(skipped)} skipped`;
-    return `Imported ${counted(validRowCount, 'row')}: ${effects}${unchangedNote}${skippedNote}`;
+    return `Imported ${formatCountWithNoun(validRowCount, 'row')}: ${effects}${unchangedNote}${skippedNote}`;
   }
 
   if (validRowCount === 0) return problemCount === 0 ? 'There are no rows.' : problemNote.trim();
 
   const plannedEffects = `${formatCount(added)} to add, ${formatCount(changed)} to update`;
-  return `${counted(rows, 'row')}: ${plannedEffects}${unchangedNote}.${problemNote}`;
+  return `${formatCountWithNoun(rows, 'row')}: ${plannedEffects}${unchangedNote}.${problemNote}`;
 }

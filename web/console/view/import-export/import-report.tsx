@@ -7,7 +7,7 @@ import type {
 } from '../../../../src/import-export/import/report.js';
 import type { SpaceDescription } from '../../../spaces.js';
 import { formatCount } from '../../state/format.js';
-import { fieldTitle } from '../../state/values.js';
+import { formatFieldTitle } from '../../state/values.js';
 
 const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' };
 
@@ -172,7 +172,7 @@ function PreviewTable({ space, preview: { columns, rows }, problems, addedLines 
 
 function findColumnTitle(space: SpaceDescription, fieldName: string): string | null {
   const field = space.fields.find(({ name }) => name === fieldName);
-  return field === undefined ? null : fieldTitle(field);
+  return field === undefined ? null : formatFieldTitle(field);
 }
 
 function describeEffect({ line, changes }: PreviewRow, problems: readonly ImportProblem[]): string {

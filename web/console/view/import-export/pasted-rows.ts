@@ -1,6 +1,6 @@
 import { isSerialId, type FieldDescription } from '../../../spaces.js';
-import { cellOfText } from '../../state/copied-text.js';
-import { isNumber } from '../../state/values.js';
+import { escapeClipboardCell } from '../../state/copied-text.js';
+import { hasNumberInput } from '../../state/values.js';
 
 /*
  * Pure functions for text that was copied from a spreadsheet: lines with tabs between their cells.
@@ -33,7 +33,7 @@ export function* splitPastedLines(text: string): Generator<readonly string[]> {
 }
 
 /** Returns the cells of the first line that is not blank, or one empty cell if there is no line. */
-export function firstCellsOf(text: string): readonly string[] {
+export function readFirstLineCells(text: string): readonly string[] {
   const [firstLine] = splitPastedLines(text.replace(leadingBlankLines, ''));
   return firstLine ?? [''];
 }
@@ -59,7 +59,7 @@ export function isHeader(cells: readonly string[], fields: readonly FieldDescrip
 /** True if the first line names fields. A text with only one line is always data. */
 export function beginsWithHeader(text: string, fields: readonly FieldDescription[]): boolean {
   const hasSeveralLines = /[\r\n]/.test(text.trim());
-  return hasSeveralLines && isHeader(firstCellsOf(text), fields);
+  return hasSeveralLines && isHeader(readFirstLineCells(text), fields);
 }
 
 /** Assigns the columns to the cells of a line, from left to right. Returns each cell's field name, or '' if no column is left. */
@@ -113,19 +113,19 @@ function fitsDateOrNumberField(cell: string, field: FieldDescription): boolean {
 
   const hasDigit = /\d/.test(cell);
   const hasLetter = /\p{L}/u.test(cell);
-  return isNumber(field) && hasDigit && !hasLetter;
+  return hasNumberInput(field) && hasDigit && !hasLetter;
 }
 
 /**
  * Returns the names of the fields that a text overwrites if it is pasted on a cell of the column `startFieldName`.
  * Null if the text would reach past the last column or overwrite the primary key: such a text is taken for whole rows.
  */
-export function coveredFields(
+export function findOverwrittenFields(
   text: string,
   columns: readonly FieldDescription[],
   startFieldName: string,
 ): readonly string[] | null {
-  const cellCount = firstCellsOf(text).length;
+  const cellCount = readFirstLineCells(text).length;
   const startIndex = columns.findIndex((field) => field.name === startFieldName);
   const availableColumns = columns.slice(startIndex);
   if (availableColumns.length < cellCount) return null;
@@ -136,9 +136,9 @@ export function coveredFields(
 }
 
 /** Returns the text with a new first column that has one id for each line. */
-export function withIds(text: string, ids: readonly string[]): string {
+export function prependIdColumn(text: string, ids: readonly string[]): string {
   const lines = [...splitPastedLines(text)].map((cells, index) => {
-    const idCell = cellOfText(ids[index] ?? '');
+    const idCell = escapeClipboardCell(ids[index] ?? '');
     return [idCell, ...cells].join('\t');
   });
   return lines.join('\n');
@@ -148,7 +148,7 @@ export function withIds(text: string, ids: readonly string[]): string {
  * Returns the text with a header line of field names. A column whose field name is empty gets a placeholder such as `#3`.
  * `skipped` lists these placeholders, so that the import can ignore their columns.
  */
-export function withHeader(text: string, fieldNames: readonly string[]) {
+export function prependHeaderLine(text: string, fieldNames: readonly string[]) {
   const headerCells = fieldNames.map((name, index) => name || `#${index + 1}`);
   const skipped = headerCells.filter((_, index) => fieldNames[index] === '');
   return { text: `${headerCells.join('\t')}\n${text}`, skipped };

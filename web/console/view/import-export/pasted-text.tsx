@@ -1,17 +1,17 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
-import type { Address } from '../../state/address.js';
-import { fieldTitle } from '../../state/values.js';
-import { type Options, Select } from '../select.js';
-import { columnsOf } from '../table/columns.js';
+import type { ConsoleAddress } from '../../state/address.js';
+import { formatFieldTitle } from '../../state/values.js';
+import { type DropDownOptions, Select } from '../select.js';
+import { getVisibleColumns } from '../table/columns.js';
 import { emptyAnswer } from './import-answers.js';
 import {
   beginsWithHeader,
-  firstCellsOf,
+  readFirstLineCells,
   guessFields,
   splitPastedLines,
-  withHeader,
-  withIds,
+  prependHeaderLine,
+  prependIdColumn,
 } from './pasted-rows.js';
 import type { UploadSource } from './use-import.js';
 
@@ -22,7 +22,7 @@ const consoleFormat = { decimal: 'point', null: emptyAnswer, escapes: 'none' };
 
 interface Props {
   readonly space: SpaceDescription;
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   readonly initialText: string;
   /** The last pasted text if it was copied from this console. Otherwise empty. */
   readonly textFromConsole: string;
@@ -98,7 +98,7 @@ function usePastedTable(props: Props) {
 
   const canHaveHeader = targetRowIds === null;
   const hasHeader = canHaveHeader && (headerChoice ?? beginsWithHeader(text, space.fields));
-  const firstLineCells = firstCellsOf(text);
+  const firstLineCells = readFirstLineCells(text);
   const hasChoiceForEachColumn = chosenFields.length === firstLineCells.length;
   const fieldNames = hasChoiceForEachColumn ? chosenFields : proposeFields(firstLineCells, props);
 
@@ -126,7 +126,7 @@ function usePastedTable(props: Props) {
 /** Returns a field name for each cell: a guess for whole rows, or else the visible columns from the first target field on. */
 function proposeFields(cells: readonly string[], props: Props): readonly string[] {
   const { space, address, targetFields, targetRowIds } = props;
-  const columns = columnsOf(space, address);
+  const columns = getVisibleColumns(space, address);
   if (targetRowIds === null) return guessFields(cells, columns);
 
   const startIndex = columns.findIndex(({ name }) => name === targetFields?.[0]);
@@ -139,9 +139,9 @@ function buildSource({ text, hasHeader, fieldNames }: PastedTable, props: Props)
   const knownFormat = text === textFromConsole ? consoleFormat : {};
   if (hasHeader) return { body: new Blob([text]), extension: 'csv', addedLines: 0, parameters: knownFormat };
 
-  const lines = targetRowIds === null ? text : withIds(text, targetRowIds);
+  const lines = targetRowIds === null ? text : prependIdColumn(text, targetRowIds);
   const header = targetRowIds === null ? fieldNames : [getIdColumnName(space), ...fieldNames];
-  const file = withHeader(lines, header);
+  const file = prependHeaderLine(lines, header);
   const parameters = { ...knownFormat, delimiter: 'tab', ignore: file.skipped.join(',') };
   return { body: new Blob([file.text]), extension: 'csv', addedLines: 1, parameters };
 }
@@ -160,8 +160,8 @@ interface FieldChoicesProps {
 
 /** Shows a drop-down of fields for each column, labeled with the column's first value. */
 function FieldChoices({ space, table, onAssign }: FieldChoicesProps) {
-  const fieldOptions: Options = space.fields.map((field) => [field.name, fieldTitle(field)]);
-  const options: Options = [['', 'Skip'], ...fieldOptions];
+  const fieldOptions: DropDownOptions = space.fields.map((field) => [field.name, formatFieldTitle(field)]);
+  const options: DropDownOptions = [['', 'Skip'], ...fieldOptions];
   return (
     <div class="field-choices">
       {table.fieldNames.map((name, index) => (

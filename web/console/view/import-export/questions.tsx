@@ -1,8 +1,8 @@
 import { useRef } from 'preact/hooks';
 import type { ImportProblem } from '../../../../src/import-export/import/report.js';
-import { wordsOf } from '../../../spaces.js';
+import { camelCaseToWords } from '../../../spaces.js';
 import { Button } from '../button.js';
-import { type Options, Select } from '../select.js';
+import { type DropDownOptions, Select } from '../select.js';
 import { emptyAnswer, type ImportAnswers } from './import-answers.js';
 
 /*
@@ -125,7 +125,10 @@ interface OptionSelectProps extends QuestionProps {
 
 function OptionSelect({ option, choices, isGuessed, answer, onAnswer }: OptionSelectProps) {
   const offeredChoices = option === 'timezone' ? listTimeZones() : choices;
-  const labeledChoices: Options = offeredChoices.map((choice) => [choice, formatChoice(option, choice)]);
+  const labeledChoices: DropDownOptions = offeredChoices.map((choice) => [
+    choice,
+    formatChoice(option, choice),
+  ]);
   const placeholder = isGuessed ? 'As detected' : 'Choose…';
 
   return (
@@ -191,7 +194,7 @@ interface UpdateQuestionProps {
 
 /** Asks whether rows that cannot be added should update the stored rows with the same key. */
 export function UpdateQuestion({ upsertKey, onAnswer }: UpdateQuestionProps) {
-  const keyTitle = wordsOf(upsertKey).replaceAll(',', ' and ');
+  const keyTitle = camelCaseToWords(upsertKey).replaceAll(',', ' and ');
   return (
     <>
       Update the stored rows that have the same {keyTitle}?{' '}

@@ -4,7 +4,7 @@ import type {
   ImportProgress,
   ImportSummary,
 } from '../../../../src/import-export/import/report.js';
-import { type FileRequest, upload } from '../../api/files.js';
+import { type FileRequest, uploadImport } from '../../api/files.js';
 import { newIdempotencyKey } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
 
@@ -137,7 +137,7 @@ async function runUpload(
 
   updateState({ isRunning: true, mayHaveWritten: isWrite });
   try {
-    for await (const event of upload(request, body, idempotencyKey)) {
+    for await (const event of uploadImport(request, body, idempotencyKey)) {
       switch (event.type) {
         case 'progress':
           updateState({ progress: event });

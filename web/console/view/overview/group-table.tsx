@@ -1,24 +1,24 @@
-import { type SpaceDescription, wordsOf } from '../../../spaces.js';
-import type { Value } from '../../graphql/records.js';
-import { type Address, formatAddress } from '../../state/address.js';
+import { type SpaceDescription, camelCaseToWords } from '../../../spaces.js';
+import type { CellValue } from '../../graphql/records.js';
+import { type ConsoleAddress, formatConsoleAddress } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import {
-  barsOf,
-  type Grouping,
-  type Groups,
+  layOutBars,
+  type GroupingChoice,
+  type GroupsQueryResult,
   groupsPerPage,
-  labelOfGroup,
+  formatGroupLabel,
   type Measure,
-  measureOf,
-  rowsOfGroup,
-  type Totals,
+  getMeasuredValue,
+  buildGroupRowsAddress,
+  type GroupTotals,
 } from '../../state/groups.js';
 
-interface Props extends Groups {
+interface Props extends GroupsQueryResult {
   readonly space: SpaceDescription;
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   /** The field to group by (`key`), the field to sum and average (`number`), and what the bars show (`measure`). */
-  readonly grouping: Grouping;
+  readonly grouping: GroupingChoice;
   readonly isBusy: boolean;
 }
 
@@ -30,7 +30,7 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
   const { key, number: numberField, measure } = grouping;
   // The response has one extra group if there is a next page.
   const pageGroups = groups.slice(0, groupsPerPage);
-  const bars = barsOf(pageGroups.map((group) => measureOf(group, measure)));
+  const bars = layOutBars(pageGroups.map((group) => getMeasuredValue(group, measure)));
   const columns = listMeasureColumns(grouping);
   const titles = {
     count: 'Count',
@@ -38,7 +38,7 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
     average: `Average of ${numberField?.title}`,
   };
 
-  const renderTotalCells = (totals: Totals) =>
+  const renderTotalCells = (totals: GroupTotals) =>
     columns.map((column) => (
       <td key={column} class="number">
         {formatTotal(totals, column)}
@@ -47,7 +47,7 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
 
   return (
     <div class="scroll">
-      <table class="groups" aria-label={`Groups of ${wordsOf(space.many)}`} aria-busy={isBusy}>
+      <table class="groups" aria-label={`Groups of ${camelCaseToWords(space.many)}`} aria-busy={isBusy}>
         <thead>
           <tr>
             <th scope="col">{key?.title}</th>
@@ -64,8 +64,8 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
             pageGroups.map((group, index) => (
               <tr key={index}>
                 <LabelCell
-                  label={labelOfGroup(group, key)}
-                  rowsAddress={rowsOfGroup(group, { key, space, address })}
+                  label={formatGroupLabel(group, key)}
+                  rowsAddress={buildGroupRowsAddress(group, { key, space, address })}
                 />
                 <BarCell {...bars[index]} />
                 {renderTotalCells(group)}
@@ -87,16 +87,19 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
 const allMeasures: readonly Measure[] = ['count', 'sum', 'average'];
 
 /** Lists the measure of the bars first. The other measures follow if there is a numeric field to aggregate. */
-function listMeasureColumns({ measure: barMeasure, number: numberField }: Grouping): readonly Measure[] {
+function listMeasureColumns({
+  measure: barMeasure,
+  number: numberField,
+}: GroupingChoice): readonly Measure[] {
   if (numberField === undefined) return [barMeasure];
   return [barMeasure, ...allMeasures.filter((measure) => measure !== barMeasure)];
 }
 
 /** The label of a group, linked to the list of its rows. `rowsAddress` is null if no filter can select these rows. */
-function LabelCell({ label, rowsAddress }: { label: string; rowsAddress: Address | null }) {
+function LabelCell({ label, rowsAddress }: { label: string; rowsAddress: ConsoleAddress | null }) {
   return (
     <th scope="row" title={label}>
-      {rowsAddress === null ? <span>{label}</span> : <a href={formatAddress(rowsAddress)}>{label}</a>}
+      {rowsAddress === null ? <span>{label}</span> : <a href={formatConsoleAddress(rowsAddress)}>{label}</a>}
     </th>
   );
 }
@@ -112,7 +115,7 @@ function BarCell({ x = 0, width = 0 }: { x?: number; width?: number }) {
   );
 }
 
-function formatTotal(totals: Totals, measure: Measure): string {
+function formatTotal(totals: GroupTotals, measure: Measure): string {
   if (measure === 'count') return formatCount(totals.count);
 
   const value = totals[measure]?.value ?? null;
@@ -123,7 +126,7 @@ function formatTotal(totals: Totals, measure: Measure): string {
 /** The significant digits of a sum of floats. Further digits are rounding noise. */
 const floatSumDigits = 12;
 
-function formatSum(sum: Value): string {
+function formatSum(sum: CellValue): string {
   // Sums of integers and decimals arrive as exact strings.
   if (typeof sum !== 'number') return String(sum);
 

@@ -1,19 +1,24 @@
-import { type SpaceDescription, wordsOf } from '../../../spaces.js';
-import { lastBookmark } from '../../api/mutate.js';
+import { type SpaceDescription, camelCaseToWords } from '../../../spaces.js';
+import { getLastBookmark } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
-import { type Address, firstPage, typedIn } from '../../state/address.js';
-import { type Grouping, groupingOf, groupsPerPage, matchesAny } from '../../state/groups.js';
-import { readOptionsOf, variablesOf } from '../../state/list-request.js';
+import { type ConsoleAddress, firstPage, serializeSearchAndFilter } from '../../state/address.js';
+import {
+  type GroupingChoice,
+  resolveGroupingChoice,
+  groupsPerPage,
+  hasOrFilter,
+} from '../../state/groups.js';
+import { buildReadVariable, buildListVariables } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
-import { searchesOf } from '../../state/search.js';
+import { listSearchStrategies } from '../../state/search.js';
 import '../../style/groups.css';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
 import { RecordFilterForm } from '../records/record-filter.js';
 import type { RecordsState } from '../records/use-records.js';
-import { type Options, Select } from '../select.js';
+import { type DropDownOptions, Select } from '../select.js';
 import { GroupTable } from './group-table.js';
 import { useGroups } from './use-groups.js';
 
@@ -21,7 +26,7 @@ interface Props {
   readonly spaces: readonly SpaceDescription[];
   readonly space: SpaceDescription;
   /** The choices in the URL, such as the filter, the grouping and the page. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   /** The state of the ordinary list of rows, which is loaded with the same filter. */
   readonly records: RecordsState;
   readonly live: LiveState;
@@ -32,16 +37,16 @@ interface Props {
 
 /** Builds the variables of the GraphQL query for one page of groups, with the same filter as the list of rows. */
 function buildGroupVariables({ spaces, space, address, records }: Props, page: number): object {
-  const search = records.page?.search ?? searchesOf(space)[0];
-  const { filter } = variablesOf({ spaces, space, address }, search);
+  const search = records.page?.search ?? listSearchStrategies(space)[0];
+  const { filter } = buildListVariables({ spaces, space, address }, search);
   const offset = (page - 1) * groupsPerPage;
-  return { filter, offset, read: readOptionsOf(address, lastBookmark()) };
+  return { filter, offset, read: buildReadVariable(address, getLastBookmark()) };
 }
 
 /** Aggregates the rows that match the current filter, like SQL's GROUP BY: the controls, and a table of the groups. */
 export function GroupsPanel(props: Props) {
   const { spaces, space, address, records, live, revision, onReload } = props;
-  const grouping = groupingOf(space, address);
+  const grouping = resolveGroupingChoice(space, address);
   const requestedPage = Number.parseInt(address.page, 10) || 1;
   const page = Math.max(1, requestedPage);
 
@@ -65,7 +70,7 @@ export function GroupsPanel(props: Props) {
     <>
       <RecordFilterForm spaces={spaces} space={space} address={address} onReload={onReload} />
       <GroupingForm {...grouping} />
-      {isBusy && <PendingNotice key={typedIn(address)} live={live} action="Loading" />}
+      {isBusy && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
       {error !== null && !isBusy && (
         <p class="problem" role="alert">
           {describeError(error)}{' '}
@@ -87,16 +92,20 @@ export function GroupsPanel(props: Props) {
         </>
       )}
       {grouping.key === undefined && (
-        <p class="notice">No field of {wordsOf(space.many)} can make groups: these are the totals.</p>
+        <p class="notice">
+          No field of {camelCaseToWords(space.many)} can make groups: these are the totals.
+        </p>
       )}
-      {matchesAny(address) && <p class="notice">With “Match any filter”, a group has no link to its rows.</p>}
+      {hasOrFilter(address) && (
+        <p class="notice">With “Match any filter”, a group has no link to its rows.</p>
+      )}
     </>
   );
 }
 
 /** Lists the count, which is the default, and then the sum and the average of each numeric field. */
-function listMeasureOptions(numberFields: Grouping['numbers']): Options {
-  const fieldOptions = numberFields.flatMap(({ name, title }): Options => [
+function listMeasureOptions(numberFields: GroupingChoice['numbers']): DropDownOptions {
+  const fieldOptions = numberFields.flatMap(({ name, title }): DropDownOptions => [
     [`sum-${name}`, `Sum of ${title}`],
     [`average-${name}`, `Average of ${title}`],
   ]);
@@ -107,7 +116,7 @@ function listMeasureOptions(numberFields: Grouping['numbers']): Options {
  * Drop-downs for the field to group by (`key`), the aggregate (`measure` of the field `number`) and the order (`rank`).
  * `key` is undefined if the rows cannot be grouped by any field. In the URL, an empty value selects the default.
  */
-function GroupingForm({ keys, numbers, key, number, measure, rank }: Grouping) {
+function GroupingForm({ keys, numbers, key, number, measure, rank }: GroupingChoice) {
   return (
     <div class="grouping">
       {key !== undefined && (

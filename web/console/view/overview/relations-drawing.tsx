@@ -1,22 +1,22 @@
 import { useMemo, useState } from 'preact/hooks';
-import { type FieldDescription, type SpaceDescription, titleOf } from '../../../spaces.js';
-import { type Address, formatAddress, inSpace } from '../../state/address.js';
-import { shorten } from '../../state/messages.js';
+import { type FieldDescription, type SpaceDescription, camelCaseToTitle } from '../../../spaces.js';
+import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
+import { truncateMiddle } from '../../state/messages.js';
 import {
-  type Box,
+  type SpaceBoxLayout,
   boxWidth,
   layOutRelations,
-  leftOf,
+  getLeftEdge,
   lineHeight,
   titleHeight,
 } from '../../state/relations-layout.js';
-import { fieldTitle } from '../../state/values.js';
+import { formatFieldTitle } from '../../state/values.js';
 import '../../style/relations.css';
-import { useMedia } from '../hooks.js';
+import { useMediaQuery } from '../hooks.js';
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
-  readonly address: Address;
+  readonly address: ConsoleAddress;
 }
 
 /** The room around the drawing, in pixels, so that the focus outline of a box is not clipped. */
@@ -34,7 +34,7 @@ export function RelationsDrawing({ spaces, address }: Props) {
   const { boxes, arrows, width, height } = useMemo(() => layOutRelations(spaces), [spaces]);
   // A space is identified by its plural name, `many`.
   const [highlightedSpace, setHighlightedSpace] = useState<string | null>(null);
-  const isNarrowScreen = useMedia('(max-width: 640px)');
+  const isNarrowScreen = useMediaQuery('(max-width: 640px)');
   if (isNarrowScreen) return <RelationList boxes={boxes} address={address} />;
 
   const outerWidth = width + 2 * margin;
@@ -65,7 +65,7 @@ export function RelationsDrawing({ spaces, address }: Props) {
           {boxes.map((box) => (
             <a
               key={box.space.many}
-              href={formatAddress(inSpace(address, box.space.many))}
+              href={formatConsoleAddress(buildSpaceAddress(address, box.space.many))}
               onPointerEnter={() => setHighlightedSpace(box.space.many)}
               onPointerLeave={() => setHighlightedSpace(null)}
               onFocus={() => setHighlightedSpace(box.space.many)}
@@ -88,12 +88,12 @@ const ArrowheadMarker = () => (
 );
 
 /** Lists the relations as text, for screens that have no room for two boxes and an arrow. */
-const RelationList = ({ boxes, address }: { boxes: readonly Box[]; address: Address }) => (
+const RelationList = ({ boxes, address }: { boxes: readonly SpaceBoxLayout[]; address: ConsoleAddress }) => (
   <dl class="relation-list">
     {boxes.map(({ space: { many }, references }) => (
       <div key={many}>
         <dt>
-          <a href={formatAddress(inSpace(address, many))}>{titleOf(many)}</a>
+          <a href={formatConsoleAddress(buildSpaceAddress(address, many))}>{camelCaseToTitle(many)}</a>
         </dt>
         {references.map((field) => (
           <dd key={field.name}>{describeReference(field)}</dd>
@@ -104,21 +104,21 @@ const RelationList = ({ boxes, address }: { boxes: readonly Box[]; address: Addr
 );
 
 const describeReference = (field: FieldDescription): string =>
-  `${fieldTitle(field)} refers to ${titleOf(field.relation?.many ?? '')}`;
+  `${formatFieldTitle(field)} refers to ${camelCaseToTitle(field.relation?.many ?? '')}`;
 
 /** Returns the accessible name of a box: everything that the box and its arrows show, in words. */
-const describeBox = ({ space, references }: Box): string =>
-  [titleOf(space.many), ...references.map(describeReference)].join('. ');
+const describeBox = ({ space, references }: SpaceBoxLayout): string =>
+  [camelCaseToTitle(space.many), ...references.map(describeReference)].join('. ');
 
 /** Draws the title of a space, and below it one line for each field that refers to a space. */
-function SpaceBox({ box }: { box: Box }) {
+function SpaceBox({ box }: { box: SpaceBoxLayout }) {
   const rightPadding = 10;
   const firstLineCenter = titleHeight + lineHeight / 2;
   return (
-    <g transform={`translate(${leftOf(box)} ${box.y})`}>
+    <g transform={`translate(${getLeftEdge(box)} ${box.y})`}>
       <rect width={boxWidth} height={box.height} rx="8" />
       <text class="name" x="12" y={titleHeight / 2}>
-        {shorten(titleOf(box.space.many), maxTitleLength)}
+        {truncateMiddle(camelCaseToTitle(box.space.many), maxTitleLength)}
       </text>
       {box.references.map((field, line) => (
         <text
@@ -127,7 +127,7 @@ function SpaceBox({ box }: { box: Box }) {
           y={firstLineCenter + line * lineHeight}
           text-anchor="end"
         >
-          {shorten(fieldTitle(field), maxFieldLength)}
+          {truncateMiddle(formatFieldTitle(field), maxFieldLength)}
         </text>
       ))}
     </g>

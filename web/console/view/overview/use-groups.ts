@@ -1,12 +1,12 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
-import { query } from '../../api/query.js';
+import { queryGateway } from '../../api/query.js';
 import { ApiError } from '../../graphql/response.js';
-import { type Grouping, type Groups, groupsOperation } from '../../state/groups.js';
+import { type GroupingChoice, type GroupsQueryResult, buildGroupsQuery } from '../../state/groups.js';
 
 interface GroupsRequest {
   readonly space: SpaceDescription;
-  readonly grouping: Grouping;
+  readonly grouping: GroupingChoice;
   /** The variables of the GraphQL query. Null while the filter is not ready: no request is sent then. */
   readonly variables: object | null;
   /** A counter whose change reloads the groups. */
@@ -17,8 +17,8 @@ interface LoadedGroups {
   /** Identifies the request that has produced the result. */
   readonly requestKey: string;
   /** The grouping of the result. It can differ from the current grouping, because a result stays visible during a load. */
-  readonly grouping: Grouping;
-  readonly result: Groups | ApiError;
+  readonly grouping: GroupingChoice;
+  readonly result: GroupsQueryResult | ApiError;
 }
 
 /**
@@ -27,15 +27,15 @@ interface LoadedGroups {
  */
 export function useGroups({ space, grouping, variables, revision }: GroupsRequest) {
   const [loaded, setLoaded] = useState<LoadedGroups | null>(null);
-  const operation = groupsOperation(space, grouping);
+  const operation = buildGroupsQuery(space, grouping);
   const requestKey = JSON.stringify([operation, variables, revision, grouping.measure]);
 
   useEffect(() => {
     if (variables === null) return undefined;
 
     const controller = new AbortController();
-    const storeResult = (result: Groups | ApiError) => setLoaded({ requestKey, grouping, result });
-    query(operation, variables, controller.signal).then(
+    const storeResult = (result: GroupsQueryResult | ApiError) => setLoaded({ requestKey, grouping, result });
+    queryGateway(operation, variables, controller.signal).then(
       ({ list }) => storeResult(list),
       (error: unknown) => {
         // An aborted request rejects with another kind of error, which is ignored.

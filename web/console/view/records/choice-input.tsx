@@ -1,9 +1,9 @@
 import { useRef } from 'preact/hooks';
-import { type Options, Select } from '../select.js';
+import { type DropDownOptions, Select } from '../select.js';
 import type { ValueInputProps } from './value-input-props.js';
 
 interface Props extends Omit<ValueInputProps, 'field' | 'type'> {
-  readonly options: Options;
+  readonly options: DropDownOptions;
 }
 
 /**
@@ -57,7 +57,7 @@ export function ChoiceInput({ options, placeholder, onInput, ...attributes }: Pr
 }
 
 /** Returns the value of the option whose label is the text, or else begins with it, ignoring case. Null if no label matches. */
-function findTypedOption(text: string, options: Options): string | null {
+function findTypedOption(text: string, options: DropDownOptions): string | null {
   const lowerCaseText = text.toLowerCase();
   const option =
     options.find(([, label]) => label === text) ??

@@ -1,21 +1,21 @@
 import type { FieldDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
-import { type Condition, newList, parseAddress } from '../../state/address.js';
+import { type AddressCondition, newList, parseConsoleAddress } from '../../state/address.js';
 import {
   type FilterField,
   newCondition,
-  problemOfCondition,
+  findConditionProblem,
   resolveCondition,
 } from '../../state/conditions.js';
 import { Button } from '../button.js';
-import { entryOfTyping, navigate } from '../navigation.js';
+import { chooseHistoryEntryForTyping, navigate } from '../navigation.js';
 import { Select } from '../select.js';
 import { ValueInput } from './value-input.js';
 
 interface Props {
   /** The fields by which the list can be filtered. */
   readonly fields: readonly FilterField[];
-  readonly condition: Condition;
+  readonly condition: AddressCondition;
   /** The position of the condition in the filter. */
   readonly index: number;
 }
@@ -29,7 +29,7 @@ export function ConditionRow({ fields, condition, index }: Props) {
   const resolved = resolveCondition(fields, condition);
   // Only the operators "is empty" and "is not empty" define `isNull`, and they take no value.
   const takesValue = resolved !== null && resolved.operator.isNull === undefined;
-  const problem = problemOfCondition(fields, condition);
+  const problem = findConditionProblem(fields, condition);
   const problemId = `filter-${index}-problem`;
 
   function changeField(path: string): void {
@@ -38,7 +38,7 @@ export function ConditionRow({ fields, condition, index }: Props) {
   }
 
   function changeText(text: string): void {
-    const historyEntry = entryOfTyping(condition.text, text);
+    const historyEntry = chooseHistoryEntryForTyping(condition.text, text);
     replaceCondition(index, [{ ...condition, text }], historyEntry);
   }
 
@@ -89,12 +89,12 @@ export function ConditionRow({ fields, condition, index }: Props) {
   );
 }
 
-const readFilterFromUrl = () => parseAddress(location.hash).filter;
+const readFilterFromUrl = () => parseConsoleAddress(location.hash).filter;
 
 /** Replaces one condition in the URL, and returns to the first page. A `new` history entry lets Back undo the change. */
 function replaceCondition(
   index: number,
-  replacements: readonly Condition[],
+  replacements: readonly AddressCondition[],
   historyEntry: 'new' | 'same' = 'same',
 ): void {
   const filter = readFilterFromUrl().toSpliced(index, 1, ...replacements);

@@ -1,5 +1,5 @@
 import type { FieldDescription } from '../../../spaces.js';
-import { fieldTitle } from '../../state/values.js';
+import { formatFieldTitle } from '../../state/values.js';
 import { ValueInput } from './value-input.js';
 
 interface Props {
@@ -20,7 +20,7 @@ export function LabeledInput({ field, prefix = '', value, placeholder, problem, 
   const problemId = `${name}-problem`;
   return (
     <div class="field">
-      <label for={`field-${name}`}>{fieldTitle(field)}</label>
+      <label for={`field-${name}`}>{formatFieldTitle(field)}</label>
       <ValueInput
         id={`field-${name}`}
         name={name}

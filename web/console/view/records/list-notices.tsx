@@ -1,13 +1,13 @@
-import { wordsOf, type FieldDescription } from '../../../spaces.js';
-import type { Page } from '../../graphql/records.js';
+import { camelCaseToWords, type FieldDescription } from '../../../spaces.js';
+import type { ListPage } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
-import { allRows, fromAddress, inSpace, newList } from '../../state/address.js';
-import { relatedLabelsOf } from '../../state/conditions.js';
-import type { ListRequest } from '../../state/list-request.js';
+import { allRows, unescapeRowId, buildSpaceAddress, newList } from '../../state/address.js';
+import { listRelatedLabelFields } from '../../state/conditions.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
-import { isFar } from '../../state/pages.js';
-import { searchesOf } from '../../state/search.js';
-import { fieldTitle } from '../../state/values.js';
+import { exceedsSafeOffset } from '../../state/pages.js';
+import { listSearchStrategies } from '../../state/search.js';
+import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 
@@ -16,18 +16,18 @@ import { navigate } from '../navigation.js';
  * `address` is the parsed URL fragment, with the search text, the filter and the page number.
  */
 
-interface ErrorNoticeProps extends ListRequest {
+interface ErrorNoticeProps extends ConsoleListRequest {
   readonly error: ApiError;
   readonly onReload: () => void;
 }
 
-interface PageNoticeProps extends ListRequest {
-  readonly page: Page;
+interface PageNoticeProps extends ConsoleListRequest {
+  readonly page: ListPage;
 }
 
 /** Says why the list could not be loaded. If a retry is unlikely to help, also offers the first page without a filter. */
 export function ListErrorNotice({ space, address, error, onReload }: ErrorNoticeProps) {
-  const isOffsetTooLarge = error.code === 'LIMIT_EXCEEDED' && isFar(address);
+  const isOffsetTooLarge = error.code === 'LIMIT_EXCEEDED' && exceedsSafeOffset(address);
   const message = isOffsetTooLarge
     ? 'This list cannot skip so many rows. Go on with Next, reverse the order, or narrow the filter.'
     : describeError(error);
@@ -39,7 +39,7 @@ export function ListErrorNotice({ space, address, error, onReload }: ErrorNotice
         Try again
       </Button>
       {!error.retryable && (
-        <Button kind="small" onPress={() => navigate(inSpace(address, space.many))}>
+        <Button kind="small" onPress={() => navigate(buildSpaceAddress(address, space.many))}>
           Reset list
         </Button>
       )}
@@ -56,7 +56,7 @@ export function FallbackSearchNotice({ space, page }: PageNoticeProps) {
   const usedSearch = page.search;
   if (!usedSearch) return null;
 
-  const [preferredSearch] = searchesOf(space);
+  const [preferredSearch] = listSearchStrategies(space);
   const exactFields = preferredSearch.exact;
   const isPreferred =
     usedSearch.operator === preferredSearch.operator && usedSearch.exact?.length === exactFields?.length;
@@ -66,7 +66,7 @@ export function FallbackSearchNotice({ space, page }: PageNoticeProps) {
   const refusedMatch = exactFields ? `by ${joinTitlesWithOr(exactFields)} too` : 'inside all texts';
   return (
     <p class="notice" role="status">
-      Showing {wordsOf(space.many)} whose {joinTitlesWithOr(usedSearch.fields)} {usedMatch}. A search{' '}
+      Showing {camelCaseToWords(space.many)} whose {joinTitlesWithOr(usedSearch.fields)} {usedMatch}. A search{' '}
       {refusedMatch} would examine too many rows.
     </p>
   );
@@ -81,8 +81,9 @@ export function SearchScopeNotice({ spaces, space, address, page }: PageNoticePr
   if (text === '' || !page.search) return null;
 
   const { operator, fields, exact } = page.search;
-  const scope = operator === 'contains' ? `the fields of ${wordsOf(space.many)}` : joinTitlesWithOr(fields);
-  const relatedLabels = relatedLabelsOf(space, spaces);
+  const scope =
+    operator === 'contains' ? `the fields of ${camelCaseToWords(space.many)}` : joinTitlesWithOr(fields);
+  const relatedLabels = listRelatedLabelFields(space, spaces);
 
   function replaceSearchWithFilter(path: string): void {
     const condition = { path, operator: 'contains', text };
@@ -108,7 +109,7 @@ export function SearchScopeNotice({ spaces, space, address, page }: PageNoticePr
 /** Says why the list is empty, or that `address.id` restricts it to one row. */
 export function ShortListNotice({ space, address, page }: PageNoticeProps) {
   if (address.id !== '') {
-    const rowName = `${wordsOf(space.one)} ${fromAddress(address.id)}`;
+    const rowName = `${camelCaseToWords(space.one)} ${unescapeRowId(address.id)}`;
     const text = page.totalCount === 0 ? `There is no ${rowName}.` : `Only ${rowName} is listed.`;
     return (
       <p class="empty">
@@ -117,7 +118,7 @@ export function ShortListNotice({ space, address, page }: PageNoticeProps) {
     );
   }
 
-  const pluralName = wordsOf(space.many);
+  const pluralName = camelCaseToWords(space.many);
   const hasRowsOnOtherPages = (page.totalCount ?? 0) > 0 || page.pageInfo?.hasPreviousPage === true;
   if (hasRowsOnOtherPages) return <p class="empty">No {pluralName} are left on this page.</p>;
 
@@ -146,5 +147,5 @@ function ShowAllButton({ label }: { readonly label: string }) {
 }
 
 function joinTitlesWithOr(fields: readonly FieldDescription[]): string {
-  return fields.map(fieldTitle).join(' or ').toLowerCase();
+  return fields.map(formatFieldTitle).join(' or ').toLowerCase();
 }

@@ -1,12 +1,12 @@
 import type { NodeState } from '../../graphql/operations.js';
-import type { Address } from '../../state/address.js';
-import { roleOf } from '../../state/messages.js';
+import type { ConsoleAddress } from '../../state/address.js';
+import { describeNodeRole } from '../../state/messages.js';
 import { navigate } from '../navigation.js';
 import { Select } from '../select.js';
 
 interface Props {
   /** The parsed URL fragment. `read` is a consistency level, which applies unless `node` names a node. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   readonly nodes: readonly NodeState[];
   /** True if the rows are spread over shards. Such a list cannot be read linearizably. */
   readonly isSharded: boolean;
@@ -53,7 +53,7 @@ export function ReadSourceSelect({ address, nodes, isSharded, answeredBy }: Prop
         {answeredBy !== null && (
           <>
             Answered by <strong>{answeredBy}</strong>
-            {answeringNode !== undefined && ` (${roleOf(answeringNode).toLowerCase()})`}
+            {answeringNode !== undefined && ` (${describeNodeRole(answeringNode).toLowerCase()})`}
           </>
         )}
       </p>

@@ -1,10 +1,10 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { titleOf, wordsOf } from '../../../spaces.js';
-import type { Row } from '../../graphql/records.js';
-import type { Address } from '../../state/address.js';
-import { partsOfList } from '../../state/child-forms.js';
-import { type Edits, inputsOf, rebase } from '../../state/record-form.js';
-import { fieldTitle, formatValue, nameOf } from '../../state/values.js';
+import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
+import type { ApiRow } from '../../graphql/records.js';
+import type { ConsoleAddress } from '../../state/address.js';
+import { listChildForms } from '../../state/child-forms.js';
+import { type Edits, listEditableFields, rebaseEdits } from '../../state/record-form.js';
+import { formatFieldTitle, formatValue, formatRowName } from '../../state/values.js';
 import { Button } from '../button.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { closeDialog } from '../navigation.js';
@@ -13,11 +13,11 @@ import { FormFields, NewChildren } from '../row/form-fields.js';
 import { type RecordFormState, useRecordForm } from '../row/use-record-form.js';
 
 interface Props extends RowDialogProps {
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   /** The row to edit, or null to add a row. */
-  readonly row: Row | null;
+  readonly row: ApiRow | null;
   /** Loads `row` again. Resolves to null if that fails, or if the row no longer exists. */
-  readonly reloadRow: () => Promise<Row | null>;
+  readonly reloadRow: () => Promise<ApiRow | null>;
 }
 
 /** A dialog with more inputs than this is wide, and arranges them in columns. */
@@ -52,13 +52,13 @@ export function RecordDialog(props: Props) {
     if (written === null) return;
 
     const verb = row === null ? 'added' : 'changed';
-    onFinish(`${nameOf(space, written.row)} was ${verb}`, written);
+    onFinish(`${formatRowName(space, written.row)} was ${verb}`, written);
   }
 
-  const noun = wordsOf(space.one);
+  const noun = camelCaseToWords(space.one);
   const title = row === null ? `Add ${noun}` : `Edit ${noun} ${row.id}`;
-  const hasNewChildren = form.family.lists.some((list) => partsOfList(form.family, list).length > 0);
-  const isWide = hasNewChildren || inputsOf(space, row).length > maxNarrowInputs;
+  const hasNewChildren = form.family.lists.some((list) => listChildForms(form.family, list).length > 0);
+  const isWide = hasNewChildren || listEditableFields(space, row).length > maxNarrowInputs;
 
   return (
     <Dialog title={title} isWide={isWide} onClose={close}>
@@ -114,7 +114,7 @@ function FamilyInputs({ form }: { readonly form: RecordFormState }) {
         <NewChildren
           key={list.name}
           list={list}
-          childForms={partsOfList(family, list)}
+          childForms={listChildForms(family, list)}
           problems={problems}
           onEdit={(childEdits) => updateChildren(list.name, childEdits)}
         />
@@ -151,7 +151,7 @@ function FormFooter({ space, row, live, reloadRow, form, onClose }: FooterProps)
     const currentRow = await reloadRow();
     if (currentRow === null) return;
 
-    const edits = rebase(space, { edits: draft.readLatest().edits, row: currentRow });
+    const edits = rebaseEdits(space, { edits: draft.readLatest().edits, row: currentRow });
     draft.update({ edits });
     form.clearProblems();
     setNotice('conflict');
@@ -197,17 +197,19 @@ function FormFooter({ space, row, live, reloadRow, form, onClose }: FooterProps)
   );
 }
 
-function describeNotice(notice: UnsavedNotice, form: RecordFormState, row: Row | null): string {
+function describeNotice(notice: UnsavedNotice, form: RecordFormState, row: ApiRow | null): string {
   if (row === null || notice === 'restored') {
     return `This is what you typed earlier. Not saved yet: ${listUnsavedTitles(form).join(', ')}.`;
   }
-  const currentValues = form.editedFields.map((field) => `${fieldTitle(field)}: ${formatValue(row, field)}`);
+  const currentValues = form.editedFields.map(
+    (field) => `${formatFieldTitle(field)}: ${formatValue(row, field)}`,
+  );
   return `Saving replaces the current values. ${currentValues.join('. ')}.`;
 }
 
 /** Returns the titles of the edited fields, and of the lists that have new children. */
 function listUnsavedTitles({ editedFields, editedLists }: RecordFormState): readonly string[] {
-  const fieldTitles = editedFields.map(fieldTitle);
-  const listTitles = editedLists.map(({ name }) => titleOf(name));
+  const fieldTitles = editedFields.map(formatFieldTitle);
+  const listTitles = editedLists.map(({ name }) => camelCaseToTitle(name));
   return [...fieldTitles, ...listTitles];
 }

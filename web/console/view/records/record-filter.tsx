@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { type Address, type Condition, firstPage, newList } from '../../state/address.js';
-import { filterFieldsOf, newCondition } from '../../state/conditions.js';
-import { searchesOf } from '../../state/search.js';
-import { fieldTitle } from '../../state/values.js';
+import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import { type ConsoleAddress, type AddressCondition, firstPage, newList } from '../../state/address.js';
+import { listFilterFields, newCondition } from '../../state/conditions.js';
+import { listSearchStrategies } from '../../state/search.js';
+import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
-import { entryOfTyping, navigate } from '../navigation.js';
+import { chooseHistoryEntryForTyping, navigate } from '../navigation.js';
 import { Select } from '../select.js';
 import { ConditionRow } from './condition-row.js';
 
@@ -13,7 +13,7 @@ interface ListProps {
   /** The space (a Tarantool table) whose rows are listed. */
   readonly space: SpaceDescription;
   /** The parsed URL fragment. It holds the whole state of this form, so each change is a navigation. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
 }
 
 interface Props extends ListProps {
@@ -25,7 +25,7 @@ interface Props extends ListProps {
 /** The form above a list: the search box, the conditions of the filter, and the second sort order. */
 export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
   const { filter } = address;
-  const fields = filterFieldsOf(space, spaces);
+  const fields = listFilterFields(space, spaces);
   const defaultField = fields.find(({ path }) => path === space.label) ?? fields[0];
 
   // A condition gets the focus if the user has added it with the button, but not after Back or a link.
@@ -37,7 +37,7 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
     shouldFocusLastCondition.current = false;
   }, [filter.length]);
 
-  function addCondition(condition: Condition): void {
+  function addCondition(condition: AddressCondition): void {
     shouldFocusLastCondition.current = true;
     navigate({ filter: [...filter, condition] });
   }
@@ -47,7 +47,7 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
       ref={form}
       class="filter"
       role="search"
-      aria-label={`Filter ${wordsOf(space.many)}`}
+      aria-label={`Filter ${camelCaseToWords(space.many)}`}
       onSubmit={(event) => {
         event.preventDefault();
         onReload();
@@ -82,7 +82,7 @@ export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
 
 function SearchBox({ space, address }: ListProps) {
   function changeSearch(search: string): void {
-    const historyEntry = entryOfTyping(address.search, search);
+    const historyEntry = chooseHistoryEntryForTyping(address.search, search);
     navigate({ ...newList, search }, historyEntry);
   }
 
@@ -102,12 +102,12 @@ function SearchBox({ space, address }: ListProps) {
 
 /** Names the searched fields if the space declares a full-text search, and otherwise the space itself. */
 function describeSearchTarget(space: SpaceDescription): string {
-  if (space.search?.isDeclared !== true) return wordsOf(space.many);
+  if (space.search?.isDeclared !== true) return camelCaseToWords(space.many);
 
-  const [preferredSearch] = searchesOf(space);
+  const [preferredSearch] = listSearchStrategies(space);
   const exactMatchFields = preferredSearch.exact ?? [];
   const searchedFields = [...preferredSearch.fields, ...exactMatchFields];
-  return searchedFields.map(fieldTitle).join(', ').toLowerCase();
+  return searchedFields.map(formatFieldTitle).join(', ').toLowerCase();
 }
 
 /** Chooses how rows are sorted that are equal in the first order. */
@@ -120,8 +120,8 @@ function SecondOrderSelect({ space, address }: ListProps) {
     // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
     const { order } = field;
     if (order === null || order === 'ID' || order === address.order) continue;
-    options.push([order, `Then by ${fieldTitle(field)}`]);
-    options.push([`${order}-DESC`, `Then by ${fieldTitle(field)}, descending`]);
+    options.push([order, `Then by ${formatFieldTitle(field)}`]);
+    options.push([`${order}-DESC`, `Then by ${formatFieldTitle(field)}, descending`]);
   }
   if (options.length === 0) return null;
 

@@ -1,10 +1,10 @@
-import { typedIn } from '../../state/address.js';
-import type { ListRequest } from '../../state/list-request.js';
+import { serializeSearchAndFilter } from '../../state/address.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
 import { useCellEdits } from '../table/cell-edits.js';
-import { ColumnChooser, columnsOf } from '../table/columns.js';
+import { ColumnChooser, getVisibleColumns } from '../table/columns.js';
 import { Pager, PageSizeSelect } from '../table/pager.js';
 import { SelectionActions } from '../table/selection-actions.js';
 import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
@@ -17,7 +17,7 @@ import type { RecordsState } from './use-records.js';
 import type { RowSelection } from './use-selection.js';
 import { useSteadyLayout } from './use-steady-layout.js';
 
-interface Props extends ListRequest {
+interface Props extends ConsoleListRequest {
   readonly records: RecordsState;
   readonly selection: RowSelection;
   /** The current state of the cluster, and of the connection to it. */
@@ -33,7 +33,7 @@ export function RecordList(props: Props) {
   const { spaces, space, address, records, selection, live, onReload } = props;
   const { page, isLoading, error } = records;
   const request = { spaces, space, address };
-  const columns = columnsOf(space, address);
+  const columns = getVisibleColumns(space, address);
 
   // Live updates must neither scroll the page nor reorder the rows that the user edits.
   const steadyContainer = useSteadyLayout(records);
@@ -52,7 +52,7 @@ export function RecordList(props: Props) {
       </div>
       {page !== null && <FallbackSearchNotice {...request} page={page} />}
       {/* The key restarts the notice with each character that is typed into the search or a filter. */}
-      {isLoading && <PendingNotice key={typedIn(address)} live={live} action="Loading" />}
+      {isLoading && <PendingNotice key={serializeSearchAndFilter(address)} live={live} action="Loading" />}
       {error !== null && <ListErrorNotice {...request} error={error} onReload={onReload} />}
       {!isLoading && <UnsavedElsewhere space={space} address={address} columns={columns} rows={held.rows} />}
       <div ref={steadyContainer}>

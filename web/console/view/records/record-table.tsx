@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { titleOf } from '../../../spaces.js';
-import type { Row } from '../../graphql/records.js';
+import { camelCaseToTitle } from '../../../spaces.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { copyCells } from '../table/copy-cells.js';
 import type { Grid, GridCursor } from '../table/grid.js';
 import { TableHead } from '../table/table-head.js';
@@ -59,7 +59,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
         aria-busy={records.isLoading}
         data-testid={space.many}
       >
-        <caption class="visually-hidden">{titleOf(space.many)}</caption>
+        <caption class="visually-hidden">{camelCaseToTitle(space.many)}</caption>
         <TableHead grid={grid} />
         <tbody>
           {held.rows.map((markedRow) => (
@@ -77,7 +77,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
  */
 function resolveCursor(
   chosen: GridCursor | null,
-  rows: readonly Row[],
+  rows: readonly ApiRow[],
   columns: Grid['columns'],
 ): GridCursor {
   const row = rows.find(({ id }) => id === chosen?.rowId) ?? rows[0];

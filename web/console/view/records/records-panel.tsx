@@ -1,8 +1,14 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { titleOf, wordsOf, type SpaceDescription } from '../../../spaces.js';
-import type { Written } from '../../graphql/records.js';
-import { type Address, formatAddress, newList, toAddress, ungrouped } from '../../state/address.js';
+import { camelCaseToTitle, camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import type { WritePayload } from '../../graphql/records.js';
+import {
+  type ConsoleAddress,
+  formatConsoleAddress,
+  newList,
+  escapeRowId,
+  ungrouped,
+} from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
@@ -26,7 +32,7 @@ interface Props {
   readonly spaces: readonly SpaceDescription[];
   readonly space: SpaceDescription;
   /** The parsed URL fragment, which chooses the view and the open dialog. A part that is not set is ''. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   readonly live: LiveState;
   /** The message about the user's last action, such as "Ada was added". */
   readonly status: ComponentChildren;
@@ -48,7 +54,7 @@ export function RecordsPanel(props: Props) {
   const isRemovingSelection = selection.rowsToRemove.length > 0;
   const closeSelectionDialog = () => selection.setRowsToRemove([]);
 
-  function finishDialog(message: string, written?: Written): void {
+  function finishDialog(message: string, written?: WritePayload): void {
     setStatus(linkMessageToAddedRow(message, address, written));
     selection.select([]);
     reload();
@@ -125,7 +131,7 @@ function TitleRow({ spaces, space, address, live, records, status, setStatus, on
   return (
     <div class="title-row">
       <h2 id="records-title" tabIndex={-1}>
-        {titleOf(space.many)}
+        {camelCaseToTitle(space.many)}
       </h2>
       <span
         class="muted count"
@@ -146,7 +152,7 @@ function TitleRow({ spaces, space, address, live, records, status, setStatus, on
       )}
       {space.can.add && (
         <Button kind="primary" onPress={() => navigate({ edit: 'new' })}>
-          Add {wordsOf(space.one)}
+          Add {camelCaseToWords(space.one)}
         </Button>
       )}
     </div>
@@ -168,18 +174,18 @@ function ViewTabs({ address }: Pick<Props, 'address'>) {
   );
 }
 
-function chooseView(address: Address): 'row' | 'groups' | 'list' {
+function chooseView(address: ConsoleAddress): 'row' | 'groups' | 'list' {
   if (address.row !== '') return 'row';
   return address.groups === '' ? 'list' : 'groups';
 }
 
 /** For an address of groups, returns the address of the list with the same filter. Returns any other address as it is. */
-function removeGrouping(address: Address): Address {
+function removeGrouping(address: ConsoleAddress): ConsoleAddress {
   return chooseView(address) === 'groups' ? { ...address, ...ungrouped } : address;
 }
 
 /** True if the address asks to add, edit or remove a row, and the user has the permission for that. */
-function namesPermittedDialog(address: Address, space: SpaceDescription): boolean {
+function namesPermittedDialog(address: ConsoleAddress, space: SpaceDescription): boolean {
   if (address.edit === 'new') return space.can.add;
   if (address.edit !== '') return space.can.update;
   return address.remove !== '' && space.can.remove;
@@ -188,15 +194,15 @@ function namesPermittedDialog(address: Address, space: SpaceDescription): boolea
 /** Makes the message a link if the dialog has added a row, because a new row is often on another page of the list. */
 function linkMessageToAddedRow(
   message: string,
-  address: Address,
-  written: Written | undefined,
+  address: ConsoleAddress,
+  written: WritePayload | undefined,
 ): ComponentChildren {
   if (address.edit !== 'new' || !written?.row) return message;
-  const link = formatAddress({ ...address, edit: '', row: toAddress(written.row.id) });
+  const link = formatConsoleAddress({ ...address, edit: '', row: escapeRowId(written.row.id) });
   return <a href={link}>{message}</a>;
 }
 
 function formatRowCount(space: SpaceDescription, count: number): string {
-  const noun = wordsOf(count === 1 ? space.one : space.many);
+  const noun = camelCaseToWords(count === 1 ? space.one : space.many);
   return `${formatCount(count)} ${noun}`;
 }

@@ -1,10 +1,15 @@
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import type { Lookup } from '../../api/find-rows.js';
-import type { Row } from '../../graphql/records.js';
+import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import type { ReferenceLookup } from '../../api/find-rows.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { maxSuggestions } from '../../graphql/row-queries.js';
-import { detailsOf, isChosen, meantRows, textOfChoice } from '../../state/references.js';
-import { labelOf, nameOf } from '../../state/values.js';
+import {
+  describeCandidateRow,
+  isChoiceText,
+  selectExactMatches,
+  formatChoiceText,
+} from '../../state/references.js';
+import { formatRowLabel, formatRowName } from '../../state/values.js';
 import { SuggestionPopup } from './suggestion-popup.js';
 import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
 import type { ValueInputProps } from './value-input-props.js';
@@ -66,14 +71,14 @@ export function ReferencePicker({ field, space, value, onInput, ...attributes }:
 type PickerState = ReturnType<typeof usePickerState>;
 
 /** Loads the suggestions, and tracks whether their list is open and which row is active (highlighted by the arrow keys). */
-function usePickerState(lookup: Lookup, onInput: (text: string) => void) {
+function usePickerState(lookup: ReferenceLookup, onInput: (text: string) => void) {
   const { field, space, text } = lookup;
   const [isOpen, setIsOpen] = useState(false);
   const [activeRowId, setActiveRowId] = useState<string | null>(null);
   const [lastTypedText, setLastTypedText] = useState<string | null>(null);
 
   // A typed text is looked up even if it has the form `12 · Research`: its label may belong to another id.
-  const isChosenRow = isChosen(field, text) && text !== lastTypedText;
+  const isChosenRow = isChoiceText(field, text) && text !== lastTypedText;
   const isUnverifiedText = text !== '' && !isChosenRow;
   const result = useRowLookup(isOpen || isUnverifiedText ? lookup : null);
   const suggestions = listSuggestions(result);
@@ -105,9 +110,9 @@ function usePickerState(lookup: Lookup, onInput: (text: string) => void) {
     onInput(typedText);
   }
 
-  function choose(row: Row): void {
+  function choose(row: ApiRow): void {
     close();
-    onInput(textOfChoice(field, space, row));
+    onInput(formatChoiceText(field, space, row));
   }
 
   return {
@@ -148,12 +153,20 @@ function handlePickerKey(event: KeyboardEvent, picker: PickerState): void {
 }
 
 /** Returns the suggestion for a typed text, if the open list has exactly one. */
-function findOnlyCompletion({ isOpen, isUnverifiedText, suggestions }: PickerState): Row | undefined {
+function findOnlyCompletion({ isOpen, isUnverifiedText, suggestions }: PickerState): ApiRow | undefined {
   if (!isOpen || !isUnverifiedText) return undefined;
   return suggestions.length === 1 ? suggestions[0] : undefined;
 }
 
-function SuggestionList({ id, lookup, picker }: { id: string; lookup: Lookup; picker: PickerState }) {
+function SuggestionList({
+  id,
+  lookup,
+  picker,
+}: {
+  id: string;
+  lookup: ReferenceLookup;
+  picker: PickerState;
+}) {
   const { space, text } = lookup;
   const { suggestions, activeIndex } = picker;
   const hasFailed = picker.result === 'failed';
@@ -172,35 +185,36 @@ function SuggestionList({ id, lookup, picker }: { id: string; lookup: Lookup; pi
             aria-selected={index === activeIndex}
             onClick={() => picker.choose(row)}
           >
-            <span>{formatSuggestion(space, row)}</span> <small>{detailsOf(space, row, text)}</small>
+            <span>{formatSuggestion(space, row)}</span>{' '}
+            <small>{describeCandidateRow(space, row, text)}</small>
           </div>
         ))}
       </div>
       {hasFailed && <p>The search has failed.</p>}
-      {!hasFailed && suggestions.length === 0 && <p>No {wordsOf(space.one)} was found.</p>}
+      {!hasFailed && suggestions.length === 0 && <p>No {camelCaseToWords(space.one)} was found.</p>}
       {suggestions.length >= maxSuggestions && <p>Type more to find others.</p>}
     </>
   );
 }
 
 /** Returns the rows that were found. A row whose id is the text comes first. */
-function listSuggestions(result: RowLookupResult): readonly Row[] {
+function listSuggestions(result: RowLookupResult): readonly ApiRow[] {
   if (result === 'pending' || result === 'failed') return [];
   return result.withId === undefined ? result.others : [result.withId, ...result.others];
 }
 
-function formatSuggestion(space: SpaceDescription, row: Row): string {
-  const label = labelOf(space, row);
+function formatSuggestion(space: SpaceDescription, row: ApiRow): string {
+  const label = formatRowLabel(space, row);
   return label === null ? row.id : `${row.id} · ${label}`;
 }
 
 /** Names the row that the text identifies. Returns '' if there is not exactly one such row, and null without a result. */
-function describeMatchedRow(lookup: Lookup, result: RowLookupResult): string | null {
+function describeMatchedRow(lookup: ReferenceLookup, result: RowLookupResult): string | null {
   if (result === 'pending' || result === 'failed') return null;
   const { field, space, text } = lookup;
-  const [row, ...otherRows] = meantRows(lookup, result);
+  const [row, ...otherRows] = selectExactMatches(lookup, result);
   if (row === undefined || otherRows.length > 0) return '';
 
-  const isAlreadyNamedInInput = field.input === 'id' && text === textOfChoice(field, space, row);
-  return isAlreadyNamedInInput ? '' : `${row.id} · ${nameOf(space, row)}`;
+  const isAlreadyNamedInInput = field.input === 'id' && text === formatChoiceText(field, space, row);
+  return isAlreadyNamedInInput ? '' : `${row.id} · ${formatRowName(space, row)}`;
 }

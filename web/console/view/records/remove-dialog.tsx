@@ -1,15 +1,20 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import { removeManyOperation, type Row, writeOperation, type Written } from '../../graphql/records.js';
+import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import {
+  buildRemoveManyMutation,
+  type ApiRow,
+  buildRowMutation,
+  type WritePayload,
+} from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
-import { formatValue, nameOf } from '../../state/values.js';
+import { formatValue, formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { PendingNotice } from '../pending-notice.js';
 import { useMutation } from '../use-mutation.js';
 
 interface Props extends RowDialogProps {
-  readonly rows: readonly Row[];
+  readonly rows: readonly ApiRow[];
   readonly onCancel: () => void;
 }
 
@@ -17,8 +22,8 @@ interface Props extends RowDialogProps {
 export function RemoveDialog(props: Props) {
   const { space, live, onFinish, onCancel } = props;
   const { name, details, isPending, error, explainError, remove } = useRemoval(props);
-  const removedDependents = space.dependents.removed.map(wordsOf).join(', ');
-  const clearedDependents = space.dependents.cleared.map(wordsOf).join(', ');
+  const removedDependents = space.dependents.removed.map(camelCaseToWords).join(', ');
+  const clearedDependents = space.dependents.cleared.map(camelCaseToWords).join(', ');
 
   function close(): void {
     if (isPending) onFinish(`Stopped waiting. ${name} may still be removed.`);
@@ -63,11 +68,11 @@ function useRemoval({ space, rows, onFinish }: Props) {
   const { operation, input, name, details } = planRemoval(space, rows);
   const draftName = `${space.many} remove ${rows.map(({ id }) => id).join()}`;
   // `submit` resolves to null if the mutation fails, and sets `error`.
-  const { isPending, error, submit } = useMutation<Written>(operation, draftName);
+  const { isPending, error, submit } = useMutation<WritePayload>(operation, draftName);
   // The number of rows that were removed one by one. Null as long as one transaction is tried.
   const [removedCount, setRemovedCount] = useState<number | null>(null);
 
-  function reportSuccess(written: Written): void {
+  function reportSuccess(written: WritePayload): void {
     onFinish(`${name} ${rows.length > 1 ? 'were' : 'was'} removed`, written);
   }
 
@@ -93,7 +98,7 @@ function useRemoval({ space, rows, onFinish }: Props) {
   }, [error]);
 
   /** Returns the row that has caused an error. `inputPath` has the index of the row, as in `input.tasks[3].id`. */
-  function findFailedRow(inputPath: string | null): Row | undefined {
+  function findFailedRow(inputPath: string | null): ApiRow | undefined {
     if (removedCount !== null) return rows[removedCount];
     return rows.find((_, index) => inputPath?.includes(`[${index}]`));
   }
@@ -104,7 +109,7 @@ function useRemoval({ space, rows, onFinish }: Props) {
       row: findFailedRow(detail.field),
       text: describeError(detail),
     }));
-    const messages = failures.map(({ row, text }) => (row ? `${nameOf(space, row)}: ${text}` : text));
+    const messages = failures.map(({ row, text }) => (row ? `${formatRowName(space, row)}: ${text}` : text));
     if (failures.every(({ row }) => row === undefined)) return messages.join(' ');
 
     const progress = removedCount === null ? 'Nothing was removed.' : `Removed ${removedCount} of ${name}.`;
@@ -115,23 +120,23 @@ function useRemoval({ space, rows, onFinish }: Props) {
 }
 
 /** Returns the mutation and its input, a short `name` for the rows, and the `details` by which the user recognizes them. */
-function planRemoval(space: SpaceDescription, rows: readonly Row[]) {
+function planRemoval(space: SpaceDescription, rows: readonly ApiRow[]) {
   const onlyRow = rows.length === 1 ? rows[0] : undefined;
   if (onlyRow === undefined) {
     return {
-      operation: removeManyOperation(space),
+      operation: buildRemoveManyMutation(space),
       input: { [space.many]: rows.map(({ id }) => ({ id })) },
-      name: `${rows.length} ${wordsOf(space.many)}`,
-      details: rows.map((row) => nameOf(space, row)),
+      name: `${rows.length} ${camelCaseToWords(space.many)}`,
+      details: rows.map((row) => formatRowName(space, row)),
     };
   }
 
   const stringFields = space.fields.filter((field) => field.type === 'String');
   const stringValues = stringFields.map((field) => formatValue(onlyRow, field));
   return {
-    operation: writeOperation('remove', space),
+    operation: buildRowMutation('remove', space),
     input: { id: onlyRow.id },
-    name: nameOf(space, onlyRow),
-    details: [`${wordsOf(space.one)} ${onlyRow.id}`, ...stringValues],
+    name: formatRowName(space, onlyRow),
+    details: [`${camelCaseToWords(space.one)} ${onlyRow.id}`, ...stringValues],
   };
 }

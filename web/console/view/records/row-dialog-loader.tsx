@@ -1,9 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { titleOf, wordsOf } from '../../../spaces.js';
-import { query } from '../../api/query.js';
-import { type Row, rowOperation } from '../../graphql/records.js';
+import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
+import { queryGateway } from '../../api/query.js';
+import { type ApiRow, buildRowQuery } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { type Address, fromAddress } from '../../state/address.js';
+import { type ConsoleAddress, unescapeRowId } from '../../state/address.js';
 import { describeError } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
@@ -15,7 +15,7 @@ import type { RecordsState } from './use-records.js';
 
 interface Props extends RowDialogProps {
   /** The parsed URL fragment. Either `edit` or `remove` has the id of a row, and the other is ''. `edit` can also be `new`. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   /** The list behind the dialog. */
   readonly records: RecordsState;
 }
@@ -33,7 +33,7 @@ export function RowDialogLoader(props: Props) {
   }
 
   return (
-    <Dialog title={`${titleOf(space.one)} ${id}`} onClose={closeDialog}>
+    <Dialog title={`${camelCaseToTitle(space.one)} ${id}`} onClose={closeDialog}>
       {problem === null ? (
         <PendingNotice live={live} action="Loading" />
       ) : (
@@ -53,18 +53,18 @@ export function RowDialogLoader(props: Props) {
 
 /** Provides the row of the dialog. `row` is null until it is loaded, and always if the dialog adds a new row. */
 function useDialogRow({ space, address, records }: Props) {
-  const id = fromAddress(address.edit || address.remove);
+  const id = unescapeRowId(address.edit || address.remove);
   const isNewRow = address.edit === 'new';
   const [row, setRow] = useState(isNewRow ? null : findListedRow(records, id));
   const [problem, setProblem] = useState<string | null>(null);
   const isReady = isNewRow || row !== null;
 
   /** Resolves to the stored row. If the row is missing or the query fails, sets `problem` and resolves to null. */
-  async function loadRow(): Promise<Row | null> {
+  async function loadRow(): Promise<ApiRow | null> {
     setProblem(null);
     try {
-      const { row: storedRow } = await query(rowOperation(space), { id });
-      if (storedRow === null) setProblem(`This ${wordsOf(space.one)} does not exist.`);
+      const { row: storedRow } = await queryGateway(buildRowQuery(space), { id });
+      if (storedRow === null) setProblem(`This ${camelCaseToWords(space.one)} does not exist.`);
       else setRow(storedRow);
       return storedRow;
     } catch (error) {
@@ -85,7 +85,7 @@ function useDialogRow({ space, address, records }: Props) {
 }
 
 /** Returns null if the list lacks the row, or is loading and may have outdated rows. */
-function findListedRow(records: RecordsState, id: string): Row | null {
+function findListedRow(records: RecordsState, id: string): ApiRow | null {
   if (records.isLoading) return null;
   return records.page?.nodes.find((row) => row.id === id) ?? null;
 }

@@ -1,10 +1,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import { followPage } from '../../api/follow-page.js';
-import type { Page } from '../../graphql/records.js';
+import type { ListPage } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { typedIn } from '../../state/address.js';
-import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
-import { listKeyOf, type ListRequest } from '../../state/list-request.js';
+import { serializeSearchAndFilter } from '../../state/address.js';
+import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
+import { buildListKey, type ConsoleListRequest } from '../../state/list-request.js';
 import { expireMarks, type MarkedRow, markRows } from '../../state/marked-rows.js';
 import { typingPauseMs } from './use-row-lookup.js';
 
@@ -16,7 +16,7 @@ import { typingPauseMs } from './use-row-lookup.js';
 
 export interface RecordsState {
   /** The last loaded page; it stays while another page of the same space loads. Null if nothing could be loaded yet. */
-  readonly page: Page | null;
+  readonly page: ListPage | null;
   /** The rows of the page with their marks, and the rows that are marked as `gone`. */
   readonly rows: readonly MarkedRow[];
   /** Changes when the rows of another address or of a reload have arrived, but not with a live update. */
@@ -29,7 +29,7 @@ export interface RecordsState {
   readonly interruption: string | null;
 }
 
-interface PageRequest extends ListRequest {
+interface PageRequest extends ConsoleListRequest {
   /** A new value reloads the page. */
   readonly revision: number;
 }
@@ -41,7 +41,8 @@ interface LoadedPage extends Omit<RecordsState, 'key' | 'isLoading' | 'interrupt
 
 const nothingLoaded: LoadedPage = { request: null, page: null, rows: [], isUpdate: false, error: null };
 
-const buildRequestKey = ({ address, revision }: PageRequest): string => `${listKeyOf(address)} ${revision}`;
+const buildRequestKey = ({ address, revision }: PageRequest): string =>
+  `${buildListKey(address)} ${revision}`;
 
 /** Returns the current state of the requested page. A new `restartCount` subscribes again, while the rows stay visible. */
 export function useRecords(request: PageRequest, restartCount: number): RecordsState {
@@ -54,7 +55,7 @@ export function useRecords(request: PageRequest, restartCount: number): RecordsS
 
   useEffect(() => {
     const controller = new AbortController();
-    const onRead = (result: Page | ApiError) =>
+    const onRead = (result: ListPage | ApiError) =>
       setLoaded((previous) => applyResult(previous, request, result));
 
     function startLoading(): void {
@@ -97,18 +98,18 @@ function useLoadedPage() {
 }
 
 function hasInvalidFilter({ spaces, space, address }: PageRequest): boolean {
-  const fields = filterFieldsOf(space, spaces);
-  return address.filter.some((condition) => problemOfCondition(fields, condition) !== null);
+  const fields = listFilterFields(space, spaces);
+  return address.filter.some((condition) => findConditionProblem(fields, condition) !== null);
 }
 
 /** True if the request is for the same space as the previous request, but has another search text or filter. */
 function isCausedByTyping(request: PageRequest, previousRequest: PageRequest | null): boolean {
   if (previousRequest?.space !== request.space) return false;
-  return typedIn(previousRequest.address) !== typedIn(request.address);
+  return serializeSearchAndFilter(previousRequest.address) !== serializeSearchAndFilter(request.address);
 }
 
 /** Returns the state after a result has arrived: the first result of a request, or a live update. */
-function applyResult(previous: LoadedPage, request: PageRequest, result: Page | ApiError): LoadedPage {
+function applyResult(previous: LoadedPage, request: PageRequest, result: ListPage | ApiError): LoadedPage {
   const isSameRequest =
     previous.request?.space === request.space &&
     buildRequestKey(previous.request) === buildRequestKey(request);
@@ -129,7 +130,7 @@ function applyResult(previous: LoadedPage, request: PageRequest, result: Page | 
   return { ...previous, page: result, rows, isUpdate: true };
 }
 
-function buildFirstState(request: PageRequest, result: Page | ApiError): LoadedPage {
+function buildFirstState(request: PageRequest, result: ListPage | ApiError): LoadedPage {
   if (result instanceof ApiError) return { ...nothingLoaded, request, error: result };
   const unmarkedRows = result.nodes.map((row) => ({ row }));
   return { ...nothingLoaded, request, page: result, rows: unmarkedRows };

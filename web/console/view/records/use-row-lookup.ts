@@ -1,17 +1,17 @@
 import { useEffect, useState } from 'preact/hooks';
-import { findRows, type Lookup } from '../../api/find-rows.js';
-import type { Found } from '../../state/references.js';
+import { findReferenceCandidates, type ReferenceLookup } from '../../api/find-rows.js';
+import type { ReferenceCandidates } from '../../state/references.js';
 
 /** How long typing must pause before a query is sent, so that there is about one query per word, not per letter. */
 export const typingPauseMs = 250;
 
-export type RowLookupResult = Found | 'failed' | 'pending';
+export type RowLookupResult = ReferenceCandidates | 'failed' | 'pending';
 
 /**
  * Searches for the rows that match a typed text. Returns `pending` until the result for the current text arrives,
  * never the rows of an earlier text. If `lookup` is null, sends no query and returns `pending`.
  */
-export function useRowLookup(lookup: Lookup | null): RowLookupResult {
+export function useRowLookup(lookup: ReferenceLookup | null): RowLookupResult {
   const [lastResponse, setLastResponse] = useState<{ text: string; result: RowLookupResult } | null>(null);
 
   useEffect(() => {
@@ -21,7 +21,7 @@ export function useRowLookup(lookup: Lookup | null): RowLookupResult {
 
     const search = async () => {
       try {
-        const result = await findRows(lookup, controller.signal);
+        const result = await findReferenceCandidates(lookup, controller.signal);
         setLastResponse({ text, result });
       } catch {
         if (!controller.signal.aborted) setLastResponse({ text, result: 'failed' });

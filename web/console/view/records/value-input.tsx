@@ -1,26 +1,26 @@
 import { useState } from 'preact/hooks';
-import { knownSpace } from '../../api/known-spaces.js';
-import { inputOf } from '../../state/inputs.js';
-import { declaredText, parseValue } from '../../state/values.js';
-import type { Options } from '../select.js';
+import { findKnownSpace } from '../../api/known-spaces.js';
+import { getInputKind } from '../../state/inputs.js';
+import { toDeclaredText, parseInputText } from '../../state/values.js';
+import type { DropDownOptions } from '../select.js';
 import { ChoiceInput } from './choice-input.js';
 import { DateInput } from './date-input.js';
 import { ReferencePicker } from './reference-picker.js';
 import type { ValueInputProps } from './value-input-props.js';
 
-const booleanOptions: Options = [
+const booleanOptions: DropDownOptions = [
   ['true', 'Yes'],
   ['false', 'No'],
 ];
 
 /** Renders the input that fits the type of a field: a reference picker, a select, a text area, a date or a text input. */
 export function ValueInput({ field, value, onInput, type = 'text', ...attributes }: ValueInputProps) {
-  const { control } = inputOf(field);
+  const { control } = getInputKind(field);
   // Another program may have stored line breaks in any string, and an `input` would drop them.
   // Only the initial value counts, so that the element is not replaced while the user types.
   const [hadLineBreaks] = useState(value.includes('\n'));
 
-  const referencedSpace = knownSpace(field.relation?.many);
+  const referencedSpace = findKnownSpace(field.relation?.many);
   if (referencedSpace !== undefined && control === 'text') {
     return (
       <ReferencePicker
@@ -35,10 +35,10 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
 
   if (control === 'choice' || field.values !== null) {
     const enumOptions = field.values?.map(
-      (enumValue) => [enumValue, declaredText(enumValue, field)] as const,
+      (enumValue) => [enumValue, toDeclaredText(enumValue, field)] as const,
     );
     // The text may be the label of an option. An invalid text is shown as it is.
-    const optionValue = String(parseValue(value, field) ?? value);
+    const optionValue = String(parseInputText(value, field) ?? value);
     return (
       <ChoiceInput
         {...attributes}

@@ -1,71 +1,75 @@
-import { isSerialId, titleOf, wordsOf, type FieldDescription } from '../../../spaces.js';
-import type { Row } from '../../graphql/records.js';
-import type { ChildList, Children } from '../../graphql/row-queries.js';
-import { type Address, formatAddress, inSpace } from '../../state/address.js';
+import { isSerialId, camelCaseToTitle, camelCaseToWords, type FieldDescription } from '../../../spaces.js';
+import type { ApiRow } from '../../graphql/records.js';
+import type { ChildList, ChildRowsPage } from '../../graphql/row-queries.js';
+import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
-import type { ListRequest } from '../../state/list-request.js';
-import { fieldTitle, isNumber, nameOf, referenceText } from '../../state/values.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
+import { formatFieldTitle, hasNumberInput, formatRowName, formatReferenceText } from '../../state/values.js';
 import { buildRelatedRowLink, RowValue } from './row-value.js';
 
-interface Props extends ListRequest {
-  readonly parent: Row;
+interface Props extends ConsoleListRequest {
+  readonly parent: ApiRow;
   /** The relation: the space (Tarantool table) of the children, and their field that refers to the parent. */
   readonly list: ChildList;
   /** The first children. Null if the cluster has refused to read them together with their parent. */
-  readonly preview: Children | null;
+  readonly preview: ChildRowsPage | null;
 }
 
 /** Previews the children of a row, which are the rows that refer to it, with their count and links to their full list. */
 export function ChildRows(props: Props) {
   const { address, list, preview } = props;
   const listAddress = buildChildListAddress(props);
-  const listLink = formatAddress(listAddress);
-  const addLink = formatAddress({ ...listAddress, edit: 'new' });
+  const listLink = formatConsoleAddress(listAddress);
+  const addLink = formatConsoleAddress({ ...listAddress, edit: 'new' });
 
   return (
-    <section aria-label={titleOf(list.name)}>
+    <section aria-label={camelCaseToTitle(list.name)}>
       <header>
         <h4>
-          <a href={listLink}>{titleOf(list.name)}</a>{' '}
+          <a href={listLink}>{camelCaseToTitle(list.name)}</a>{' '}
           {preview?.totalCount !== undefined && <span class="muted">{formatCount(preview.totalCount)}</span>}
         </h4>
-        {list.space.can.add && <a href={addLink}>Add {wordsOf(list.space.one)}</a>}
+        {list.space.can.add && <a href={addLink}>Add {camelCaseToWords(list.space.one)}</a>}
       </header>
       {preview !== null && preview.nodes.length > 0 && (
         <ChildTable list={list} rows={preview.nodes} address={address} />
       )}
-      {preview?.pageInfo.hasNextPage === true && <a href={listLink}>Show all {wordsOf(list.name)}</a>}
+      {preview?.pageInfo.hasNextPage === true && (
+        <a href={listLink}>Show all {camelCaseToWords(list.name)}</a>
+      )}
     </section>
   );
 }
 
 /** Returns the address (the parsed URL fragment) of the children's list, filtered by the parent. */
-function buildChildListAddress({ space: parentSpace, address, parent, list }: Props): Address {
+function buildChildListAddress({ space: parentSpace, address, parent, list }: Props): ConsoleAddress {
   // The input of a filter shows a generated id together with a label, as in `12 · Research`.
   const hasGeneratedId = parentSpace.fields.some(isSerialId);
-  const text = hasGeneratedId ? referenceText(parent.id, nameOf(parentSpace, parent)) : parent.id;
+  const text = hasGeneratedId
+    ? formatReferenceText(parent.id, formatRowName(parentSpace, parent))
+    : parent.id;
 
   const refersToParent = { path: list.reference, operator: 'eq', text };
-  return { ...inSpace(address, list.space.many), filter: [refersToParent] };
+  return { ...buildSpaceAddress(address, list.space.many), filter: [refersToParent] };
 }
 
 interface ChildTableProps extends Pick<Props, 'list' | 'address'> {
-  readonly rows: readonly Row[];
+  readonly rows: readonly ApiRow[];
 }
 
-const getAlignmentClass = (field: FieldDescription) => (isNumber(field) ? 'number' : undefined);
+const getAlignmentClass = (field: FieldDescription) => (hasNumberInput(field) ? 'number' : undefined);
 
 function ChildTable({ list, rows, address }: ChildTableProps) {
   const columns = list.space.fields.filter((field) => field.name !== 'id' && field.isReadable);
   return (
-    <div class="scroll" tabIndex={0} role="group" aria-label={`First ${wordsOf(list.name)}`}>
+    <div class="scroll" tabIndex={0} role="group" aria-label={`First ${camelCaseToWords(list.name)}`}>
       <table>
         <thead>
           <tr>
             <th scope="col">Id</th>
             {columns.map((field) => (
               <th key={field.name} scope="col" class={getAlignmentClass(field)}>
-                {fieldTitle(field)}
+                {formatFieldTitle(field)}
               </th>
             ))}
           </tr>

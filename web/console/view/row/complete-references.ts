@@ -1,6 +1,11 @@
 import { completeReference } from '../../api/find-rows.js';
 import { ApiError } from '../../graphql/response.js';
-import { type ChildEdits, type FamilyForm, type Part, partsOfList } from '../../state/child-forms.js';
+import {
+  type ChildEdits,
+  type FamilyForm,
+  type PrefixedForm,
+  listChildForms,
+} from '../../state/child-forms.js';
 import { describeError } from '../../state/messages.js';
 import type { Edits, FormProblems } from '../../state/record-form.js';
 
@@ -22,7 +27,7 @@ export async function completeFormReferences(family: FamilyForm): Promise<Comple
   const ambiguities: Record<string, string> = {};
 
   /** Resolves to the completed edits of one row, and adds its ambiguous references to `ambiguities`. */
-  async function completeRow({ prefix, space, form }: Part): Promise<Edits> {
+  async function completeRow({ prefix, space, form }: PrefixedForm): Promise<Edits> {
     const completedEdits = { ...form.edits };
     for (const field of space.fields) {
       const edit = completedEdits[field.name];
@@ -42,7 +47,7 @@ export async function completeFormReferences(family: FamilyForm): Promise<Comple
 
   const children: Record<string, readonly Edits[]> = {};
   for (const list of family.lists) {
-    const childForms = partsOfList(family, list);
+    const childForms = listChildForms(family, list);
     children[list.name] = await Promise.all(childForms.map(completeRow));
   }
 

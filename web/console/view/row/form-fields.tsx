@@ -1,14 +1,14 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { titleOf, wordsOf } from '../../../spaces.js';
+import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
 import type { ChildList } from '../../graphql/row-queries.js';
-import { maxNewChildren, type Part } from '../../state/child-forms.js';
+import { maxNewChildren, type PrefixedForm } from '../../state/child-forms.js';
 import {
   type Edits,
   type FormProblems,
-  inputsOf,
-  placeholderOf,
-  textOf,
-  withText,
+  listEditableFields,
+  describeEmptyInput,
+  getFormText,
+  withEditedText,
 } from '../../state/record-form.js';
 import { Button } from '../button.js';
 import { LabeledInput } from '../records/labeled-input.js';
@@ -18,7 +18,7 @@ import { LabeledInput } from '../records/labeled-input.js';
  * such as the lines of an order. The names of a child's inputs begin with a prefix, such as `lines[2].`.
  */
 
-interface FormFieldsProps extends Part {
+interface FormFieldsProps extends PrefixedForm {
   /** The error messages of the whole dialog, by input name. */
   readonly problems: FormProblems;
   readonly onEdit: (edits: Edits) => void;
@@ -26,7 +26,7 @@ interface FormFieldsProps extends Part {
 
 /** The inputs of one row: the main row, or a child. */
 export function FormFields({ prefix, space, form, problems, onEdit }: FormFieldsProps) {
-  const editableFields = inputsOf(space, form.row);
+  const editableFields = listEditableFields(space, form.row);
   return (
     <div class="fields">
       {editableFields.map((field) => (
@@ -34,10 +34,10 @@ export function FormFields({ prefix, space, form, problems, onEdit }: FormFields
           key={field.name}
           field={field}
           prefix={prefix}
-          value={textOf(form, field)}
-          placeholder={placeholderOf(form, field)}
+          value={getFormText(form, field)}
+          placeholder={describeEmptyInput(form, field)}
           problem={problems[prefix + field.name] ?? null}
-          onInput={(text) => onEdit(withText(form, { field, text }))}
+          onInput={(text) => onEdit(withEditedText(form, { field, text }))}
         />
       ))}
     </div>
@@ -46,7 +46,7 @@ export function FormFields({ prefix, space, form, problems, onEdit }: FormFields
 
 interface NewChildrenProps {
   readonly list: ChildList;
-  readonly childForms: readonly Part[];
+  readonly childForms: readonly PrefixedForm[];
   readonly problems: FormProblems;
   /** Called with the edits of all children of the list. */
   readonly onEdit: (childEdits: readonly Edits[]) => void;
@@ -80,7 +80,7 @@ export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenP
 
   return (
     <fieldset ref={fieldset} class="new-children">
-      <legend>New {wordsOf(list.name)}</legend>
+      <legend>New {camelCaseToWords(list.name)}</legend>
       {childForms.map((childForm, index) => (
         <NewChild
           key={index}
@@ -93,7 +93,7 @@ export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenP
       ))}
       <Button kind="small" isDisabled={childEdits.length >= maxNewChildren} onPress={addEmptyChild}>
         Add {childEdits.length === 0 ? '' : 'another '}
-        {wordsOf(list.space.one)}
+        {camelCaseToWords(list.space.one)}
       </Button>
     </fieldset>
   );
@@ -111,11 +111,11 @@ function NewChild({ number, onRemove, ...fieldsProps }: NewChildProps) {
   const childProblem = problems[prefix.slice(0, -1)];
 
   return (
-    <div class="new-child" role="group" aria-label={`${titleOf(space.one)} ${number}`}>
+    <div class="new-child" role="group" aria-label={`${camelCaseToTitle(space.one)} ${number}`}>
       <FormFields {...fieldsProps} />
       <Button kind="dismiss" onPress={onRemove}>
         <span class="visually-hidden">
-          Remove {wordsOf(space.one)} {number}
+          Remove {camelCaseToWords(space.one)} {number}
         </span>
       </Button>
       {childProblem !== undefined && (

@@ -1,17 +1,17 @@
 import { useEffect, useState } from 'preact/hooks';
-import { query } from '../../api/query.js';
-import { fieldValueOf } from '../../graphql/records.js';
+import { queryGateway } from '../../api/query.js';
+import { getCellValue } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { type History, historyOperation, type PastChange } from '../../graphql/row-queries.js';
-import { fromAddress } from '../../state/address.js';
+import { type RowHistoryPage, buildHistoryQuery, type RowHistoryEntry } from '../../graphql/row-queries.js';
+import { unescapeRowId } from '../../state/address.js';
 import { formatTime } from '../../state/format.js';
-import type { ListRequest } from '../../state/list-request.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
-import { fieldTitle } from '../../state/values.js';
+import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { RowValue } from './row-value.js';
 
-interface Props extends ListRequest {
+interface Props extends ConsoleListRequest {
   /** A string that changes whenever the row changes. A new value reloads the history from its first page. */
   readonly rowVersion: string;
 }
@@ -44,12 +44,12 @@ export function RowHistory(props: Props) {
 }
 
 /** Shows the time and the author of a change, and the old and new value of each changed field. */
-function ChangeEntry({ space, address, change }: ListRequest & { readonly change: PastChange }) {
+function ChangeEntry({ space, address, change }: ConsoleListRequest & { readonly change: RowHistoryEntry }) {
   // `before` is null if the row was added, and `after` is null if it was removed.
   const { kind, at, subject, operation, transaction, before, after } = change;
   const changedFields = space.fields.filter((field) => {
-    const oldValue = before === null ? null : fieldValueOf(before, field);
-    const newValue = after === null ? null : fieldValueOf(after, field);
+    const oldValue = before === null ? null : getCellValue(before, field);
+    const newValue = after === null ? null : getCellValue(after, field);
     return field.name !== 'id' && oldValue !== newValue;
   });
 
@@ -64,7 +64,7 @@ function ChangeEntry({ space, address, change }: ListRequest & { readonly change
       <ul>
         {changedFields.map((field) => (
           <li key={field.name}>
-            <span class="muted">{fieldTitle(field)}</span>{' '}
+            <span class="muted">{formatFieldTitle(field)}</span>{' '}
             {before && <RowValue row={before} field={field} address={address} length="whole" />}
             {before && after && ' → '}
             {after && <RowValue row={after} field={field} address={address} length="whole" />}
@@ -87,12 +87,12 @@ function Time({ at }: { readonly at: string }) {
 /** The user's request to append the next page to the history that is loaded so far. */
 interface NextPageRequest {
   readonly rowVersion: string;
-  readonly history: History;
+  readonly history: RowHistoryPage;
 }
 
 /** Loads the history page by page. Both `history` and `error` are null until the first response arrives. */
 function useHistory({ space, address, rowVersion }: Props) {
-  const [result, setResult] = useState<History | ApiError | null>(null);
+  const [result, setResult] = useState<RowHistoryPage | ApiError | null>(null);
   const history = result instanceof ApiError ? null : result;
   const error = result instanceof ApiError ? result : null;
 
@@ -106,8 +106,8 @@ function useHistory({ space, address, rowVersion }: Props) {
 
     const controller = new AbortController();
     const loadedChanges = historyToExtend?.nodes ?? [];
-    const variables = { id: fromAddress(address.row), after: historyToExtend?.nextCursor ?? null };
-    query(historyOperation(space), variables, controller.signal).then(
+    const variables = { id: unescapeRowId(address.row), after: historyToExtend?.nextCursor ?? null };
+    queryGateway(buildHistoryQuery(space), variables, controller.signal).then(
       ({ page }) => setResult({ ...page, nodes: [...loadedChanges, ...page.nodes] }),
       (reason: unknown) => {
         if (reason instanceof ApiError) setResult(reason);

@@ -1,16 +1,16 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { wordsOf } from '../../../spaces.js';
-import { follow } from '../../api/follow-page.js';
+import { camelCaseToWords } from '../../../spaces.js';
+import { followQuery } from '../../api/follow-page.js';
 import { readFamily } from '../../api/read-family.js';
-import type { Row } from '../../graphql/records.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import type { Family } from '../../graphql/row-queries.js';
-import { formatAddress, fromAddress } from '../../state/address.js';
-import { childListsOf } from '../../state/child-forms.js';
-import type { ListRequest } from '../../state/list-request.js';
+import type { RowFamily } from '../../graphql/row-queries.js';
+import { formatConsoleAddress, unescapeRowId } from '../../state/address.js';
+import { findChildLists } from '../../state/child-forms.js';
+import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
-import { fieldTitle, nameOf } from '../../state/values.js';
+import { formatFieldTitle, formatRowName } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
@@ -19,7 +19,7 @@ import { RowHistory } from './row-history.js';
 import { RowValue } from './row-value.js';
 import '../../style/row.css';
 
-interface Props extends ListRequest {
+interface Props extends ConsoleListRequest {
   readonly live: LiveState;
 }
 
@@ -48,14 +48,14 @@ function RowPageContent({ live, ...request }: Props) {
       )}
       {family !== null && family.row === null && (
         <p class="notice" role="status">
-          This {wordsOf(space.one)} does not exist.
+          This {camelCaseToWords(space.one)} does not exist.
         </p>
       )}
       {row !== null && (
         <>
           {interruption !== null && <p class="muted">Not live: {interruption}</p>}
           <FieldValues {...request} row={row} />
-          {childListsOf(space, spaces).map((list) => (
+          {findChildLists(space, spaces).map((list) => (
             <ChildRows
               key={list.name}
               {...request}
@@ -74,7 +74,7 @@ function RowPageContent({ live, ...request }: Props) {
 }
 
 /** The title and the actions of the page. `row` is null if it is not loaded, or does not exist. */
-function RowHeader({ space, address, row }: ListRequest & { readonly row: Row | null }) {
+function RowHeader({ space, address, row }: ConsoleListRequest & { readonly row: ApiRow | null }) {
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
     // The link that has opened this page was removed while it had the focus.
@@ -85,9 +85,11 @@ function RowHeader({ space, address, row }: ListRequest & { readonly row: Row | 
   return (
     <header>
       <h3 id="row-title" ref={heading} tabIndex={-1}>
-        {row === null ? `${wordsOf(space.one)} ${fromAddress(address.row)}` : nameOf(space, row)}
+        {row === null
+          ? `${camelCaseToWords(space.one)} ${unescapeRowId(address.row)}`
+          : formatRowName(space, row)}
       </h3>
-      <a href={formatAddress({ ...address, row: '' })}>Back to {wordsOf(space.many)}</a>
+      <a href={formatConsoleAddress({ ...address, row: '' })}>Back to {camelCaseToWords(space.many)}</a>
       {row !== null && space.can.update && (
         <Button onPress={() => navigate({ edit: address.row })}>Edit</Button>
       )}
@@ -100,12 +102,12 @@ function RowHeader({ space, address, row }: ListRequest & { readonly row: Row | 
   );
 }
 
-function FieldValues({ space, address, row }: ListRequest & { readonly row: Row }) {
+function FieldValues({ space, address, row }: ConsoleListRequest & { readonly row: ApiRow }) {
   return (
     <dl>
       {space.fields.map((field) => (
         <div key={field.name} class={field.isMultiline || field.input === 'json' ? 'long' : undefined}>
-          <dt>{fieldTitle(field)}</dt>
+          <dt>{formatFieldTitle(field)}</dt>
           <dd>
             <RowValue row={row} field={field} address={address} length="whole" />
           </dd>
@@ -116,9 +118,9 @@ function FieldValues({ space, address, row }: ListRequest & { readonly row: Row 
 }
 
 /** Loads the family and keeps it up to date. `interruption` says why live updates have stopped, and is null while they work. */
-function useFamily(request: ListRequest) {
+function useFamily(request: ConsoleListRequest) {
   const { space, address } = request;
-  const [result, setResult] = useState<Family | ApiError | null>(null);
+  const [result, setResult] = useState<RowFamily | ApiError | null>(null);
   const [interruption, setInterruption] = useState<string | null>(null);
 
   // The effect restarts when a dialog closes: if the row is only polled, a change from the dialog would appear late.
@@ -131,8 +133,9 @@ function useFamily(request: ListRequest) {
     const { signal } = controller;
     document.addEventListener('visibilitychange', () => setIsTabHidden(document.hidden), { signal });
 
-    const onRead = (next: Family | ApiError) => setResult((previous) => chooseResultToShow(previous, next));
-    void follow(address, () => readFamily(request, signal), {
+    const onRead = (next: RowFamily | ApiError) =>
+      setResult((previous) => chooseResultToShow(previous, next));
+    void followQuery(address, () => readFamily(request, signal), {
       signal,
       onRead,
       onInterruption: setInterruption,
@@ -149,7 +152,10 @@ function useFamily(request: ListRequest) {
 }
 
 /** Returns the next result, except that an error never replaces data that the user is reading. */
-function chooseResultToShow(previous: Family | ApiError | null, next: Family | ApiError): Family | ApiError {
+function chooseResultToShow(
+  previous: RowFamily | ApiError | null,
+  next: RowFamily | ApiError,
+): RowFamily | ApiError {
   const hasData = previous !== null && !(previous instanceof ApiError);
   return next instanceof ApiError && hasData ? previous : next;
 }

@@ -1,20 +1,25 @@
 import type { FieldDescription } from '../../../spaces.js';
-import { fieldValueOf, type Row } from '../../graphql/records.js';
-import { type Address, formatAddress, inSpace, toAddress } from '../../state/address.js';
-import { formatValue, inputText } from '../../state/values.js';
+import { getCellValue, type ApiRow } from '../../graphql/records.js';
+import {
+  type ConsoleAddress,
+  formatConsoleAddress,
+  buildSpaceAddress,
+  escapeRowId,
+} from '../../state/address.js';
+import { formatValue, formatInputText } from '../../state/values.js';
 
 interface Props {
-  readonly row: Row;
+  readonly row: ApiRow;
   readonly field: FieldDescription;
   /** The parsed URL fragment of the current page. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   /** How much of a long text is shown. */
   readonly length: 'beginning' | 'whole';
 }
 
 /** Shows one field of a row, read-only. A reference is a link to the row that it refers to. */
 export function RowValue({ row, field, address, length }: Props) {
-  const value = fieldValueOf(row, field);
+  const value = getCellValue(row, field);
   const shortText = formatValue(row, field);
   if (value === null) return <span class="muted">{shortText}</span>;
 
@@ -23,10 +28,10 @@ export function RowValue({ row, field, address, length }: Props) {
   }
 
   const isTruncated = shortText.endsWith('…');
-  return <>{length === 'whole' && isTruncated ? inputText(row, field) : shortText}</>;
+  return <>{length === 'whole' && isTruncated ? formatInputText(row, field) : shortText}</>;
 }
 
 /** Returns the link to the page of a row in the named space (a Tarantool table). */
-export function buildRelatedRowLink(address: Address, spaceName: string, rowId: string): string {
-  return formatAddress({ ...inSpace(address, spaceName), row: toAddress(rowId) });
+export function buildRelatedRowLink(address: ConsoleAddress, spaceName: string, rowId: string): string {
+  return formatConsoleAddress({ ...buildSpaceAddress(address, spaceName), row: escapeRowId(rowId) });
 }

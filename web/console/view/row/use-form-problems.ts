@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { ApiError } from '../../graphql/response.js';
-import { type FamilyForm, partsOfList, placesOf } from '../../state/child-forms.js';
-import { type FormProblems, problemsOf } from '../../state/record-form.js';
+import { type FamilyForm, listChildForms, listProblemLocations } from '../../state/child-forms.js';
+import { type FormProblems, assignErrorsToInputs } from '../../state/record-form.js';
 
 /**
  * Holds the error messages (problems) of a form, by input name. They come from the validation before a mutation, or
@@ -39,14 +39,14 @@ export function useFormProblems(family: FamilyForm, mutationError: ApiError | nu
 /** Returns the messages of a gateway error, by the names of the inputs that they concern. */
 export function assignErrorToInputs(family: FamilyForm, error: ApiError | null): FormProblems {
   if (error === null) return {};
-  const inputs = placesOf(family);
-  return problemsOf(inputs, error);
+  const inputs = listProblemLocations(family);
+  return assignErrorsToInputs(inputs, error);
 }
 
 /** Returns the text of each edited input, by its name: `title` in the main row, `lines[2].price` in a child row. */
 function collectTypedTexts(family: FamilyForm): ReadonlyMap<string, string> {
   const mainForm = { prefix: '', form: family.form };
-  const childForms = family.lists.flatMap((list) => partsOfList(family, list));
+  const childForms = family.lists.flatMap((list) => listChildForms(family, list));
 
   const texts = new Map<string, string>();
   for (const { prefix, form } of [mainForm, ...childForms]) {

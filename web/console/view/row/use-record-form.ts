@@ -1,18 +1,18 @@
 import { useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../../spaces.js';
-import { knownSpaces } from '../../api/known-spaces.js';
-import { inputErrorOf } from '../../api/mutate.js';
-import { type Row, writeOperation } from '../../graphql/records.js';
-import { type Address, toAddress } from '../../state/address.js';
+import { getKnownSpaces } from '../../api/known-spaces.js';
+import { fetchInputError } from '../../api/mutate.js';
+import { type ApiRow, buildRowMutation } from '../../graphql/records.js';
+import { type ConsoleAddress, escapeRowId } from '../../state/address.js';
 import {
   type ChildEdits,
-  childListsOf,
+  findChildLists,
   type FamilyForm,
   parseFamily,
-  withoutBlanks,
+  dropBlankChildren,
 } from '../../state/child-forms.js';
-import { filterFieldsOf, problemOfCondition } from '../../state/conditions.js';
-import { type Edits, filledBy, inputsOf } from '../../state/record-form.js';
+import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
+import { type Edits, getPrefilledTexts, listEditableFields } from '../../state/record-form.js';
 import { readDraft, writeDraft } from '../drafts.js';
 import { useMutation } from '../use-mutation.js';
 import { completeFormReferences } from './complete-references.js';
@@ -32,18 +32,18 @@ export type RecordFormState = ReturnType<typeof useRecordForm>;
  * Holds the state of the form that edits a row, or adds a row if `row` is null. The form can also add children: new
  * rows that refer to the main row. The main row and its children are a family, which one mutation saves.
  */
-export function useRecordForm(space: SpaceDescription, row: Row | null, address: Address) {
+export function useRecordForm(space: SpaceDescription, row: ApiRow | null, address: ConsoleAddress) {
   const kind = row === null ? 'add' : 'update';
-  const draftName = `${space.many} edit ${row === null ? 'new' : toAddress(row.id)}`;
+  const draftName = `${space.many} edit ${row === null ? 'new' : escapeRowId(row.id)}`;
   const draft = useFormDraft(draftName);
-  const operation = writeOperation(kind, space);
+  const operation = buildRowMutation(kind, space);
   const { isPending, error, submit } = useMutation(operation, draftName);
 
-  const childLists = childListsOf(space, knownSpaces(), kind);
+  const childLists = findChildLists(space, getKnownSpaces(), kind);
   const prefilledTexts = prefillFromFilter(space, address);
   const buildFamily = ({ edits, children }: FormContent): FamilyForm => ({
     space,
-    form: { row, edits, filled: prefilledTexts },
+    form: { row, edits, prefilledTexts },
     lists: childLists,
     children,
   });
@@ -52,7 +52,7 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
 
   /** Resolves to the input of the mutation. If the form is invalid, shows its problems and resolves to null. */
   async function validateAndBuildInput(): Promise<object | null> {
-    draft.update({ children: withoutBlanks(draft.readLatest().children) });
+    draft.update({ children: dropBlankChildren(draft.readLatest().children) });
     const typedContent = draft.readLatest();
 
     // Looks up the ids of references that were typed as labels.
@@ -68,7 +68,7 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
     if (Object.keys(localProblems).length === 0) return parsed.input;
 
     // An input that the gateway is certain to refuse is safe to send. The response has the problems of the other fields.
-    const refusal = parsed.isRefused ? await inputErrorOf(operation, parsed.input) : null;
+    const refusal = parsed.isRefused ? await fetchInputError(operation, parsed.input) : null;
     const gatewayProblems = assignErrorToInputs(submittedFamily, refusal);
     feedback.setValidationProblems({ ...gatewayProblems, ...localProblems });
     return null;
@@ -80,11 +80,13 @@ export function useRecordForm(space: SpaceDescription, row: Row | null, address:
     return submit(validateAndBuildInput);
   }
 
-  const nonBlankChildren = withoutBlanks(draft.content.children);
+  const nonBlankChildren = dropBlankChildren(draft.content.children);
   return {
     family,
     draft,
-    editedFields: inputsOf(space, row).filter(({ name }) => Object.hasOwn(draft.content.edits, name)),
+    editedFields: listEditableFields(space, row).filter(({ name }) =>
+      Object.hasOwn(draft.content.edits, name),
+    ),
     editedLists: childLists.filter(({ name }) => (nonBlankChildren[name] ?? []).length > 0),
     problems: feedback.visibleProblems,
     lastFailure: feedback.lastFailure,
@@ -114,10 +116,10 @@ function useFormDraft(draftName: string) {
 }
 
 /** Returns the initial texts of a new row, by field name: the values that the filter of the open list requires. */
-function prefillFromFilter(space: SpaceDescription, address: Address): ReadonlyMap<string, string> {
+function prefillFromFilter(space: SpaceDescription, address: ConsoleAddress): ReadonlyMap<string, string> {
   const validConditions = address.filter.filter((condition) => {
-    const filterFields = filterFieldsOf(space, knownSpaces());
-    return problemOfCondition(filterFields, condition) === null;
+    const filterFields = listFilterFields(space, getKnownSpaces());
+    return findConditionProblem(filterFields, condition) === null;
   });
-  return filledBy({ ...address, filter: validConditions });
+  return getPrefilledTexts({ ...address, filter: validConditions });
 }

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { fieldTitle, inputText, nameOf } from '../../state/values.js';
+import { formatFieldTitle, formatInputText, formatRowName } from '../../state/values.js';
 import { ValueInput } from '../records/value-input.js';
 import { readCellState, saveCell, updateCellDraft } from './cell-edits.js';
 import { type FocusMove, moveCellFocus } from './grid-focus.js';
@@ -73,7 +73,7 @@ export function CellEditor(props: Props) {
         field={isDate ? { ...field, input: 'code' } : field}
         value={text}
         placeholder={isDate ? (field.example ?? undefined) : undefined}
-        aria-label={`${fieldTitle(field)} of ${nameOf(space, row)}`}
+        aria-label={`${formatFieldTitle(field)} of ${formatRowName(space, row)}`}
         aria-invalid={hadProblem}
         onInput={setText}
       />
@@ -85,7 +85,7 @@ export function CellEditor(props: Props) {
 function useEditorText({ cell, isReplacing }: Props) {
   const { field } = cell;
   const [initialState] = useState(() => readCellState(cell));
-  const initialText = initialState.edit?.text ?? inputText(initialState.row, field);
+  const initialText = initialState.edit?.text ?? formatInputText(initialState.row, field);
 
   // A select never starts empty: a key that matches no option must not clear the value.
   const isSelect = field.values !== null || field.input === 'boolean';

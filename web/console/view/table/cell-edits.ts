@@ -1,7 +1,7 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { fieldValueOf, type Row, type Value } from '../../graphql/records.js';
+import { getCellValue, type ApiRow, type CellValue } from '../../graphql/records.js';
 import type { Edit } from '../../state/record-form.js';
-import { inputText } from '../../state/values.js';
+import { formatInputText } from '../../state/values.js';
 import {
   formatCellKey,
   notifyCellListeners,
@@ -24,7 +24,7 @@ import { WrittenRowCache } from './written-row-cache.js';
 
 export interface CellState {
   /** The row from the list, or a newer version that a write has returned. */
-  readonly row: Row;
+  readonly row: ApiRow;
   /** Null if nothing is unsaved. */
   readonly edit: Edit | null;
   /** Why the edit was not saved. Null while it is being saved, and if there is no edit. */
@@ -75,14 +75,14 @@ export function updateCellDraft(cell: GridCell, text: string, initialState: Cell
   const baseRow = chooseBaseRow(cell, initialState);
 
   // While a write is pending, even the original text is a change: it must undo that write.
-  const isChange = writeQueue.isPending(key) || text !== inputText(baseRow, cell.field);
+  const isChange = writeQueue.isPending(key) || text !== formatInputText(baseRow, cell.field);
   const edit = isChange ? { text, seen: findSeenValue(cell, baseRow) } : null;
   setCellEdit(cell.space, key, edit);
   return isChange;
 }
 
 /** Returns the version of the row that the user has typed over. */
-function chooseBaseRow(cell: GridCell, initialState: CellState): Row {
+function chooseBaseRow(cell: GridCell, initialState: CellState): ApiRow {
   // A change that another user has made during the typing must cause a conflict.
   if (initialState.edit === null) return initialState.row;
 
@@ -91,9 +91,9 @@ function chooseBaseRow(cell: GridCell, initialState: CellState): Row {
 }
 
 /** Returns `seen` for a new edit. An edit that replaces an unsaved edit expects the same stored value. */
-function findSeenValue(cell: GridCell, baseRow: Row): Value {
+function findSeenValue(cell: GridCell, baseRow: ApiRow): CellValue {
   const unsavedEdit = readCellState(cell).edit;
-  return unsavedEdit === null ? fieldValueOf(baseRow, cell.field) : unsavedEdit.seen;
+  return unsavedEdit === null ? getCellValue(baseRow, cell.field) : unsavedEdit.seen;
 }
 
 function queueWrite(cell: GridCell): void {
@@ -126,7 +126,7 @@ function applyOutcomeToDraft(cell: GridCell, sentText: string, outcome: CellWrit
 
   if (outcome.kind === 'saved') {
     // A retyped text stays, and now expects the value that was just saved.
-    const seen = fieldValueOf(outcome.storedRow, field);
+    const seen = getCellValue(outcome.storedRow, field);
     setCellEdit(space, key, wasRetyped ? { ...draft, seen } : null);
     return;
   }
@@ -136,7 +136,7 @@ function applyOutcomeToDraft(cell: GridCell, sentText: string, outcome: CellWrit
 
   if (outcome.kind === 'conflict') {
     // The message shows the conflicting value, so the next attempt may replace that value.
-    const seen = fieldValueOf(outcome.storedRow, field);
+    const seen = getCellValue(outcome.storedRow, field);
     setCellEdit(space, key, { ...draft, seen, problem: outcome.problem, isConflict: true });
   } else {
     setCellEdit(space, key, { ...draft, problem: outcome.problem });

@@ -1,8 +1,8 @@
 import { isSerialId, type FieldDescription } from '../../../spaces.js';
-import { fieldValueOf, type Row } from '../../graphql/records.js';
-import { formatAddress, inSpace, toAddress } from '../../state/address.js';
-import { wholeText } from '../../state/copied-text.js';
-import { fieldTitle, formatValue, isNumber } from '../../state/values.js';
+import { getCellValue, type ApiRow } from '../../graphql/records.js';
+import { formatConsoleAddress, buildSpaceAddress, escapeRowId } from '../../state/address.js';
+import { formatUntruncatedValue } from '../../state/copied-text.js';
+import { formatFieldTitle, formatValue, hasNumberInput } from '../../state/values.js';
 import { CellEditor } from './cell-editor.js';
 import { type CellState, discardCellEdit, readCellState, saveCell } from './cell-edits.js';
 import { moveCellFocus } from './grid-focus.js';
@@ -10,7 +10,7 @@ import type { Grid } from './grid.js';
 
 interface Props {
   readonly grid: Grid;
-  readonly row: Row;
+  readonly row: ApiRow;
   readonly field: FieldDescription;
 }
 
@@ -19,11 +19,11 @@ const maxTooltipLength = 1_000;
 
 /** Returns the CSS class that aligns a column of numbers. A reference shows a label, even if it stores a number. */
 export const getColumnClass = (field: FieldDescription): string =>
-  isNumber(field) && field.relation === null ? 'number' : '';
+  hasNumberInput(field) && field.relation === null ? 'number' : '';
 
 /** Returns the link to the page that shows one row of the table. */
-export const buildRowPageLink = ({ address }: Grid, { id }: Row): string =>
-  formatAddress({ ...address, row: toAddress(id) });
+export const buildRowPageLink = ({ address }: Grid, { id }: ApiRow): string =>
+  formatConsoleAddress({ ...address, row: escapeRowId(id) });
 
 /** A cell of the editable table. It shows the stored value or the user's unsaved edit, and holds the editor while that is open. */
 export function Cell({ grid, row: listedRow, field }: Props) {
@@ -42,7 +42,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
 
   const text = edit?.text ?? formatValue(row, field);
   const link = edit === null ? buildCellLink({ grid, row, field }) : null;
-  const isMuted = isSerialId(field) || fieldValueOf(row, field) === null;
+  const isMuted = isSerialId(field) || getCellValue(row, field) === null;
   const isRowHeader = field.name === space.label;
   const Tag = isRowHeader ? 'th' : 'td';
 
@@ -52,7 +52,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   /** Only a truncated cell has a tooltip. The style sheet shows it while the cell has the focus, too. */
   function updateTooltip({ currentTarget: element }: { currentTarget: HTMLElement }): void {
     const isTruncated = isValueOverflowing(element) || text.endsWith('…');
-    if (isTruncated) element.title = shortenForTooltip(edit?.text ?? wholeText(row, field));
+    if (isTruncated) element.title = shortenForTooltip(edit?.text ?? formatUntruncatedValue(row, field));
     else element.removeAttribute('title');
   }
 
@@ -63,7 +63,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
       tabIndex={tabIndex}
       aria-readonly={!field.can.update}
       data-field={field.name}
-      data-label={fieldTitle(field)}
+      data-label={formatFieldTitle(field)}
       data-state={getSaveStatus(state)}
       onFocus={(event) => {
         updateTooltip(event);
@@ -139,10 +139,10 @@ function CellButton({ label, tabIndex, onPress }: CellButtonProps) {
 
 /** Links a reference to the row that it refers to, and a primary key to its own row. Returns null for other cells. */
 function buildCellLink({ grid, row, field }: Props): string | null {
-  const value = fieldValueOf(row, field);
+  const value = getCellValue(row, field);
   if (field.relation !== null && value !== null) {
-    const relatedList = inSpace(grid.address, field.relation.many);
-    return formatAddress({ ...relatedList, row: toAddress(String(value)) });
+    const relatedList = buildSpaceAddress(grid.address, field.relation.many);
+    return formatConsoleAddress({ ...relatedList, row: escapeRowId(String(value)) });
   }
   return field.isKey ? buildRowPageLink(grid, row) : null;
 }

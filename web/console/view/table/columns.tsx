@@ -1,7 +1,7 @@
 import { useRef } from 'preact/hooks';
 import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
-import type { Address } from '../../state/address.js';
-import { fieldTitle } from '../../state/values.js';
+import type { ConsoleAddress } from '../../state/address.js';
+import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 
@@ -37,7 +37,10 @@ function saveChoice(space: SpaceDescription, fields: readonly FieldDescription[]
  * Returns the columns to show: the choice in the address, or else the stored choice, or else all fields.
  * The primary key is always included, because it tells rows apart.
  */
-export function columnsOf(space: SpaceDescription, address: Address): readonly FieldDescription[] {
+export function getVisibleColumns(
+  space: SpaceDescription,
+  address: ConsoleAddress,
+): readonly FieldDescription[] {
   const choice = address.columns || readStoredChoice(space);
   const chosenNames = choice.split(',');
   const isChosen = (field: FieldDescription) => chosenNames.includes(field.name);
@@ -92,7 +95,7 @@ export function ColumnChooser({ space, columns }: Props) {
               disabled={field.isKey}
               onChange={() => toggleColumn(field)}
             />
-            {fieldTitle(field)}
+            {formatFieldTitle(field)}
           </label>
         ))}
         <p>

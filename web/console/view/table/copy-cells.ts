@@ -1,18 +1,18 @@
 import type { FieldDescription } from '../../../spaces.js';
-import type { Row } from '../../graphql/records.js';
+import type { ApiRow } from '../../graphql/records.js';
 import {
-  copiedCell,
-  copiedText,
-  copiedValue,
+  formatClipboardCell,
+  joinClipboardCells,
+  formatClipboardValue,
   copiedValuesType,
-  ownCopyType,
+  consoleCopyType,
 } from '../../state/copied-text.js';
 import { readCellState } from './cell-edits.js';
 import { cellSelector } from './grid-focus.js';
 import type { Grid } from './grid.js';
 
 interface TableContent extends Pick<Grid, 'space' | 'columns'> {
-  readonly rows: readonly Row[];
+  readonly rows: readonly ApiRow[];
 }
 
 /** Handles a `copy` event like a spreadsheet: puts only the values of cells on the clipboard, with tabs between them. */
@@ -21,12 +21,12 @@ export function copyCells(event: ClipboardEvent, table: HTMLElement, content: Ta
   if (cells.length === 0) return;
   const copiedContent = cropToCells(content, cells);
 
-  const spreadsheetText = formatContent(copiedContent, copiedCell);
+  const spreadsheetText = formatContent(copiedContent, formatClipboardCell);
   event.clipboardData?.setData('text/plain', spreadsheetText);
   // This type tells the import that the text comes from this console, so its number format is known.
-  event.clipboardData?.setData(ownCopyType, spreadsheetText);
+  event.clipboardData?.setData(consoleCopyType, spreadsheetText);
   // This type has the values without spreadsheet quoting, for pasting into an input.
-  event.clipboardData?.setData(copiedValuesType, formatContent(copiedContent, copiedValue));
+  event.clipboardData?.setData(copiedValuesType, formatContent(copiedContent, formatClipboardValue));
   event.preventDefault();
 }
 
@@ -69,12 +69,12 @@ function cropToCells({ space, columns, rows }: TableContent, cells: readonly HTM
 /** Returns one line of tab-separated values for each row. */
 function formatContent(
   { space, columns, rows }: TableContent,
-  formatCell: (row: Row, field: FieldDescription) => string,
+  formatCell: (row: ApiRow, field: FieldDescription) => string,
 ): string {
-  const formatRow = (row: Row) =>
+  const formatRow = (row: ApiRow) =>
     columns.map((field) => {
       const newestRow = readCellState({ space, row, field }).row;
       return formatCell(newestRow, field);
     });
-  return copiedText(rows.map(formatRow));
+  return joinClipboardCells(rows.map(formatRow));
 }

@@ -18,18 +18,18 @@ const columnOffsets: Partial<Record<FocusMove, number>> = {
 export const cellSelector = '[data-field]';
 
 /** Returns the cell that has the focus or had it last, initially the top left cell. Null if no cell is shown. */
-export const currentCell = () => document.querySelector<HTMLElement>(`${cellSelector}[tabindex="0"]`);
+export const findCurrentCell = () => document.querySelector<HTMLElement>(`${cellSelector}[tabindex="0"]`);
 
 /** The top left corner of the area that pasted cells overwrite. */
-export interface Corner {
+export interface PasteCorner {
   /** The name of the field in the corner's column. */
-  readonly name: string;
+  readonly fieldName: string;
   /** The ids of the corner's row and of all rows below it on the page. */
-  readonly ids: readonly string[];
+  readonly rowIds: readonly string[];
 }
 
 /** Returns the focused cell as the corner for a paste, or null if no cell has the focus. */
-export function focusedCorner(): Corner | null {
+export function findPasteCorner(): PasteCorner | null {
   const cell = document.activeElement?.closest<HTMLElement>(cellSelector);
   const fieldName = cell?.dataset['field'];
   if (!cell || fieldName === undefined) return null;
@@ -40,7 +40,7 @@ export function focusedCorner(): Corner | null {
     rowIds.push(row.getAttribute('data-id') ?? '');
     row = row.nextElementSibling;
   }
-  return { name: fieldName, ids: rowIds };
+  return { fieldName, rowIds };
 }
 
 /**

@@ -1,5 +1,5 @@
-import type { Row } from '../../graphql/records.js';
-import { toAddress } from '../../state/address.js';
+import type { ApiRow } from '../../graphql/records.js';
+import { escapeRowId } from '../../state/address.js';
 import { navigate } from '../navigation.js';
 import { toggleRows } from '../records/use-selection.js';
 import { discardCellEdit, readCellState } from './cell-edits.js';
@@ -21,7 +21,7 @@ const movesByKey: Readonly<Record<string, FocusMove>> = {
 const typingKeyPattern = /^(.|Dead|Process|Backspace|Delete)$/u;
 
 /** Gives a table row the keys of a spreadsheet: to move, select and edit. Ignores keys inside an open cell editor. */
-export function handleRowKey(event: KeyboardEvent, grid: Grid, row: Row): void {
+export function handleRowKey(event: KeyboardEvent, grid: Grid, row: ApiRow): void {
   const { target } = event;
   if (!(target instanceof HTMLElement) || target.closest('.editor') !== null) return;
 
@@ -39,7 +39,7 @@ export function handleRowKey(event: KeyboardEvent, grid: Grid, row: Row): void {
 }
 
 /** Adds a row and its neighbor to the selection. */
-function extendSelection({ selectableRows, selection }: Grid, row: Row, direction: 'up' | 'down'): void {
+function extendSelection({ selectableRows, selection }: Grid, row: ApiRow, direction: 'up' | 'down'): void {
   const index = selectableRows.findIndex(({ id }) => id === row.id);
   const neighborIndex = direction === 'up' ? index - 1 : index + 1;
   const neighbor = selectableRows[neighborIndex] ?? row;
@@ -85,7 +85,7 @@ function runShortcut({ key, ctrlKey, metaKey }: KeyboardEvent, grid: Grid, cell:
   }
   if (key === 'Enter') {
     // In a read-only cell, Enter opens the page of the row.
-    navigate({ row: toAddress(cell.row.id) });
+    navigate({ row: escapeRowId(cell.row.id) });
     return true;
   }
   return false;

@@ -1,12 +1,12 @@
 import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
-import type { Row } from '../../graphql/records.js';
-import type { Address } from '../../state/address.js';
+import type { ApiRow } from '../../graphql/records.js';
+import type { ConsoleAddress } from '../../state/address.js';
 import type { RowSelection } from '../records/use-selection.js';
 
 /** One field of one row of a space (a Tarantool table). */
 export interface GridCell {
   readonly space: SpaceDescription;
-  readonly row: Row;
+  readonly row: ApiRow;
   readonly field: FieldDescription;
 }
 
@@ -30,10 +30,10 @@ export interface GridCursor {
 export interface Grid {
   readonly space: SpaceDescription;
   /** The parsed URL fragment, with the filter, order and page of the list. */
-  readonly address: Address;
+  readonly address: ConsoleAddress;
   readonly columns: readonly FieldDescription[];
   /** The rows of the current page. The table may also show rows that have left the page; they cannot be selected. */
-  readonly selectableRows: readonly Row[];
+  readonly selectableRows: readonly ApiRow[];
   readonly selection: RowSelection;
   /** The only cell that Tab reaches. Checkboxes, links and buttons are tab stops only in the row of this cell. */
   readonly cursor: GridCursor;

@@ -1,8 +1,16 @@
-import { wordsOf, type SpaceDescription } from '../../../spaces.js';
-import type { Page } from '../../graphql/records.js';
-import type { Address } from '../../state/address.js';
+import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
+import type { ListPage } from '../../graphql/records.js';
+import type { ConsoleAddress } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
-import { atNumber, hasCursor, numberOf, pageSizes, pagesOf, type Place, sizeOf } from '../../state/pages.js';
+import {
+  toPagePosition,
+  hasCursor,
+  getPageNumber,
+  pageSizes,
+  buildPagerLinks,
+  type PagePosition,
+  getPageSize,
+} from '../../state/pages.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { Select } from '../select.js';
@@ -10,13 +18,13 @@ import { Select } from '../select.js';
 interface Props {
   readonly space: SpaceDescription;
   /** The parsed URL fragment. It chooses the page by number or by cursor. */
-  readonly address: Address;
-  readonly page: Page;
+  readonly address: ConsoleAddress;
+  readonly page: ListPage;
 }
 
 /** The pagination of a list: Previous, some page numbers, Next. Renders nothing if the list has only one page. */
 export function Pager({ space, address, page }: Props) {
-  const pages = pagesOf(address, page);
+  const pages = buildPagerLinks(address, page);
   if (pages.current === 1 && pages.next === null) return null;
 
   const links = pages.numbered.map(([number, destination]) => ({ number, destination }));
@@ -41,7 +49,7 @@ export function Pager({ space, address, page }: Props) {
   });
 
   return (
-    <nav class="pager" aria-label={`Pages of ${wordsOf(space.many)}`}>
+    <nav class="pager" aria-label={`Pages of ${camelCaseToWords(space.many)}`}>
       <NeighborButton label="Previous" destination={pages.previous} />
       {numberButtons}
       <NeighborButton label="Next" destination={pages.next} />
@@ -53,7 +61,7 @@ export function Pager({ space, address, page }: Props) {
 }
 
 /** Leads to the previous or the next page. The destination is null if there is no such page. */
-function NeighborButton({ label, destination }: { label: string; destination: Place | null }) {
+function NeighborButton({ label, destination }: { label: string; destination: PagePosition | null }) {
   return (
     <Button
       kind="small"
@@ -66,14 +74,14 @@ function NeighborButton({ label, destination }: { label: string; destination: Pl
 }
 
 /** An input that opens the typed page on Enter. A number beyond the end opens the last page. */
-function GoToPage({ pageCount, lastPage }: { pageCount: number; lastPage: Place | undefined }) {
+function GoToPage({ pageCount, lastPage }: { pageCount: number; lastPage: PagePosition | undefined }) {
   function openTypedPage(input: HTMLInputElement): void {
     const digits = input.value.replaceAll(/\D/g, '');
     const pageNumber = Number(digits);
     if (pageNumber < 1) return;
 
     if (pageNumber >= pageCount && lastPage !== undefined) navigate(lastPage);
-    else navigate(atNumber(pageNumber));
+    else navigate(toPagePosition(pageNumber));
     input.value = '';
   }
 
@@ -91,13 +99,13 @@ function GoToPage({ pageCount, lastPage }: { pageCount: number; lastPage: Place 
 
 /** Chooses the number of rows on a page. */
 export function PageSizeSelect({ address }: Pick<Props, 'address'>) {
-  const currentSize = sizeOf(address);
+  const currentSize = getPageSize(address);
 
   /** Opens the page that contains the current first row. The offset of a cursor is unknown, so it leads to page 1. */
   function changeSize(size: string): void {
-    const firstRowOffset = hasCursor(address) ? 0 : (numberOf(address) - 1) * currentSize;
+    const firstRowOffset = hasCursor(address) ? 0 : (getPageNumber(address) - 1) * currentSize;
     const pageNumber = Math.floor(firstRowOffset / Number(size)) + 1;
-    navigate({ ...atNumber(pageNumber), size });
+    navigate({ ...toPagePosition(pageNumber), size });
   }
 
   return (

@@ -1,22 +1,22 @@
 import { useState } from 'preact/hooks';
-import { wordsOf, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
+import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
-import { fieldValueOf, type Row, updateManyOperation } from '../../graphql/records.js';
+import { getCellValue, type ApiRow, buildUpdateManyMutation } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
 import { describeError } from '../../state/messages.js';
 import { parseForm } from '../../state/record-form.js';
-import { fieldTitle, formatValue, nameOf } from '../../state/values.js';
+import { formatFieldTitle, formatValue, formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { PendingNotice } from '../pending-notice.js';
 import { LabeledInput } from '../records/labeled-input.js';
 import { Select } from '../select.js';
 import { useMutation } from '../use-mutation.js';
 import { readCellState, saveCell } from './cell-edits.js';
-import { currentCell } from './grid-focus.js';
+import { findCurrentCell } from './grid-focus.js';
 
 interface Props extends RowDialogProps {
   /** The checked rows, with the values that the list has now. */
-  readonly selectedRows: readonly Row[];
+  readonly selectedRows: readonly ApiRow[];
   /** The fields that the user may change. */
   readonly fields: readonly [FieldDescription, ...FieldDescription[]];
   readonly onCancel: () => void;
@@ -33,7 +33,7 @@ export function SetFieldDialog(props: Props) {
   const { space, fields, live, onFinish, onCancel } = props;
   const form = useSetFieldForm(props);
   const { rows, field, isPending, error } = form;
-  const rowCountText = `${rows.length} ${wordsOf(rows.length === 1 ? space.one : space.many)}`;
+  const rowCountText = `${rows.length} ${camelCaseToWords(rows.length === 1 ? space.one : space.many)}`;
   const oldValues = rows.map((row) => formatValue(row, field));
 
   async function save(): Promise<void> {
@@ -42,7 +42,7 @@ export function SetFieldDialog(props: Props) {
       onCancel();
     } else if (!isPending) {
       const written = await form.saveInTransaction();
-      if (written !== null) onFinish(`${fieldTitle(field)} was set for ${rowCountText}`, written);
+      if (written !== null) onFinish(`${formatFieldTitle(field)} was set for ${rowCountText}`, written);
     }
   }
 
@@ -65,7 +65,7 @@ export function SetFieldDialog(props: Props) {
             Field
             <Select
               value={field.name}
-              options={fields.map((option) => [option.name, fieldTitle(option)])}
+              options={fields.map((option) => [option.name, formatFieldTitle(option)])}
               onInput={form.chooseField}
             />
           </label>
@@ -106,11 +106,11 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
   const [field, setField] = useState(() => chooseInitialField(fields));
   const [text, setText] = useState('');
   const [textProblem, setTextProblem] = useState<string | null>(null);
-  const { isPending, error, submit } = useMutation(updateManyOperation(space), `${space.many} set`);
+  const { isPending, error, submit } = useMutation(buildUpdateManyMutation(space), `${space.many} set`);
 
   // After a conflict the dialog shows the current values, which the next attempt replaces.
   const isConflict = error?.code.endsWith('_CHANGED') === true;
-  const findCurrentVersion = (row: Row) => selectedRows.find(({ id }) => id === row.id) ?? row;
+  const findCurrentVersion = (row: ApiRow) => selectedRows.find(({ id }) => id === row.id) ?? row;
   const rows = isConflict ? snapshotRows.map(findCurrentVersion) : snapshotRows;
 
   function chooseField(fieldName: string): void {
@@ -124,7 +124,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
     const completedText = await completeReference(field, text);
     const updates = rows.map((row) => {
       const newestRow = readCellState({ space, row, field }).row;
-      const edit = { text: completedText, seen: fieldValueOf(newestRow, field) };
+      const edit = { text: completedText, seen: getCellValue(newestRow, field) };
       return parseForm(space, { row, edits: { [field.name]: edit } });
     });
 
@@ -166,7 +166,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
 
 /** Returns the field of the table's current cell if it is among `fields`, and otherwise the first field. */
 function chooseInitialField(fields: Props['fields']): FieldDescription {
-  const currentFieldName = currentCell()?.dataset['field'];
+  const currentFieldName = findCurrentCell()?.dataset['field'];
   return fields.find(({ name }) => name === currentFieldName) ?? fields[0];
 }
 
@@ -178,7 +178,7 @@ function getSubmitLabel(error: ApiError | null): string {
 }
 
 /** Returns the message for a failed mutation, with the names of the rows that have caused the failure. */
-function explainError(error: ApiError, space: SpaceDescription, sentRows: readonly Row[]): string {
+function explainError(error: ApiError, space: SpaceDescription, sentRows: readonly ApiRow[]): string {
   if (isCrossShardError(error)) return 'These rows are on several shards, which have no common transaction.';
 
   // An invalid value is reported for every row, so naming the rows would only repeat the message.
@@ -187,7 +187,7 @@ function explainError(error: ApiError, space: SpaceDescription, sentRows: readon
     // `detail.field` is a path with the index of the row, such as `input.tasks[3].title`.
     const row = sentRows.find((_, index) => detail.field?.includes(`[${index}]`));
     if (row === undefined || isInvalidValue) return describeError(detail);
-    return `${nameOf(space, row)}: ${describeError(detail)}`;
+    return `${formatRowName(space, row)}: ${describeError(detail)}`;
   });
   return joinFirstDistinct(messages, ' ');
 }

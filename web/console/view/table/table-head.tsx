@@ -1,6 +1,6 @@
 import type { FieldDescription } from '../../../spaces.js';
-import { type Address, firstPage } from '../../state/address.js';
-import { fieldTitle } from '../../state/values.js';
+import { type ConsoleAddress, firstPage } from '../../state/address.js';
+import { formatFieldTitle } from '../../state/values.js';
 import { navigate } from '../navigation.js';
 import { getColumnClass } from './cell.js';
 import type { Grid } from './grid.js';
@@ -30,17 +30,17 @@ export function TableHead({ grid }: { readonly grid: Grid }) {
   );
 }
 
-function ColumnHeader({ field, address }: { field: FieldDescription; address: Address }) {
+function ColumnHeader({ field, address }: { field: FieldDescription; address: ConsoleAddress }) {
   // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
   const { order } = field;
   const sortState = getSortState(field, address);
   return (
     <th scope="col" class={getColumnClass(field)} aria-sort={sortState}>
       {order === null ? (
-        fieldTitle(field)
+        formatFieldTitle(field)
       ) : (
         <button type="button" class="order" onClick={() => sortBy(order, address)}>
-          {fieldTitle(field)}
+          {formatFieldTitle(field)}
           <span aria-hidden="true" class="mark">
             {sortArrows[sortState]}
           </span>
@@ -50,13 +50,13 @@ function ColumnHeader({ field, address }: { field: FieldDescription; address: Ad
   );
 }
 
-function getSortState(field: FieldDescription, address: Address): SortState {
+function getSortState(field: FieldDescription, address: ConsoleAddress): SortState {
   if (field.order !== address.order) return 'none';
   return address.direction === 'ASC' ? 'ascending' : 'descending';
 }
 
 /** Reverses the direction if the list already has this order. Otherwise sorts ascending, and drops the second order. */
-function sortBy(order: string, address: Address): void {
+function sortBy(order: string, address: ConsoleAddress): void {
   if (order === address.order) {
     const direction = address.direction === 'ASC' ? 'DESC' : 'ASC';
     navigate({ ...firstPage, order, direction });

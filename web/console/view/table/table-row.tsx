@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks';
-import type { Row } from '../../graphql/records.js';
-import { formatAddress, toAddress } from '../../state/address.js';
+import type { ApiRow } from '../../graphql/records.js';
+import { formatConsoleAddress, escapeRowId } from '../../state/address.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
-import { nameOf } from '../../state/values.js';
+import { formatRowName } from '../../state/values.js';
 import { navigate } from '../navigation.js';
 import { includesRow, type RowSelection, toggleRows } from '../records/use-selection.js';
 import { readCellState } from './cell-edits.js';
@@ -18,15 +18,15 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
   const { space, selection, cursor } = grid;
   const cells = useMemoizedCells(grid, row);
 
-  const rowName = nameOf(space, row);
+  const rowName = formatRowName(space, row);
   const nameForScreenReaders = <span class="visually-hidden"> {rowName}</span>;
   // A row that no longer belongs to the page can stay visible, but cannot be selected.
   const hasLeftPage = !includesRow(grid.selectableRows, row);
   const tabIndex = cursor.rowId === row.id ? 0 : -1;
 
   const moveCursorToRow = () => grid.moveCursor(row.id, cursor.fieldName);
-  const openEditDialog = () => navigate({ edit: toAddress(row.id) });
-  const openRemoveDialog = () => navigate({ remove: toAddress(row.id) });
+  const openEditDialog = () => navigate({ edit: escapeRowId(row.id) });
+  const openRemoveDialog = () => navigate({ remove: escapeRowId(row.id) });
 
   return (
     <tr
@@ -69,7 +69,7 @@ export function TableRow({ grid, row, mark }: MarkedRow & { readonly grid: Grid 
  * Returns the cells of a row, and reuses them until something that they show changes. A page can have thousands of
  * cells, so a key press or a finished write must render only the cells of the affected row.
  */
-function useMemoizedCells(grid: Grid, row: Row) {
+function useMemoizedCells(grid: Grid, row: ApiRow) {
   const { space, address, columns, cursor } = grid;
   const cursorInRow = cursor.rowId === row.id ? `${cursor.fieldName} ${cursor.mode}` : null;
   const cellDependencies = columns.flatMap((field) => {
@@ -79,13 +79,13 @@ function useMemoizedCells(grid: Grid, row: Row) {
 
   return useMemo(
     () => columns.map((field) => <Cell key={field.name} grid={grid} row={row} field={field} />),
-    [row, formatAddress(address), cursorInRow, ...cellDependencies],
+    [row, formatConsoleAddress(address), cursorInRow, ...cellDependencies],
   );
 }
 
 interface CheckboxProps {
   readonly label: string;
-  readonly rows: readonly Row[];
+  readonly rows: readonly ApiRow[];
   readonly selection: RowSelection;
   readonly tabIndex?: number;
 }

@@ -1,10 +1,10 @@
 import { useLayoutEffect } from 'preact/hooks';
-import { wordsOf, titleOf, type SpaceDescription } from '../../../spaces.js';
-import { formatAddress, inSpace, toAddress } from '../../state/address.js';
-import { counted } from '../../state/format.js';
+import { camelCaseToWords, camelCaseToTitle, type SpaceDescription } from '../../../spaces.js';
+import { formatConsoleAddress, buildSpaceAddress, escapeRowId } from '../../state/address.js';
+import { formatCountWithNoun } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
 import type { MarkedRow } from '../../state/marked-rows.js';
-import { beginningOf } from '../../state/messages.js';
+import { truncateEnd } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
 import { discardCellEdit, retryCellEdit, useCellEdits } from './cell-edits.js';
@@ -47,7 +47,7 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
     <>
       {stalledCount > 0 && (
         <Button kind="small danger" onPress={focusFirstStalledEdit}>
-          {counted(stalledCount, 'cell')} not saved
+          {formatCountWithNoun(stalledCount, 'cell')} not saved
         </Button>
       )}
       {retryableEdits.length > 0 && (
@@ -55,7 +55,9 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
           Save all
         </Button>
       )}
-      {savingCount > 0 && <PendingNotice live={live} action={`Saving ${counted(savingCount, 'cell')}`} />}
+      {savingCount > 0 && (
+        <PendingNotice live={live} action={`Saving ${formatCountWithNoun(savingCount, 'cell')}`} />
+      )}
     </>
   );
 }
@@ -77,7 +79,11 @@ export function UnsavedElsewhere({ space, address, columns, rows }: Omit<Props, 
 
   /** Returns the link to a table with only this row and this column. */
   function buildLinkToCell(rowId: string, fieldName: string): string {
-    return formatAddress({ ...inSpace(address, space.many), id: toAddress(rowId), columns: fieldName });
+    return formatConsoleAddress({
+      ...buildSpaceAddress(address, space.many),
+      id: escapeRowId(rowId),
+      columns: fieldName,
+    });
   }
 
   const hiddenEdits = listStalledEdits(space).filter(isOutOfSight);
@@ -86,9 +92,9 @@ export function UnsavedElsewhere({ space, address, columns, rows }: Omit<Props, 
       {hiddenEdits.map(({ rowId, fieldName, edit, problem, discard }) => (
         <p key={`${fieldName} ${rowId}`} class="problem unsaved" role="alert">
           <a href={buildLinkToCell(rowId, fieldName)}>
-            {titleOf(fieldName)} of {wordsOf(space.one)} {rowId}
+            {camelCaseToTitle(fieldName)} of {camelCaseToWords(space.one)} {rowId}
           </a>
-          , “{beginningOf(edit.text)}”: {problem}
+          , “{truncateEnd(edit.text)}”: {problem}
           <Button kind="small" onPress={discard}>
             Discard
           </Button>
@@ -116,8 +122,10 @@ export function UnsavedSpaces({ spaces, address }: UnsavedSpacesProps) {
         if (stalledCount === 0 || isTableOpen) return null;
         return (
           <p key={space.many} class="problem" role="alert">
-            {counted(stalledCount, 'cell')} not saved in{' '}
-            <a href={formatAddress(inSpace(address, space.many))}>{titleOf(space.many)}</a>
+            {formatCountWithNoun(stalledCount, 'cell')} not saved in{' '}
+            <a href={formatConsoleAddress(buildSpaceAddress(address, space.many))}>
+              {camelCaseToTitle(space.many)}
+            </a>
           </p>
         );
       })}

@@ -1,5 +1,5 @@
 import type { SpaceDescription } from '../../../spaces.js';
-import { fieldValueOf, type Row } from '../../graphql/records.js';
+import { getCellValue, type ApiRow } from '../../graphql/records.js';
 import type { Edit } from '../../state/record-form.js';
 import { parseCellKey, readCellEdits, setCellEdit } from './cell-drafts.js';
 import { describeEditProblem, readCellState } from './cell-edits.js';
@@ -44,7 +44,7 @@ export function listStalledEdits(space: SpaceDescription): readonly UnsavedEdit[
 /** Returns the edits that "Save all" may send. Conflicts are left out, because the user must decide on each. */
 export function listRetryableEdits(
   space: SpaceDescription,
-  visibleRows: readonly Row[],
+  visibleRows: readonly ApiRow[],
 ): readonly RetryableEdit[] {
   const retryableEdits: RetryableEdit[] = [];
   for (const { rowId, fieldName, edit } of listStalledEdits(space)) {
@@ -64,6 +64,6 @@ export function listRetryableEdits(
 /** True if the stored value has changed from the value that the user saw to the text that the user typed. */
 function isEditStored(cell: GridCell, edit: Edit): boolean {
   const { row } = readCellState(cell);
-  const hasChanged = fieldValueOf(row, cell.field) !== edit.seen;
+  const hasChanged = getCellValue(row, cell.field) !== edit.seen;
   return hasChanged && storesText(row, cell.field, edit.text);
 }

@@ -1,17 +1,17 @@
 import type { FieldDescription } from '../../../spaces.js';
 import { completeReference } from '../../api/find-rows.js';
 import { mutate, newIdempotencyKey } from '../../api/mutate.js';
-import { query } from '../../api/query.js';
-import { fieldValueOf, type Row, rowOperation, writeOperation } from '../../graphql/records.js';
+import { queryGateway } from '../../api/query.js';
+import { getCellValue, type ApiRow, buildRowQuery, buildRowMutation } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { type Edit, parseForm, problemsOf } from '../../state/record-form.js';
-import { formatValue, parseValue, relatedLabel } from '../../state/values.js';
+import { type Edit, parseForm, assignErrorsToInputs } from '../../state/record-form.js';
+import { formatValue, parseInputText, formatRelatedLabel } from '../../state/values.js';
 import type { GridCell } from './grid.js';
 
 /** How the write of a cell has ended. `storedRow` is the row as the database has it now; `problem` is a message for the user. */
 export type CellWriteOutcome =
-  | { readonly kind: 'saved'; readonly storedRow: Row }
-  | { readonly kind: 'conflict'; readonly storedRow: Row; readonly problem: string }
+  | { readonly kind: 'saved'; readonly storedRow: ApiRow }
+  | { readonly kind: 'conflict'; readonly storedRow: ApiRow; readonly problem: string }
   | { readonly kind: 'failed'; readonly problem: string };
 
 /**
@@ -25,7 +25,7 @@ export async function writeCell(cell: GridCell, edit: Edit, signal: AbortSignal)
     return await sendUpdate(cell, { ...edit, text }, signal);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    const messages = Object.values(problemsOf([cell.field], error));
+    const messages = Object.values(assignErrorsToInputs([cell.field], error));
     return { kind: 'failed', problem: messages.join(' ') };
   }
 }
@@ -42,13 +42,13 @@ async function sendUpdate(
 
   try {
     const inputWithKey = { ...input, idempotencyKey: newIdempotencyKey() };
-    const payload = await mutate(writeOperation('update', space), inputWithKey, signal);
+    const payload = await mutate(buildRowMutation('update', space), inputWithKey, signal);
     return { kind: 'saved', storedRow: payload.row };
   } catch (error) {
     const isConflict = error instanceof ApiError && error.code.endsWith('_CHANGED');
     if (!isConflict) throw error;
 
-    const { row: storedRow } = await query(rowOperation(space), { id: row.id }, signal);
+    const { row: storedRow } = await queryGateway(buildRowQuery(space), { id: row.id }, signal);
     if (storedRow === null) throw error;
 
     // An earlier attempt, whose response was lost, may have stored the same text.
@@ -62,8 +62,8 @@ async function sendUpdate(
 }
 
 /** True if the row already has the value that a write of this text would store. */
-export function storesText(row: Row, field: FieldDescription, text: string): boolean {
-  const value = fieldValueOf(row, field);
+export function storesText(row: ApiRow, field: FieldDescription, text: string): boolean {
+  const value = getCellValue(row, field);
   const trimmedText = text.trim();
 
   if (value === null) {
@@ -72,6 +72,6 @@ export function storesText(row: Row, field: FieldDescription, text: string): boo
     return isCertainlyNull && trimmedText === '';
   }
 
-  const isSameValue = parseValue(text, field) === value || parseValue(trimmedText, field) === value;
-  return isSameValue || trimmedText === relatedLabel(row, field);
+  const isSameValue = parseInputText(text, field) === value || parseInputText(trimmedText, field) === value;
+  return isSameValue || trimmedText === formatRelatedLabel(row, field);
 }

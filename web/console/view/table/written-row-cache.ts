@@ -1,12 +1,12 @@
-import { fieldValueOf, type Row, type Value } from '../../graphql/records.js';
+import { getCellValue, type ApiRow, type CellValue } from '../../graphql/records.js';
 import { formatCellKey } from './cell-drafts.js';
 import type { GridCell } from './grid.js';
 
 interface CacheEntry {
   /** The row as the last write of the cell has returned it. */
-  readonly row: Row;
+  readonly row: ApiRow;
   /** Earlier values of the cell. A list that has one of these values has not seen the write yet. */
-  readonly outdatedValues: readonly Value[];
+  readonly outdatedValues: readonly CellValue[];
 }
 
 /**
@@ -21,11 +21,14 @@ export class WrittenRowCache {
   }
 
   /** Records the result of a write. `expectedValue` is the value that the write was meant to replace. */
-  remember(cell: GridCell, { storedRow, expectedValue }: { storedRow: Row; expectedValue: Value }): void {
+  remember(
+    cell: GridCell,
+    { storedRow, expectedValue }: { storedRow: ApiRow; expectedValue: CellValue },
+  ): void {
     const key = formatCellKey(cell);
     const alreadyOutdated = this.#entriesByCell.get(key)?.outdatedValues ?? [];
-    const listedValue = fieldValueOf(cell.row, cell.field);
-    const storedValue = fieldValueOf(storedRow, cell.field);
+    const listedValue = getCellValue(cell.row, cell.field);
+    const storedValue = getCellValue(storedRow, cell.field);
 
     const earlierValues = [...alreadyOutdated, listedValue, expectedValue];
     const outdatedValues = earlierValues.filter((value) => value !== storedValue);
@@ -33,12 +36,12 @@ export class WrittenRowCache {
   }
 
   /** Returns the cached row if `cell.row`, which comes from the list, is older. Otherwise evicts the entry and returns null. */
-  getNewerRowOrEvict(cell: GridCell): Row | null {
+  getNewerRowOrEvict(cell: GridCell): ApiRow | null {
     const key = formatCellKey(cell);
     const entry = this.#entriesByCell.get(key);
     if (entry === undefined) return null;
 
-    const listedValue = fieldValueOf(cell.row, cell.field);
+    const listedValue = getCellValue(cell.row, cell.field);
     if (entry.outdatedValues.includes(listedValue)) return entry.row;
 
     // The list has caught up. If it has an old value again later, that is a new change, which must be shown.
