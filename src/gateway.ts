@@ -29,7 +29,7 @@ import { logOperations } from './observability/operation-log.js';
 import type { Tracing } from './observability/tracing.js';
 import { ImportedFiles } from './extensions/imported-files.js';
 import { loadProject } from './extensions/load.js';
-import { createNodeOpener } from './select-only/plain-node.js';
+import { createNodeOpener } from './select-only/select-only-node.js';
 import { listRecordErrorCodes } from './records/model/errors.js';
 import { buildPollArguments } from './records/protocol/declaration.js';
 import { ReleaseFollower } from './admin/release/follower.js';

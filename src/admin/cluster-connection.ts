@@ -9,7 +9,7 @@ import type { Configuration } from '../config/configuration.js';
 import { silentLog } from '../observability/log.js';
 import { buildPollArguments } from '../records/protocol/declaration.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
-import { createNodeOpener } from '../select-only/plain-node.js';
+import { createNodeOpener } from '../select-only/select-only-node.js';
 import { waitForViews } from '../shards/observed-shards.js';
 import { OpenShards } from '../shards/open-shards.js';
 import type { TarantoolNode } from '../tarantool/node.js';

@@ -15,7 +15,7 @@ import {
 import { healthChecks } from '../admin/checks/health-checks.js';
 import { nodeConfigChecks } from '../admin/checks/node-config-checks.js';
 import { optionChecks } from '../admin/checks/option-checks.js';
-import { selectOnlyChecks } from '../admin/checks/plain-checks.js';
+import { selectOnlyChecks } from '../admin/checks/select-only-checks.js';
 import { releaseChecks } from '../admin/checks/release-checks.js';
 import { gatherSettingsFacts, settingsChecks } from '../admin/checks/settings-checks.js';
 import { shardingChecks } from '../admin/checks/sharding-checks.js';

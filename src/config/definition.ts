@@ -14,7 +14,7 @@ import {
   hasRecordsRole,
   getConfiguredIsolation,
   getRecordsRoleSettings,
-} from './former-role.js';
+} from './records-role.js';
 import { type Instance, findDuplicateNames, findReplicaSets } from './instances.js';
 import { type NodeDefinition, defineNode, findDuplicateAddresses } from './node-definition.js';
 import { checkOptionTypes } from './option-types.js';

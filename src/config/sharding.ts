@@ -5,7 +5,7 @@
  */
 import type { CustomOperation } from '../extensions/declaration.js';
 import type { Space } from '../records/model/space.js';
-import { hasRecordsRole } from './former-role.js';
+import { hasRecordsRole } from './records-role.js';
 import { type ConfigScope, type ConfiguredReplicaSet, type Instance, joinItemNames } from './instances.js';
 import { type ConfigMap, asMap, fillTemplate, isMap, valueAt } from './scopes.js';
 

@@ -9,7 +9,7 @@ import { ConnectionLimiter } from './connection-limiter.js';
 import { limitHttpConnections } from './connections.js';
 import { addCors, addHostCheck } from './cross-origin.js';
 import { addExportRoute, type ExportRouteOptions } from './import-export/export-route.js';
-import { exportPath, importPath } from './import-export/guards.js';
+import { exportPath, importPath } from './import-export/file-requests.js';
 import { addImportRoute } from './import-export/import-route.js';
 import { serveGraphQL, type GraphQLRouteOptions } from './graphql-route.js';
 import { addHealthRoutes } from './health.js';

@@ -1,7 +1,7 @@
-import { formatAsLuaString } from '../records/store/sharded/bucket-of.js';
+import { formatAsLuaString } from '../records/store/sharded/row-buckets.js';
 import { BucketSet } from '../shards/bucket-set.js';
 import { hashToBucket } from '../shards/hash.js';
-import { MsgpackExtension } from '../tarantool/extensions.js';
+import { MsgpackExtension } from '../tarantool/msgpack-extensions.js';
 import { decodeValue, type EncodedTuple } from '../tarantool/msgpack.js';
 import type { BucketStatus } from '../tarantool/node-status.js';
 import { parseTuples } from '../tarantool/plain-requests.js';

@@ -1,5 +1,5 @@
 import { compareExactly } from '../records/values/exact-number.js';
-import { MsgpackExtension, decodeEpochNanoseconds, isExtension } from '../tarantool/extensions.js';
+import { MsgpackExtension, decodeEpochNanoseconds, isExtension } from '../tarantool/msgpack-extensions.js';
 import { decodeScalar, nil, type MsgpackScalar, type EncodedTuple } from '../tarantool/msgpack.js';
 
 /* Reproduces the order of Tarantool's indexes. A SELECT has a start key but no end key, so the gateway has to compare keys itself. */

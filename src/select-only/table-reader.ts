@@ -3,7 +3,7 @@ import type { RowFilter } from '../records/query/filter.js';
 import { maxResponseBytes } from '../records/store/operation.js';
 import { isPortableDecimal, maxPortableDigits } from '../records/values/exact-number.js';
 import type { BucketSet } from '../shards/bucket-set.js';
-import { MsgpackExtension, isExtension } from '../tarantool/extensions.js';
+import { MsgpackExtension, isExtension } from '../tarantool/msgpack-extensions.js';
 import { decodeScalar, nil, type EncodedTuple } from '../tarantool/msgpack.js';
 import type { SelectParameters } from '../tarantool/plain-requests.js';
 import { readBucketId } from './buckets.js';

@@ -1,4 +1,4 @@
-import { encodeEpochTime } from '../tarantool/extensions.js';
+import { encodeEpochTime } from '../tarantool/msgpack-extensions.js';
 import type { StoredIndex } from './catalog.js';
 import { compareEncodedFields, type IndexPart } from './order.js';
 import type { IndexRange, IndexRanges, RangeBound } from './ranges.js';

@@ -2,7 +2,7 @@ import { parseJson } from '../base/json.js';
 import type { Space, SpaceField } from '../records/model/space.js';
 import { toEqualityKey } from '../records/model/values.js';
 import { isFloat, fieldTypes, type TypeName } from '../records/values/field-types.js';
-import { encodeExtension, MsgpackExtension } from '../tarantool/extensions.js';
+import { encodeExtension, MsgpackExtension } from '../tarantool/msgpack-extensions.js';
 import {
   decodeValue,
   encodeDouble,

@@ -4,7 +4,7 @@
  * The first byte of an encoded value, its marker, gives its format.
  */
 import { isUtf8 } from 'node:buffer';
-import { decodeExtension, type MsgpackExtension } from './extensions.js';
+import { decodeExtension, type MsgpackExtension } from './msgpack-extensions.js';
 import { packer, unpacker } from './iproto.js';
 import { readContainerHeader, readScalarLength } from './msgpack-lengths.js';
 import { isFixext, isFixmap, isFixstr, isPositiveFixint, markers } from './msgpack-markers.js';

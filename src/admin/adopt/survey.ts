@@ -7,7 +7,7 @@ import { readStoredSpace, readStoredSpaces, type StoredSpace } from '../../selec
 import { type NodeInfo, type SelectSession, SelectTooLargeError } from '../../select-only/session.js';
 import { findBucketFieldPosition } from '../../select-only/sharded-table.js';
 import type { BucketSet } from '../../shards/bucket-set.js';
-import { MsgpackExtension } from '../../tarantool/extensions.js';
+import { MsgpackExtension } from '../../tarantool/msgpack-extensions.js';
 import { decodeValue, type EncodedTuple, type MsgpackValue } from '../../tarantool/msgpack.js';
 
 export interface SurveyedNode extends NodeInfo, Address {

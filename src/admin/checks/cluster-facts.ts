@@ -7,7 +7,7 @@ import type { Clock } from '../../base/clock.js';
 import type { Login } from '../../config/cluster-config.js';
 import type { Configuration } from '../../config/configuration.js';
 import { getErrorMessage } from '../../base/errors.js';
-import { createNodeOpener } from '../../select-only/plain-node.js';
+import { createNodeOpener } from '../../select-only/select-only-node.js';
 import { type Leadership, decideLeadership } from '../../replicaset/leadership.js';
 import type { NodeView } from '../../replicaset/view.js';
 import { NodeError } from '../../tarantool/errors.js';

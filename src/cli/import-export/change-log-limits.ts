@@ -1,5 +1,5 @@
 import { readConfigText } from '../../config/cluster-config.js';
-import { getRecordsRoleSettings } from '../../config/former-role.js';
+import { getRecordsRoleSettings } from '../../config/records-role.js';
 import { findReplicaSets } from '../../config/instances.js';
 import { asMap } from '../../config/scopes.js';
 import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';

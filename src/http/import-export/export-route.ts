@@ -5,8 +5,8 @@ import { exportOptionNames } from '../../import-export/export/request.js';
 import type { FileFormat } from '../../import-export/file-job.js';
 import { acceptsGzip, addVary, GzipEncoder } from '../compression.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
-import { beginStream, exportPath, openTransfer, reportFailure, getFailureStatus } from './guards.js';
-import type { FileRouteRequest, FileRouteOptions } from './guards.js';
+import { beginStream, exportPath, openTransfer, reportFailure, getFailureStatus } from './file-requests.js';
+import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 
 export interface ExportRouteOptions extends FileRouteOptions {
   /** The limiter of long-lived connections. An export counts, because it holds memory while its client reads. */

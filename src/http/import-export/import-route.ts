@@ -20,8 +20,8 @@ import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
 import { createBadRequestError, joinHeaderValues, HttpRequestError } from '../operation-request.js';
 import { enableLingeringClose } from '../raw-response.js';
 import { createUnsupportedMediaError } from '../request-body.js';
-import { beginStream, importPath, openTransfer, reportFailure, getFailureStatus } from './guards.js';
-import type { FileRouteRequest, FileRouteOptions } from './guards.js';
+import { beginStream, importPath, openTransfer, reportFailure, getFailureStatus } from './file-requests.js';
+import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 
 const jsonLines = 'application/x-ndjson';
 /** The accepted content types. An HTML form can send none of them, so a page of another origin needs a preflight. */

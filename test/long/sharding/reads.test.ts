@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { decodeList } from '../../../src/records/query/cursor.js';
-import { computeBucket } from '../../../src/records/store/sharded/bucket-of.js';
+import { computeBucket } from '../../../src/records/store/sharded/row-buckets.js';
 import { SeededRandom } from '../../../tools/testkit/random.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGateway } from '../../support/gateway.js';

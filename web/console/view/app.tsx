@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { Abilities } from '../../fetch-spaces.js';
 import { type SpaceDescription, camelCaseToWords } from '../../spaces.js';
-import { watchCluster } from '../api/live.js';
+import { watchCluster } from '../api/watch-cluster.js';
 import type { ConsoleAddress } from '../state/address.js';
 import { initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';

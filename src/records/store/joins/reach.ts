@@ -7,7 +7,7 @@ import {
   type RowFilter,
 } from '../../query/filter.js';
 import type { ReadSelection } from '../../query/read.js';
-import { sharesBuckets } from '../sharded/bucket-of.js';
+import { sharesBuckets } from '../sharded/row-buckets.js';
 
 /**
  * A relation in a filter, with its names resolved: a row of `space` matches if a row of `other` has the same join

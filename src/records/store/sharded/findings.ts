@@ -6,7 +6,7 @@ import { everyRow, withEqualCondition, type RowFilter } from '../../query/filter
 import { leaderMode } from '../../query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
 import { getStepRowId, getNewValue, type WriteStep } from '../../query/write.js';
-import { computeBucket, findBucketForRow, findBucketForStep, sharesBuckets } from './bucket-of.js';
+import { computeBucket, findBucketForRow, findBucketForStep, sharesBuckets } from './row-buckets.js';
 
 /*
  * A node cannot check ids and references against rows on other shards. So just before a write, the gateway reads

@@ -12,7 +12,7 @@ import type { Read, ReadResults, ReadSelection } from '../../query/read.js';
 import { assertCanContinue, type ListPart } from '../lists.js';
 import type { StoreOperation } from '../operation.js';
 import { ShardReader, type ListRead } from '../shard-reader.js';
-import { findBucketForId, findBucketForSelection } from './bucket-of.js';
+import { findBucketForId, findBucketForSelection } from './row-buckets.js';
 import { adaptModeToShard } from './shard-mode.js';
 import { readShardedPage } from './sharded-page.js';
 import { assertSameSharding } from './sharding-conflict.js';

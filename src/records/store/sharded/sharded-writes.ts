@@ -21,7 +21,7 @@ import { Join, type JoinScope } from '../joins/join.js';
 import { NodeReach } from '../joins/reach.js';
 import type { StoreOperation } from '../operation.js';
 import type { TextJudge } from '../text-judge.js';
-import { findBucketForRead, findBucketForRow, findBucketForStep } from './bucket-of.js';
+import { findBucketForRead, findBucketForRow, findBucketForStep } from './row-buckets.js';
 import { needsFindings, readFindings } from './findings.js';
 import { assertSameSharding } from './sharding-conflict.js';
 import { hasCrossShardRules, rewriteRulesForOneShard } from './write-rules.js';
