@@ -42,14 +42,16 @@ export function parseLocalizedNumber(text: string, decimalSign: DecimalSign): st
 }
 
 /**
- * Separates the sign from the amount, and drops a currency symbol. Accountants write a negative amount as `(5)` or `5-`. The price `5.-` is
- * not negative: its dash stands for the cents.
+ * Separates the sign from the amount, and drops a currency symbol. Accountants write a negative amount as `(5)` or `5-`. In the price `5.-`,
+ * the dash stands for the cents. It stays in the amount, which is then refused.
  */
 function splitSign(text: string): { sign: '' | '-'; amount: string } {
   const startsAndEndsWithDigit = /^\d(.*\d)?$/.test(text);
   if (startsAndEndsWithDigit) return { sign: '', amount: text };
 
-  const withoutCurrency = text.replace(/\s*\p{Sc}\s*/u, '');
+  // A symbol between digits stays, and makes the text invalid: -12€50 is not -1250.
+  const hasSymbolInside = /\d.*\p{Sc}.*\d/u.test(text);
+  const withoutCurrency = hasSymbolInside ? text : text.replace(/\s*\p{Sc}\s*/u, '');
   const signed = withoutCurrency.replace(/[−–]/g, '-');
   const negative = /^-(.+)$/.exec(signed) ?? /^\((.+)\)$/.exec(signed) ?? /^(.*\d)\s*-$/.exec(signed);
   if (negative === null) return { sign: '', amount: signed.replace(/^\+\s?/, '') };
