@@ -90,6 +90,8 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
     const retryKey = tracker.idempotencyKeys?.repetitionKey ?? null;
     for (const error of errors) {
       explainLateCall(error, { tracker, timeoutMs: requestTimeoutMs });
+      // The extensions are copied, because they can belong to a cause that other operations share.
+      Object.assign(error, { extensions: { ...error.extensions } });
       markIfApplied(error, tracker);
       if (retryKey !== null && isRetryable(error)) error.extensions[idempotencyKeyExtension] = retryKey;
       logUnknownOutcome(error, tracker);
@@ -101,11 +103,7 @@ export function createErrorHandler(schema: GraphQLSchema, options: ErrorHandlerO
 /** Marks an error that has occurred in a mutation whose writes were already committed. */
 function markIfApplied(error: GraphQLError, tracker: OperationTracker): void {
   const rootResponseKey = error.path?.[0] ?? '';
-  if (!tracker.idempotencyKeys?.applied.has(rootResponseKey)) return;
-
-  // The extensions are copied, because they can belong to a cause that other operations share.
-  const extensions = { ...error.extensions, [appliedKey]: true };
-  Object.assign(error, { extensions });
+  if (tracker.idempotencyKeys?.applied.has(rootResponseKey)) error.extensions[appliedKey] = true;
 }
 
 /** Returns the log fields for a mutation or a leadership transfer whose outcome is unknown; null for other errors. */

@@ -178,8 +178,14 @@ export function parseWriteReply(reply: Reply, write: Write, requestId: string): 
 }
 
 /**
- * Parses `rows` of a reply, which is nested like the request. Returns null if the stored outcome is the failure of
- * a custom operation.
+ * Flattens `rows` of a reply. Returns null if the stored outcome is the failure of a custom operation. The reply has one entry for each
+ * step, whose shape depends on where the write comes from:
+ *
+ * - `row`, `list` and `sequence`, the generated mutations: the row itself.
+ * - `resolver`, a project's resolver class: `[row]`.
+ * - `operation`, a project's custom operation: a slot for each of `spaces`, such as `[[], [row]]` for a row of the second space.
+ *
+ * A project's code can compute other steps in a retry, which still gets the rows of the first attempt. So their number is not checked.
  */
 function parseWrittenRows(
   results: readonly unknown[],
@@ -189,9 +195,9 @@ function parseWrittenRows(
   const parse = (space: Space, rows: unknown) => parseRows(space, rows, columnsBySpace?.[space.name]);
 
   if (origin.kind === 'operation') {
-    // The result of each step has one slot of rows for each space. A result without slots marks a failure.
     if (!results.every(Array.isArray)) throw new TypeError('A reply to a batch without a list for each step');
-    if (results[0]?.length === 0) return null;
+    const isStoredFailure = results[0]?.length === 0;
+    if (isStoredFailure) return null;
     return results.flatMap((slots) => spaces.flatMap((space, index) => parse(space, slots[index])));
   }
 
@@ -202,7 +208,7 @@ function parseWrittenRows(
     return rootSteps.flatMap(({ space }, index) => parse(space, [results[index]]));
   }
 
-  // All other writes change one space. A resolver class gets a list of rows for each step of its first attempt.
+  // All other writes change one space.
   let rows = results;
   if (origin.kind === 'resolver') rows = results.flat();
   else assertOneRowPerStep(rows, steps);
