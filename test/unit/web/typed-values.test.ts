@@ -64,7 +64,7 @@ test.each([
     expect(explainInvalidText({ input }, typed)).toBe(`Enter it without a separator: ${integers}.`);
 });
 
-test.each(['', ' ', 'abc', '50 00', '1.2.3', '5,00,00', '5²', '5.-', '5,–', '--5', '0x10', '1/2'])(
+test.each(['', ' ', 'abc', '50 00', '1.2.3', '5,00,00', '5²', '5.-', '-12€50', '5,–', '--5', '0x10', '1/2'])(
   '%j is no number',
   (typed) => {
     for (const input of numberInputs) expect(parseInputText(typed, { input })).toBeNull();
