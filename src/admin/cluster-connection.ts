@@ -104,6 +104,7 @@ export async function withNodeConnection<T>(
 /** Resolves to the string that a Lua expression yields. A call cannot be canceled, so the signal closes the connection. */
 async function evaluateLua(node: TarantoolNode, expression: string, signal: AbortSignal): Promise<string> {
   signal.throwIfAborted();
+  // Aborting `callEnded` removes the listener from `signal`. `once` then rejects, which is ignored.
   const callEnded = new AbortController();
   once(signal, 'abort', { signal: callEnded.signal }).then(
     () => node.stop(),
@@ -111,6 +112,7 @@ async function evaluateLua(node: TarantoolNode, expression: string, signal: Abor
   );
 
   try {
+    // `dostring` is Tarantool's function that runs Lua source. `node.call` expects each reply to be a map with a `status`.
     const code = `return {status = 'ok', text = ${expression}}`;
     const reply = await node.call('dostring', [code], systemClock.now() + evaluationTimeoutMs);
     return String(reply['text']);

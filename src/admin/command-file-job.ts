@@ -25,12 +25,15 @@ export async function createCommandFileJob(
   const { spaces } = configuration.cluster;
   const { requestTimeoutMs } = configuration.settings;
   const space = requireSpace(spaceName, spaces);
+  // The map has the permissions that each GraphQL field requires. For a command, no field requires any.
   const api = { schema: buildGatewaySchema(spaces), permissions: new Map() };
 
   const unrestricted = await allowAll.identify({ authorization: null, address: '127.0.0.1' });
+  // Unlike a gateway, a command never reloads config.yaml.
+  const isDeclarationReplaced = async () => false;
   const createContext = createContextFactory(
     { spaces, shards, clock: systemClock, requestTimeoutMs },
-    async () => false,
+    isDeclarationReplaced,
   );
   const context = createContext({
     transport: 'http',

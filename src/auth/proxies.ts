@@ -31,6 +31,7 @@ export function createAddressFinder(trustedProxies: readonly string[]): (credent
     let { address } = credentials;
     while (proxyAddresses.check(address, getIpFamily(address))) {
       const peerAddress = stripPort(forwardedFor.pop() ?? '');
+      // If the header has no further entry, or an invalid entry, the last trusted proxy counts as the client.
       if (!isIP(peerAddress)) break;
       address = peerAddress;
     }

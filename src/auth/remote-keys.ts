@@ -115,6 +115,7 @@ export class RemoteKeys implements TokenKeys {
 
   async #fetchNow(): Promise<void> {
     const { clock, log, url } = this.#options;
+    // The log omits the login and the query of the URL, which can contain secrets.
     const source = url.origin + url.pathname;
     try {
       await this.#keySet.reload();

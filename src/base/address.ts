@@ -44,6 +44,7 @@ export function parseAddress(uri: string): Address | string {
   const port = Number(parts['port']);
   if (port < 1 || port > 65_535) return 'its port must be from 1 to 65535';
 
+  // For Tarantool, a port alone means all interfaces.
   const host = parts['ipv6'] ?? parts['host'] ?? '*';
   return { host: normalizeHost(host), port };
 }
@@ -54,6 +55,7 @@ export function parseAddress(uri: string): Address | string {
  */
 export function normalizeHost(host: string): string {
   const address = host.replace(/^\[(.*)\]$/, '$1');
+  // SocketAddress would drop the zone of an address such as `fe80::1%eth0`.
   const hasZoneId = address.includes('%');
   if (!isIPv6(address) || hasZoneId) return address;
   return new SocketAddress({ address, family: 'ipv6' }).address;

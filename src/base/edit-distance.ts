@@ -6,6 +6,7 @@ export function countEdits(from: string, to: string): number {
   // table[row][column] is the distance between the first `row` letters of `from` and the first `column` letters of `to`.
   const firstRow = Array.from({ length: to.length + 1 }, (_, column) => column);
   const table = [firstRow];
+  // A cell outside the table is Infinity, which rules out a swap at the first letter.
   const getDistance = (row: number, column: number): number => table[row]?.[column] ?? Infinity;
 
   for (let row = 1; row <= from.length; row += 1) {

@@ -52,6 +52,7 @@ function splitSign(text: string): { sign: '' | '-'; amount: string } {
   // A symbol between digits stays, and makes the text invalid: -12€50 is not -1250.
   const hasSymbolInside = /\d.*\p{Sc}.*\d/u.test(text);
   const withoutCurrency = hasSymbolInside ? text : text.replace(/\s*\p{Sc}\s*/u, '');
+  // Replaces the minus sign of Unicode and the en dash with the ASCII hyphen.
   const signed = withoutCurrency.replace(/[−–]/g, '-');
   const negative = /^-(.+)$/.exec(signed) ?? /^\((.+)\)$/.exec(signed) ?? /^(.*\d)\s*-$/.exec(signed);
   if (negative === null) return { sign: '', amount: signed.replace(/^\+\s?/, '') };

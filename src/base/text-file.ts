@@ -58,6 +58,7 @@ export function decodeText(bytes: Buffer): string {
     throw new TextFileError(`${locateInvalidByte(bytes)} is not UTF-8: ${encodingAdvice}`);
   try {
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    // Binary data and UTF-32 can decode without an error, but then have NUL characters.
     if (!text.includes('\0')) return text;
   } catch {
     // Reported below.

@@ -24,11 +24,13 @@ export function sizeWavesFor(shardCount: number): void {
 /** Runs `step` with the next wave, in this event-loop iteration if possible. `step` must not throw, and loses its async context. */
 export function joinWave(step: () => void): void {
   pendingSteps.push(step);
+  // setImmediate lets the other requests of this event-loop iteration join the wave. A full wave does not wait for them.
   if (pendingSteps.length === fullWaveSize) process.nextTick(runWave);
   else setImmediate(runWave);
 }
 
 function runWave(): void {
+  // Each step schedules a run, so an earlier run can have taken all steps.
   if (pendingSteps.length === 0) return;
   const wave = pendingSteps;
   pendingSteps = [];

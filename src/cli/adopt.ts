@@ -116,6 +116,7 @@ async function readLogin(args: CommandArguments): Promise<Login> {
   const passwordFile = args.getValue('--password-file') ?? settings.tarantoolPasswordFile;
   const password = passwordFile === null ? settings.tarantoolPassword : await readPasswordFile(passwordFile);
   if (password !== null) return { user, password };
+  // `guest` is Tarantool's user for connections without a login, and has no password.
   if (user === 'guest') return { user, password: '' };
 
   throw new ConfigError(`No password for user ${JSON.stringify(user)}`, [

@@ -3,6 +3,7 @@ import { checkBuckets } from '../admin/checks/sharding-checks.js';
 import { type Paint, alignColumns } from '../base/terminal.js';
 import { type BucketReport, isHomeShard } from '../shards/bucket-report.js';
 
+/** `target` is the number of buckets that a shard should have. `garbage` buckets have moved away, but their rows are not removed yet. */
 const countColumns = ['active', 'target', 'sending', 'receiving', 'garbage'] as const;
 
 /**
@@ -10,6 +11,7 @@ const countColumns = ['active', 'target', 'sending', 'receiving', 'garbage'] as 
  * followed by what is wrong or in progress.
  */
 export function renderBuckets(report: BucketReport, paint: Paint): string {
+  // The blank first column indents the table.
   const headings = [' ', 'shard', ...countColumns];
   const [header = '', ...rows] = alignColumns([headings, ...report.shards.map(listShardCells)]);
   const findings = checkBuckets(report).map(({ level, text }) => paint(findingColors[level], text));

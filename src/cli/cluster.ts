@@ -7,7 +7,7 @@ import { runCommand } from './run-command.js';
 
 /* The program behind `npm run cluster`: runs the nodes on this machine, without a gateway. */
 
-/** Takes the place of the gateway, and only observes the nodes: `launch` prints the leaders, and stops them last. */
+/** Takes the place of the gateway, and only observes the nodes: `launchLocalCluster` prints the leaders, and stops them last. */
 const observerFactory: ClusterServiceFactory = {
   getListenAddress: () => null,
 
@@ -27,6 +27,7 @@ const observerFactory: ClusterServiceFactory = {
     return {
       shards,
       url: null,
+      // A replica set is `led` when it has a writable leader.
       ready: (signal) => waitForViews(shards, ({ state }) => state === 'led', signal),
       stop: async () => {
         await configWatcher.stop();

@@ -5,6 +5,7 @@ import type { CommandDefinition, OptionDefinition } from './command.js';
 /** No option begins with a digit, so a word such as `-5` or `-3Xk` is an id. Commander alone accepts only the number. */
 const dashAndDigit = /^-\d/;
 
+/** Matches the name in `--dry-run` or in `--state=file`. */
 const longOption = /^--[a-z][a-z-]*(?=$|=)/;
 
 /** Parses the arguments of one command with the library commander, and has the command's help. */
@@ -43,6 +44,7 @@ export class CommandParser extends Command {
     const [name = ''] = firstUnknown.split('=');
     if (this.#isOption(name)) this.error(`error: option '${name}' takes no value`);
 
+    // Commander leaves `-h` among the unknown words, and shows the help for it later.
     const canBeOperand = this.registeredArguments.length > 0 && !name.startsWith('--') && name !== '-h';
     if (canBeOperand)
       this.error(`error: unknown option '${name}'. If that is an id or a file, write -- before it`);
@@ -59,7 +61,8 @@ export class CommandParser extends Command {
     );
     if (separatorIndex === -1) return;
 
-    for (const word of words.slice(separatorIndex + 2)) {
+    const firstOperandIndex = separatorIndex + 1;
+    for (const word of words.slice(firstOperandIndex + 1)) {
       const option = longOption.exec(word)?.[0];
       if (option !== undefined)
         this.error(

@@ -33,6 +33,7 @@ interface ProbeResponse {
  */
 export async function waitForFirstResponse(url: string, options: ProbeOptions): Promise<void> {
   const { spaces, shards, signal } = options;
+  // `names.many` is the query field that lists the rows of a space, such as `employees`.
   const listFields = spaces.map(({ names }) => `${names.many}(first: 1) { nodes { id } }`);
   const query = `{ topology { leader { name } } ${listFields.join(' ')} }`;
   const creationDeadlineAt = performance.now() + spaceCreationMs;

@@ -125,7 +125,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   const warnings = [...configuration.warnings];
   const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
-  // The schema is built only to raise its errors.
+  // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
   buildGatewaySchema(cluster.spaces, undefined, operations);
 
   warnings.push(...(await findStaleTypesWarnings(cluster)));

@@ -128,10 +128,12 @@ function resolveNameConflicts(
   const namedAfterId = copyWithNames(`space${space.id}`);
   const problem = findProblem(namedAfterId);
   if (problem === undefined) return namedAfterId;
+  // The parser begins a problem with a path in config.yaml, but that file will have no entry for this space.
   return problem.replace(`spaces.${space.name}:`, 'its name');
 }
 
 function buildSpaceEntry(space: SurveyedSpace, placement: BucketPlacement | null): SpaceEntry {
+  // The gateway finds the bucket number of a row by the declared name of its field.
   const fieldNames = chooseFieldNames(space).map((name, position) =>
     position === placement?.bucketField ? bucketFieldName : name,
   );
@@ -216,9 +218,11 @@ function inferFieldOptions(
   const constraints = formatField === undefined ? indexParts : [formatField, ...indexParts];
   const type = findNarrowestType(constraints) ?? inferTypeFromSample(space, position);
 
+  // A declaration allows no nullable field in a sharding key.
   const isInShardingKey = placement?.key.includes(position) === true;
   const isNullable = !isInShardingKey && constraints.every((constraint) => constraint.isNullable);
 
+  // A declaration allows no `collation` on a field of the primary key.
   const isInPrimaryKey = space.indexes[0]?.parts.some(({ field }) => field === position) === true;
   const allIndexesIgnoreCase = indexParts.length > 0 && indexParts.every(isUnicodeCi);
   const isCollated = type === 'string' && !isInPrimaryKey && allIndexesIgnoreCase;

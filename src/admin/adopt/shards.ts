@@ -42,6 +42,7 @@ export async function surveyStorage(session: SelectSession): Promise<VshardStora
   const storedSpace = await readStoredSpace(bucketSpaceName, session);
   if (storedSpace?.isReadable !== true) return null;
 
+  // A row of `_schema` is a key and its values, such as ['replicaset_name', 'shard-a'] or ['vshard_version', 0, 1, 41, 0].
   const schema = await readKeyValueSpace('_schema', session);
   const findString = (key: string) => schema.get(key)?.find((value) => typeof value === 'string') ?? null;
   const versionParts = schema.get('vshard_version')?.map(Number) ?? [];

@@ -57,6 +57,7 @@ export async function surveySpaces(session: SelectSession): Promise<readonly Sur
     const tuples = canSelect ? await readSample(space, session) : [];
     const sampleTypes = tuples.map((tuple) => tuple.map(detectFieldType));
 
+    // The rows of tarantool/ddl are ['orders', ['customer_id']] for a key, and ['orders', function name, …] for a function.
     const key = shardingKeys.get(space.name)?.[0];
     const functionName = shardingFunctions.get(space.name)?.[0];
     const ddl = {

@@ -58,6 +58,7 @@ function listPreparationSteps(
     ]);
   }
 
+  // A node reports `canLead` only if it can be a candidate in elections.
   const usesElections = replicaSets.every((replicaSet) => replicaSet.nodes.some(({ canLead }) => canLead));
   if (!usesElections) {
     steps.push([

@@ -19,7 +19,9 @@ const lossSchema = z.object({
 
 /** The result of backup/comparison.lua: what the nodes will do with one shard of a backup under a config.yaml. */
 export const backupComparisonSchema = z.object({
+  /** The changes to the stored spaces. `subject` is a space or field, and steps with a lower `stage` run first. */
   steps: z.array(z.object({ subject: z.string(), text: z.string(), stage: z.number() })),
+  /** The reasons why the data does not fit config.yaml. They stop a restore without `--ignore-obstacles`. */
   obstacles: z.array(z.string()),
   warnings: z.array(z.string()),
   losses: z.array(lossSchema),

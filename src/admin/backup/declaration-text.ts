@@ -14,6 +14,7 @@ function compareKeys(a: Pair, b: Pair): number {
   return rankKey(a) - rankKey(b) || String(a.key).localeCompare(String(b.key));
 }
 
+/** With YAML 1.1, strings such as `yes` are quoted. Tarantool would otherwise read them as booleans. */
 const yamlOptions = { sortMapEntries: compareKeys, lineWidth: 0, singleQuote: true, version: '1.1' } as const;
 
 /** Formats the entry of a field as one line of config.yaml, such as `- { name: id, type: unsigned }`. */

@@ -131,6 +131,7 @@ async function prepareShards(job: RestoreJob, scratch: string): Promise<readonly
     if (members.length === 0) continue;
 
     const opened = await openShard(shard, { ...job, scratch, target });
+    // A single snapshot file has no bucket count, so only its loaded data reveals that it comes from a sharded cluster.
     if (opened.buckets.length > 0 && job.manifest.bucketCount === null)
       throw new OperatorError(`${job.folder} has only one shard of a cluster`, [
         'see "By hand" in docs/backup.md',

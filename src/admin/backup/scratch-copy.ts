@@ -33,6 +33,7 @@ interface OpenShardOptions extends OpenBackupOptions {
 }
 
 type ShardToOpen = Pick<ShardBackup, 'name' | 'files' | 'time' | 'declaration'> & {
+  /** The name or id of the index by bucket. With it, the row counts leave out buckets that have moved to another shard. */
   shardIndex?: string | number;
 };
 

@@ -90,6 +90,7 @@ function buildTarget(
 ): RestoreTarget {
   const { bucketCount, declaration } = cluster;
   const instances = replicaSet.instances.filter((instance) => !isAnonymous(instance));
+  // The members get copies of the same data, so the options of the first member supply the users and the sharding for all.
   const options = instances[0]?.options ?? {};
   const logins = collectLogins(options);
 

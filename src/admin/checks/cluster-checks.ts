@@ -87,6 +87,7 @@ function checkMajority(facts: ClusterFacts): CheckVerdict {
   // A node that does not replicate from the leader confirms no write and cannot be elected, so it does not count.
   const cutOffNodes = reachable.filter((node) => isCutOffFromLeader(node, leader));
   const configuredQuorum = computeQuorum(facts.nodes);
+  // The nodes also count registered members that config.yaml no longer lists. Older nodes report no quorum.
   const quorum = getMembership({ leader, nodes: views }).quorum ?? configuredQuorum;
   const spareCount = reachable.length - cutOffNodes.length - quorum;
 
@@ -117,6 +118,7 @@ function isCutOffFromLeader({ name, status }: ReachableNode, leader: string | nu
   return !isFollowing(link?.upstream);
 }
 
+/** True if a node receives rows from a peer. Tarantool reports `sync` while the node catches up, and `follow` afterwards. */
 const isFollowing = (upstream: ReplicationStreamStatus | null | undefined): boolean =>
   upstream?.status === 'follow' || upstream?.status === 'sync';
 

@@ -162,6 +162,7 @@ const maxIdleHeartbeats = 2;
  */
 function receivesHeartbeats({ status, diagnosis }: ReachableNode, peer: string): boolean {
   const upstream = status.replication.find((link) => link.peer === peer)?.upstream;
+  // Without a diagnosis (the configuration that the node reports), the interval between heartbeats is unknown.
   if (upstream?.status !== 'follow' || diagnosis instanceof NodeError) return false;
 
   const heartbeatSeconds = diagnosis.replicationTimeoutSeconds;

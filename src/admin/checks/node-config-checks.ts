@@ -96,6 +96,7 @@ function checkFencing(facts: ClusterFacts): readonly CheckVerdict[] {
     if (mode === 'strict') return ok(text);
     const risk = `${text}: two nodes can be writable at the same time`;
     const fix = 'set replication.election_fencing_mode to strict in config.yaml';
+    // With `soft`, a leader without a majority steps down, but possibly after the next election. With `off`, it never does.
     return mode === 'soft' ? warning(risk, fix) : error(risk, fix);
   });
 }

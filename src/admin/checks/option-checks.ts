@@ -72,6 +72,7 @@ function judgeOption(option: DoubtfulOption, releases: readonly string[]): reado
     return [warning(`${path} needs Tarantool Enterprise`, 'remove it, unless the nodes run that edition')];
   if (option.kind === 'unknown') return [judgeUnknownOption(path, option.likely, releases)];
 
+  // The option was added after 3.0.0. `since` has the first release with the option in each series, such as 3.3.x.
   return releases.flatMap((release) => {
     const upgrade = findRequiredUpgrade(release, option.since);
     if (upgrade === undefined) return [];

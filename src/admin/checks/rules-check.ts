@@ -54,6 +54,7 @@ function warnOfUnguardedFields(space: Space): readonly CheckVerdict[] {
 
 /** Returns the names of the fields that a row-level rule of the space compares with a claim. */
 function listFieldsComparedWithClaims(space: Space): readonly string[] {
+  // `space.rules` is keyed by the path of a rule in config.yaml, such as `spaces.orders.read`.
   const paths = ruleKinds.flatMap((kind) => findRulePath(space, kind) ?? []);
   const rules = paths.flatMap((path) => space.rules.get(path) ?? []);
   const conditions = rules.flatMap((rule) => flattenRule(rule));

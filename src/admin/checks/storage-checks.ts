@@ -102,6 +102,7 @@ function checkMemory({ name, used, limit, reserved = 0 }: NamedMemory): readonly
 
 /** Nodes keep the results of recent writes, so that a retry is not applied twice. This memory has its own limit. */
 function checkWriteResultMemory({ name, outcomes }: NamedMemory): readonly CheckVerdict[] {
+  // `outcomes` is the used fraction of that limit, not a number of bytes.
   const usedShare = outcomes ?? 0;
   if (usedShare <= warningShare) return [];
 

@@ -64,6 +64,7 @@ function warnOfRevealedRows(caller: string, space: Space, permissions: Permissio
 
 /** False only if the space has a row-level rule of this kind that refuses every row to these permissions. */
 function canRuleMatch(space: Space, kind: RuleKind, permissions: Permissions): boolean {
+  // `space.rules` is keyed by the path of a rule in config.yaml, such as `spaces.orders.read`.
   const path = findRulePath(space, kind);
   const rule = path === null ? undefined : space.rules.get(path);
   if (rule === undefined) return true;

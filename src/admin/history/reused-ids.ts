@@ -80,8 +80,10 @@ function findConflict(child: RowLog, search: ConflictSearch): ReusedIdConflict |
     const parent = search.reusedIds.get(`${field.references} ${formatId(parentId)}`);
     if (parent === undefined) continue;
 
+    // The reference is meant for the row that had the id when the child had these values.
     const intendedOwner = findIdOwner(parent, undoneChange);
     const ownerAfterUndo = findIdOwner(parent, findOldestUndoneChange(parent, search));
+    // A reference to an id that no row has cannot lead to the wrong row.
     if (intendedOwner === null || ownerAfterUndo === null) continue;
     if (intendedOwner !== ownerAfterUndo) return { child, field, parent };
   }

@@ -58,6 +58,8 @@ export async function planUndo(source: FileJob, selection: ChangeSelection): Pro
     if (log === null) continue;
 
     if (!log.reach.hasAllEntries && log.reach.at >= since) {
+      // A log that is cut at a selected transaction can hold just a part of it. A log that begins later only gets a warning:
+      // the selected transactions may not have changed this space at all.
       const isCutAtSelectedTransaction = selected.some(({ at }) => at.getTime() === log.reach.at.getTime());
       if (isCutAtSelectedTransaction) throw createExpiredError(space, log.reach.at);
       spacesWithShortLogs.push(space);

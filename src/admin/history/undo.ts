@@ -40,6 +40,7 @@ export async function applyUndo(
 
   // A refused row can succeed in another round: a later batch can have restored its parent, or freed its unique value.
   const hasMadeProgress = refused.size < reversals.length;
+  // The recursion ends with a round that restores no row, which includes a round without reversals.
   return hasMadeProgress ? applyUndo([...refused.keys()], cluster) : refused;
 }
 
@@ -77,6 +78,7 @@ async function sendBatch(
   const store = await source.beginBatch();
 
   // A leader cannot check keys and references on other shards. With sharding, they are read here and sent along as findings.
+  // `visible` has the filters of row-level rules, which do not apply to a command.
   const findings =
     bucketCount === null
       ? []

@@ -30,6 +30,7 @@ export async function transferToAny(
     let canRetry = false;
     for (const candidate of candidates) {
       const { leader } = replicaSet.view;
+      // A candidate can lead already: from the start, after an election, or after an attempt that has timed out.
       if (leader !== null && candidates.includes(leader)) return leader;
 
       try {

@@ -61,6 +61,7 @@ function findNodeProblems(node: NodeView, { nodes }: ReplicaSetView): readonly s
     if (!isPeerUp) continue;
 
     // Only `follow` counts: an upstream stays in `sync` until it has all rows that the peer had when they connected.
+    // A stream without a connection is null, so only undefined means that both streams work.
     const brokenStream = [upstream, downstream].find((stream) => stream?.status !== 'follow');
     if (brokenStream === undefined) continue;
 

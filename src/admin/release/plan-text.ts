@@ -56,16 +56,16 @@ function renderSection(title: string, lines: readonly string[]): readonly string
 }
 
 /** Warns of requests that can fail while nodes and gateways have different files. */
-function describeOrder({ steps, spacesWithFirstRule: newlyRuled }: ReleasePlan): readonly string[] {
+function describeOrder({ steps, spacesWithFirstRule }: ReleasePlan): readonly string[] {
   const restrictingSteps = steps.filter((step) => step.refuses_older_gateways);
   const restrictedSubjects = new Set(restrictingSteps.map(({ subject }) => subject));
   const lines = [...restrictedSubjects].map(
     (subject) =>
       `${subject}: until all gateways have the file, clients must write only what fits both files.`,
   );
-  if (newlyRuled.length === 0) return lines;
+  if (spacesWithFirstRule.length === 0) return lines;
 
-  let rulesLine = `${newlyRuled.join(', ')}: nodes with the rules refuse gateways without them, so release switches the gateways first.`;
+  let rulesLine = `${spacesWithFirstRule.join(', ')}: nodes with the rules refuse gateways without them, so release switches the gateways first.`;
   const hasImmediateSteps = steps.some(({ stage }) => stage === releaseStages.atOnce);
   if (hasImmediateSteps)
     rulesLine += ' Until the nodes follow, what is new fails: release that first, and then the rules.';

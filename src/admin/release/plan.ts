@@ -40,6 +40,7 @@ export async function planRelease(
     nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan', declaration.given)),
   );
   const plans = replies.map(({ result }) => result);
+  // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
   const currentSpaces = parseDeclaration(plans[0]?.current).spaces;
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));

@@ -170,6 +170,7 @@ export class Release {
         'release.wait_for_position',
         position,
       );
+      // The step returns null once the node has the position. Undefined means a timeout or an interrupted call.
       const hasCaughtUp = result !== undefined;
       if (!hasCaughtUp && nodes.isReachable(name)) lagging.push(name);
     }
@@ -188,6 +189,7 @@ export class Release {
   async #waitForStage(stage: number, isDone: (progress: Progress) => boolean): Promise<readonly Progress[]> {
     const { nodes, hash } = this.#options;
     const giveUpAt = performance.now() + stageTimeoutMs;
+    // `is_ensured` means that the leader has added all spaces, fields and indexes of its file that it can.
     const hasMadeAdditions = (progress: Progress) => progress.hash === hash && progress.is_ensured;
     const hasEnded = (progress: Progress) =>
       hasMadeAdditions(progress) && (isDone(progress) || hasFailedStep(progress));

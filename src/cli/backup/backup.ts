@@ -34,6 +34,7 @@ async function printDeclaration(workspace: BackupWorkspace): Promise<number> {
   const { shards, tarantool: tarantoolVersion } = await readBackup(workspace.folder);
   assertSameMajorVersion(workspace.tarantool, tarantoolVersion);
 
+  // Each shard stores the declaration of all spaces, so one shard is enough.
   const [firstShard] = shards;
   const contents = firstShard === undefined ? undefined : await openShard(firstShard, workspace);
   if (contents?.declaration === undefined)

@@ -48,6 +48,7 @@ function findInstalledTarantool(settings: Settings) {
   return findTarantool({
     wanted: settings.tarantool,
     searchPath: process.env['PATH'] ?? '',
+    // These commands never install a missing Tarantool.
     install: async () => false,
   });
 }

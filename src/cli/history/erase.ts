@@ -84,6 +84,7 @@ async function warnOfRemovedReferrers(ids: readonly Id[], job: FileJob): Promise
   const warnings = new Set<string>();
   for (const { space: spaceName, field } of job.space.referrers) {
     const space = findSpace(spaceName, job.context.spaces);
+    // A renamed space is listed a second time, as an alias with its former name and the same rows.
     const isFormerName = space.renamedTo !== null;
     if (isFormerName) continue;
 

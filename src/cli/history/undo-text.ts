@@ -9,8 +9,8 @@ import {
 } from './change-text.js';
 
 /*
- * The output of the command `undo`. A reversal takes one row from its state after the last selected change (`last.row`) back to
- * its state before the first (`first.previous`). A state is null if the row did not exist. Each list has at most `limit` items.
+ * The output of the command `undo`. A reversal takes one row from its current state (`last.row`) back to its state before the
+ * oldest undone change (`first.previous`). A state is null if the row did not exist. Each list has at most `limit` items.
  */
 
 /** Few transactions are listed, to leave the screen to the rows. */
@@ -89,14 +89,13 @@ function renderRowsChangedSince({ overtaken }: UndoPlan, limit: number): readonl
   return [heading, ...lines];
 }
 
-function renderRowsWithReusedIds(
-  { reusedIdConflicts: confusions }: UndoPlan,
-  limit: number,
-): readonly string[] {
-  if (confusions.size === 0) return [];
+function renderRowsWithReusedIds({ reusedIdConflicts }: UndoPlan, limit: number): readonly string[] {
+  if (reusedIdConflicts.size === 0) return [];
 
-  const heading = `Left alone, because an id was used again for another row: ${countNoun(confusions.size, 'row')}`;
-  const lines = renderList([...confusions], limit, ([row, reference]) => explainReusedId(row, reference));
+  const heading = `Left alone, because an id was used again for another row: ${countNoun(reusedIdConflicts.size, 'row')}`;
+  const lines = renderList([...reusedIdConflicts], limit, ([row, reference]) =>
+    explainReusedId(row, reference),
+  );
   return [heading, ...lines];
 }
 

@@ -67,5 +67,6 @@ function assertSafeToResend(journal: ImportJournal, invocation: ImportInvocation
 function canDuplicateRows({ pass }: ImportBatch, { importer, job }: ImportInvocation): boolean {
   const upsertKey = importer.options.upsertKey;
   const upsertsByOtherKey = upsertKey !== null && upsertKey !== job.space.key;
+  // An import passes over the file for the rows with ids, for the rows without ids, and for references between written rows.
   return pass === 'withoutIds' && !upsertsByOtherKey;
 }

@@ -81,8 +81,10 @@ async function findPreviousImport(
   journal: ImportJournal,
   { job, cluster }: ImportInvocation,
 ): Promise<PreviousImport | null> {
+  // If this file has a journal, or `--state` names a journal, no other journal counts.
   if (journal.hasBegun || job.parameters.has('state')) {
     if (!isCompleteOnCluster(journal, cluster)) return null;
+    // `sameCommand`: the same file name, contents, options and nodes. `sameFile`: the same name, but something else differs.
     const relation = journal.isForeign ? 'sameFile' : 'sameCommand';
     return { ...journal.importedRows, path: journal.path, relation };
   }
@@ -96,6 +98,7 @@ async function findPreviousImport(
 
 /** One common node is enough, because a cluster stays the same while its nodes are replaced one by one. */
 function isCompleteOnCluster(journal: ImportJournal, cluster: ClusterDefinition): boolean {
+  // The recorded digest has the form of `runDigest`: `HASH host1:3301 host2:3301`.
   const recordedParts = journal.recordedDigest.split(' ');
   const hasCommonNode = listNodeAddresses(cluster).some((address) => recordedParts.includes(address));
   return journal.isComplete && hasCommonNode;

@@ -75,11 +75,11 @@ function warnOfUpdateTimes({ plan, counts }: ImportCheck): readonly string[] {
 }
 
 function warnOfOlderLeader(
-  { plan, rowsByPass: work }: ImportCheck,
+  { plan, rowsByPass }: ImportCheck,
   { packageVersion = '0.0.0' }: NodeStatus,
 ): readonly string[] {
   const hasIdSequence = hasSerialIds(plan.space) && plan.space.shardingKey === null;
-  const importsIds = work.withIds > 0;
+  const importsIds = rowsByPass.withIds > 0;
   if (!hasIdSequence || !importsIds) return [];
   if (!versionsWithoutSequenceUpdate.test(packageVersion)) return [];
   return [
@@ -140,6 +140,7 @@ async function areChangesRecorded({ shards, job }: ImportDestination): Promise<b
 
   const { space, context, signal } = job;
   const isSharded = space.shardingKey !== null && shards.bucketCount !== null;
+  // A request for a sharded space names the buckets to read; true means all buckets of the shard.
   const target = isSharded ? { space, buckets: true as const } : { space };
   try {
     await readChangeLogEnd(shard.replicaSet, target, {

@@ -127,6 +127,7 @@ async function importOrResume(
   const { isDryRun, repeated } = importer.options;
   const { journal, contentDigest, previous } = await readImportState(source, invocation);
 
+  // The same file was imported with the same options. Only rows that were skipped because of a problem can be left to import.
   if (previous?.relation === 'sameCommand') {
     await assertStillStored(previous, job);
     if (previous.skipped.length === 0) {

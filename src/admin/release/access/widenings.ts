@@ -85,6 +85,7 @@ function* compareSpace({ space, before, isStored }: SpaceMatch, formulas: RuleFo
     return;
   }
 
+  // Custom operations can write a space that has no generated mutations, unless the space is read-only.
   if (space.hasMutations && !before.hasMutations)
     yield `it gets mutations, for ${toWritePermission(space.name)}`;
   else if (before.isReadOnly && !space.isReadOnly) yield 'own operations can write it';
@@ -143,6 +144,7 @@ function* compareField({ field, before, isStored }: FieldMatch, spaces: SpacePai
   if (!implies(newWriters, formerWriters))
     yield field.writeRule === null ? 'it loses its write rule' : 'its write rule can let more users set it';
 
+  // With `on_update`, the leader sets the field to the time of each update. A preset fills it from a claim of the token.
   if (before.isUpdateTime && !field.isUpdateTime) yield 'clients can set it, without on_update';
   if (before.preset !== null && field.preset !== before.preset)
     yield `new rows no longer get the claim ${before.preset} in it`;
@@ -171,6 +173,7 @@ function describeWiderReading(field: SpaceField, before: SpaceField): string {
  */
 function* compareOnRemove({ field, before }: FieldMatch, space: Space): Iterable<string> {
   if (field.onRemove === 'restrict' || field.references === null) return;
+  // `cascade` has the greatest effect, so no change away from it is a widening.
   if (before?.onRemove === field.onRemove || before?.onRemove === 'cascade') return;
 
   const effect = field.onRemove === 'cascade' ? `removes rows of ${space.name}` : 'clears it';
