@@ -87,7 +87,7 @@ export async function createGateway(
   // A reload replaces the spaces. This function is not called before `server` exists.
   const getServedSpaces = (): ClusterDefinition['spaces'] => server.api.current.spaces;
 
-  const tokens = await createAuthenticator(settings, { clock, log: logger });
+  const tokenAuthenticator = await createAuthenticator(settings, { clock, log: logger });
   const allowsDevelopmentTokens = runsLocalNodes && servesOnlyThisMachine(settings);
   const developmentTokens = allowsDevelopmentTokens
     ? new DevelopmentTokens({ settings, spaces: getServedSpaces, clock })
@@ -98,6 +98,7 @@ export async function createGateway(
     ...login,
     cluster,
     createNodeOpener: () => createNodeOpener(cluster),
+    // Each status poll tells the node which spaces this gateway serves.
     pollArguments: (node) => buildPollArguments(getServedSpaces(), node),
     clock,
     log: logger,
@@ -116,7 +117,10 @@ export async function createGateway(
     logger,
     localNodes,
     developmentTokens,
-    authenticator: combineAuthenticators({ tokens, development: developmentTokens }, settings),
+    authenticator: combineAuthenticators(
+      { tokens: tokenAuthenticator, development: developmentTokens },
+      settings,
+    ),
     observers: observers.filter((observer) => observer !== undefined),
     settings: await buildHttpSettings(configuration),
   });
@@ -244,6 +248,7 @@ function followReleases(shards: OpenShards, follower: ReleaseFollower): () => vo
         const isFirstShard = replicaSet === getFirstShard(shards).replicaSet;
         if (isFirstShard) follower.observe(view);
       },
+      // A background listener does not raise the rate at which the nodes are polled.
       { isBackground: true },
     ),
   );

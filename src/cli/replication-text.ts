@@ -44,6 +44,7 @@ export function isLinkHealthy({ upstream, downstream }: ReplicationLinkStatus): 
   return isReplicating(upstream) && isReplicating(downstream);
 }
 
+/** Tarantool reports `sync` while a replica catches up, and `follow` afterward. */
 function isReplicating(stream: ReplicationStreamStatus | null): boolean {
   return stream?.status === 'follow' || stream?.status === 'sync';
 }

@@ -11,6 +11,7 @@ export async function runSchemaCommand(args: CommandArguments): Promise<number> 
 
   const { cluster, settings } = configuration;
   const { operations } = await loadProject(cluster, { warn: (text) => process.stderr.write(`${text}\n`) });
+  // `undefined` selects the default resolver classes.
   const schema = buildGatewaySchema(cluster.spaces, undefined, operations);
   const schemaText = settings.federation ? printSubgraph(schema, cluster.spaces) : printGatewaySchema(schema);
   process.stdout.write(schemaText);

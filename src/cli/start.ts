@@ -16,7 +16,7 @@ export async function runStartCommand(args: CommandArguments, shutdown: Shutdown
   return launchLocalCluster(shutdown, gatewayFactory, launchOptions);
 }
 
-/** Tells `launch`, which starts the nodes, how to start the gateway beside them. */
+/** Tells `launchLocalCluster`, which starts the nodes, how to start the gateway beside them. */
 const gatewayFactory: ClusterServiceFactory = {
   getListenAddress: ({ host, port }) => ({ host, port }),
 

@@ -27,6 +27,7 @@ export function renderSummaryLine(
     ...otherProblems,
   ].join(', ');
 
+  // A sick node responds, but reports that it cannot work properly. A sick leader normally resigns.
   const hasSickLeader = findLeaderUnableToResign(view.nodes) !== null;
   if (hasSickLeader) return paint('red', `Writes are slow or fail: ${details}`);
 
@@ -44,6 +45,7 @@ function summarizeReplication(
   const brokenCount = links.filter(({ link }) => !isLinkHealthy(link)).length;
   if (brokenCount > 0) return { text: `broken in ${brokenCount} of ${links.length} rows`, isBroken: true };
 
+  // With a single reachable node, having no links is normal.
   const isUnreported = links.length === 0 && reachableCount > 1;
   return { text: isUnreported ? 'unknown' : 'healthy', isBroken: false };
 }
@@ -55,9 +57,11 @@ function listOtherProblems(view: ReplicaSetView, allNodes: readonly NodeView[]):
   const sickNodes = findSickNodes(view.nodes).map(({ name }) => name);
   if (sickNodes.length > 0) problems.push(`sick: ${sickNodes.join(', ')}`);
 
+  // A detour reaches a node through another node.
   const detours = describeDetours(view);
   if (detours.length > 0) problems.push(`detour to ${detours.join(', ')}`);
 
+  // An orphan has not yet caught up with its peers.
   const orphans = view.nodes.filter(isOrphanNode).map(({ name }) => name);
   if (orphans.length > 0) problems.push(`cannot lead yet: ${orphans.join(', ')}`);
 

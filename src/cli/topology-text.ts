@@ -79,6 +79,7 @@ function renderNodeTable(view: ReplicaSetView, paint: Paint): string[] {
 function listNodeCells(node: NodeView, view: ReplicaSetView): readonly string[] {
   // The last status of an unreachable node is outdated.
   const status = node.reach === 'reachable' ? node.status : null;
+  // The log sequence number is -1 before the node has joined its replica set.
   const hasLsn = status !== null && status.lsn >= 0;
   const uptimeSeconds = status?.uptimeSeconds ?? null;
   return [

@@ -78,6 +78,7 @@ function renderJson(views: readonly ShardView[], bucketReport: BucketReport | nu
   if (bucketReport === null) return JSON.stringify(shards[0], null, 2);
 
   const { count, toMove, isMoving, missing, duplicated } = bucketReport;
+  // `missing` and `duplicated` are sets of buckets, which print as ranges such as `1-100`.
   const buckets = { count, toMove, isMoving, missing: missing.toString(), duplicated: duplicated.toString() };
   return JSON.stringify({ shards, buckets }, null, 2);
 }

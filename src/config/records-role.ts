@@ -45,6 +45,7 @@ function hasFormerRole(options: ConfigMap): boolean {
 export function hasRecordsRole(options: ConfigMap): boolean {
   if (hasFormerRole(options)) return true;
   const { roles } = options;
+  // A single name in place of the list counts too; option-types.ts reports its wrong type.
   return Array.isArray(roles) ? roles.includes(recordsRole) : roles === recordsRole;
 }
 

@@ -71,6 +71,7 @@ function isHttpOrigin(text: string): boolean {
 
 export const hostAndPort = z.string().transform((text, context) => {
   const addressOrProblem = parseAddress(text);
+  // A port without a host, such as `9464`, is parsed with the host `*`.
   if (typeof addressOrProblem !== 'string' && addressOrProblem.host !== '*') return addressOrProblem;
   context.addIssue({ code: 'custom', message: 'use host:port, such as 127.0.0.1:9464' });
   return z.NEVER;

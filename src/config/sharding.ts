@@ -28,6 +28,7 @@ export function findSharding(document: ConfigMap, replicaSets: readonly Configur
   const scopes = replicaSets.flatMap(({ instances }) => instances).flatMap((instance) => instance.scopes);
   // Instances share their outer scopes, whose problems are reported once.
   const optionProblems = [...new Set(scopes.flatMap(checkShardingOptions))];
+  // `storages` is unreliable while the options are invalid, so the roles are not checked then.
   const problems = optionProblems.length > 0 ? optionProblems : checkRoles(replicaSets, storages);
   if (storages.length === 0) return { shards: replicaSets, bucketCount: null, problems };
 
@@ -50,6 +51,7 @@ const runsRecordsRole = ({ instances }: ConfiguredReplicaSet): boolean =>
 /** Checks the options that the gateway reads, by Tarantool's rules for their types and for where they may be set. */
 function checkShardingOptions({ kind, path, options }: ConfigScope): readonly string[] {
   const { sharding, weight } = options;
+  // `weight` belongs inside `sharding`, not beside it.
   if (weight != null) return [`${path}weight: write it as "sharding: { weight: ${JSON.stringify(weight)} }"`];
   if (sharding == null) return [];
   if (!isMap(sharding)) return [`${path}sharding must be a map, such as { roles: [storage] }`];
@@ -113,6 +115,7 @@ export function warnOfShardingKeys(spaces: readonly Space[]): readonly string[] 
 /** Checks the user as which other shards send buckets to this instance. */
 export function checkShardingLogin({ options, variables }: Instance): readonly string[] {
   const { sharding, peer } = asMap(valueAt(options, 'iproto', 'advertise'));
+  // Without `advertise.sharding`, the shards use `advertise.peer`; without a login, they connect as `guest`.
   const { login, password } = asMap(sharding ?? peer);
   const name = typeof login === 'string' ? fillTemplate(login, variables) : 'guest';
   const user = valueAt(options, 'credentials', 'users', name);

@@ -50,6 +50,7 @@ export function parseTarantoolYaml(source: string): ParsedYaml {
     // Pretty errors quote the line, which can have a password.
     prettyErrors: false,
   });
+  // For a text without documents, the library returns a list with the property `empty`.
   const document = 'empty' in documents ? undefined : documents[0];
   if (document === undefined) return { value: null, problems };
 

@@ -56,6 +56,7 @@ export function compileModule(babel: Compiler, options: TransformOptions): Trans
     interopDefault: true,
     jsx: isJsx ? { runtime: 'automatic' } : false,
     babel: {
+      // A file can be an ES module or CommonJS, which allows `return` at its top level.
       sourceType: 'unambiguous',
       highlightCode: false,
       parserOpts: { allowReturnOutsideFunction: true },

@@ -128,6 +128,7 @@ export class ProjectImporter {
     const { filename = '' } = file;
     if (this.#isProjectFile(filename)) this.#compiledProjectFiles.add(filename);
     const babel = nodeRequire(resolveJitiFile('babel.cjs'));
+    // The file is read again, because jiti assumes UTF-8, and the file can be UTF-16.
     const source = decodeText(readFileSync(filename));
     return compileModule(babel, { ...file, source });
   }

@@ -147,6 +147,7 @@ async function importOperations(
     const listOperations = (moduleExports: unknown): ExportedOperation[] =>
       [...findExportedOperations(moduleExports)].map(({ path, operation }) => ({
         ...operation,
+        // The path is empty for `module.exports = operation`, which counts as a default export.
         name: path.join('.') || 'default',
         place: importer.locateError(operation.origin, file),
       }));

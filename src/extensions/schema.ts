@@ -36,6 +36,7 @@ export function addOperations(schema: GraphQLSchema, operations: readonly Custom
     shapes.some((shape) => shape.kind === 'scalar' && shape.name === name);
   const missingScalars = [...fieldScalars].filter(({ name }) => usesScalar(name) && !schemaHasType(name));
 
+  // Computed fields can have `@semanticNonNull`, which marks a field that is null only after an error.
   const hasComputedFields = operations.some(({ space }) => space !== undefined);
   const needsDirective = hasComputedFields && !schema.getDirective('semanticNonNull');
 

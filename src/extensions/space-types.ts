@@ -115,6 +115,7 @@ const typesByScalar: Readonly<Record<string, string>> = {
 function printNonNullType(field: SpaceField): string {
   const enumValues = field.values;
   if (enumValues !== null) return `(${printStringUnion(enumValues)})`;
+  // A serial field holds ids that the database generates. Operations get these ids as numbers.
   if (field.isSerial) return 'number';
   return typesByScalar[getFieldType(field).scalar.name] ?? 'string';
 }
@@ -225,6 +226,7 @@ function printFilterKeyType(space: Space, key: FilterKey): string {
   if (key.kind === 'field') return printConditionsType(key.field);
   if (key.kind === 'search') return 'string';
   if (key.kind === 'id') {
+    // No field is named `id` here. The id is then a string built from the primary key, even if that key is serial.
     const hasCompositeKey = space.key.length > 1;
     if (hasCompositeKey) return '{ eq?: string; in?: readonly string[]; ne?: string }';
     return printConditionsType({ ...getKeyAsIdField(space), isSerial: false });

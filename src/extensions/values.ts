@@ -70,10 +70,12 @@ function readWireValue(plain: Input, field: SpaceField): unknown {
   try {
     const value = plain[field.graphqlName] ?? null;
     const { scalar } = getFieldType(field);
+    // The database sends JSON as a string, and an id in the type of its field, which can be a number.
     if (scalar === jsonScalar) return toStoredFieldValue(field, value);
     if (scalar === GraphQLID && value !== null) return toIdPart(field, value);
     return value;
   } catch (error) {
+    // The error comes from a getter that `toPlainRow` has defined for an invalid stored value.
     if (error instanceof InvalidStoredValueError) return {};
     throw error;
   }

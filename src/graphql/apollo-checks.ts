@@ -97,6 +97,7 @@ export class CheckedApolloRequest {
     if (!this.hasPlugins || tracker.text === null) return false;
 
     // A document that the pipeline found too large to parse or validate must not be parsed here either.
+    // The tracker gets the definition of the operation only after validation.
     const wasValidated = tracker.definition !== null;
     const exceedsLimit = this.result.some(({ extensions }) => extensions['code'] === 'LIMIT_EXCEEDED');
     return wasValidated || !exceedsLimit;
@@ -149,6 +150,7 @@ function createLifeCycleListener(pipeline: Pipeline): GraphQLRequestListener<Apo
 
     async didResolveOperation({ contextValue, overallCachePolicy }) {
       const { result } = contextValue.checked;
+      // One error stops the request; `didEncounterErrors` then replaces that error with the whole list.
       if (!isPrepared(result)) throw result[0];
 
       // Response caches and proxies follow this policy, and no plugin can raise it by a hint.

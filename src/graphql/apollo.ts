@@ -146,6 +146,7 @@ export class Apollo {
 
   /** Ends an operation for which Apollo Server has produced no usable response, and returns status 500. */
   #reportFailure(thrown: unknown, { context, failure }: CheckedApolloRequest): HttpResult {
+    // The wrapper needs no message: `formatError` reads the original error, and masks an unknown error.
     const error =
       thrown instanceof GraphQLError
         ? thrown

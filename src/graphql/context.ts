@@ -86,6 +86,7 @@ export function createContextFactory(
 ): (source: OperationSource) => GatewayContext {
   const { spaces, shards, clock, requestTimeoutMs, observers = [] } = options;
   const router = createBucketRouter(shards, clock);
+  // The home shard stores the spaces without a sharding key. Without sharding there is no router, and one shard.
   const home = router?.home ?? getFirstShard(shards).replicaSet;
   const openStore = createStores(
     { spaces, router, clock, isSelectOnly: shards.isSelectOnly, home },
@@ -104,6 +105,7 @@ export function createContextFactory(
       new OperationTracker({ requestId, transport, traceContext, subject, clock, observers });
 
     const isResumed = source.tracker !== undefined;
+    // A resumed subscription can be older than the timeout, so its time begins again.
     const timeoutStartsAt = isResumed ? clock.now() : tracker.startedAt;
     const deadlineAt = timeoutStartsAt + requestTimeoutMs;
 

@@ -43,6 +43,7 @@ async function executeWithCostMeter(
 ): Promise<ExecutionResult> {
   const context = operation.contextValue;
   const costMeter = new CostMeter(budget);
+  // The new store stops reading when the meter stops. `during` does not inherit the memory limit for aggregation groups.
   const store = context.store.during({
     deadlineAt: context.deadlineAt,
     signal: costMeter.extendSignal(context.signal),

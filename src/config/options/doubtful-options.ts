@@ -95,7 +95,7 @@ function searchMap(map: ConfigMap, schemaPath: string, context: MapContext): rea
 
     if (!knownNames.includes(name)) {
       const likely = findSimilarName(name, [...knownNames, ...structuralKeys]);
-      // In `{password: a,b}`, the rest of the password is a key without a value.
+      // In `{password: a,b}`, the rest of the password is a key without a value, which is parsed as ''.
       const mayBeSecret = value === '' && knownNames.some((known) => known.includes('password'));
       const displayName = mayBeSecret ? '<hidden>' : name;
       return [{ kind: 'unknown', path: pathPrefix + displayName, condition, likely }];
@@ -144,6 +144,7 @@ function findRestrictions(schemaPath: string, value: unknown): readonly Doubt[] 
   for (const [releases, options] of Object.entries(laterOptions)) {
     if (splitWords(options).includes(schemaPath)) doubts.push({ kind: 'later', since: splitWords(releases) });
   }
+  // The Community edition knows these options too, and refuses only a value for them.
   if (value !== null && enterpriseOptions.test(schemaPath)) doubts.push({ kind: 'enterprise' });
   return doubts;
 }

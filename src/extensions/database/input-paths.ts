@@ -49,6 +49,7 @@ export class InputPaths {
       return parse();
     } catch (error) {
       if (!(error instanceof BadInputError)) throw error;
+      // `names.one` is the singular name of the space, with which each path in the error begins.
       const rowPrefix = `${row.space.names.one}.`;
       const toArgumentPath = (rowPath: string) => this.findPath(row, rowPath.slice(rowPrefix.length));
       const fieldErrors = error.errors.map((fieldError) => ({

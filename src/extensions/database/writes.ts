@@ -123,6 +123,7 @@ function queueUpsert(
   const parseStep = (): WriteStep => {
     const path = space.names.one;
     checkNewRow(space, input);
+    // `parseUpserts` takes a list of rows, and returns one step for each row.
     const parseAsNewRows = () => [parseNewRow(space, input, path)];
     const row = { space, input, path };
     const [step] = parseUpserts(uniqueKey, [row], parseAsNewRows);
@@ -167,6 +168,7 @@ function separateChildren(
   spaces: readonly Space[],
 ): { values: Input; childRelations: readonly ChildRelation[] } {
   const namedRelations = listChildRelations(space, spaces).filter(({ name }) => name in asObject(input));
+  // The input is not copied here, so that later checks can still refuse a value that is no plain object.
   if (namedRelations.length === 0) return { values: input, childRelations: [] };
 
   const isRelationName = (key: string) => namedRelations.some(({ name }) => name === key);

@@ -25,6 +25,7 @@ export function explainLateCall(
 ): void {
   const { tracker, timeoutMs } = operation;
   const cause = error.originalError;
+  // If the cluster had no leader at the deadline, the original message is accurate.
   if (!(cause instanceof ClusterUnavailableError) || !cause.hasExpiredWithLeader) return;
 
   // Each event of a subscription has its own deadline, so the elapsed time of the operation says nothing.

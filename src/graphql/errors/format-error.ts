@@ -117,6 +117,7 @@ function convertGraphQLError(error: GraphQLError, cause: GraphQLError): PublicEr
   if (code === 'UNAUTHORIZED') return { code: 'FORBIDDEN', message };
 
   // An error of a resolver has a path, and is public only if its code is known.
+  // An error without a path and without a wrapped cause refuses the request itself, and is public with any code.
   const refusesWholeRequest = error === cause && error.path === undefined;
   const hasKnownCode = isErrorCode(error.extensions['code']);
   if (!refusesWholeRequest && !hasKnownCode) return null;

@@ -146,6 +146,7 @@ class Execution {
     const serialized = serializePlainLeaf(leaf, value);
     if (serialized !== undefined) return serialized;
 
+    // Another value, such as null or a promise, takes the general path. As in graphql-js, a function is called.
     const needsCall = field.resolve !== null || typeof value === 'function';
     if (needsCall) return this.#executeField(field, source, parent);
 

@@ -39,6 +39,7 @@ export function planVariables(schema: GraphQLSchema, { variableDefinitions = [] 
   const definitions: InputDefinition[] = [];
   for (const { variable, type: typeNode, defaultValue } of variableDefinitions) {
     const type = typeFromAST(schema, typeNode);
+    // Validation has ensured an input type: this check only narrows the type.
     if (!isInputType(type)) continue;
     definitions.push({ name: variable.name.value, type, defaultValue: valueFromAST(defaultValue, type) });
   }

@@ -198,6 +198,7 @@ function planField(
   };
 }
 
+/** A resolver without `isPermitted` can do more than read a property, so it is never skipped. */
 const neverPermitted = (): boolean => false;
 
 const plainLeaves: ReadonlyMap<GraphQLOutputType, PlainLeaf> = new Map<GraphQLOutputType, PlainLeaf>([
@@ -213,11 +214,13 @@ function planShape(
 ): ValuePlan {
   if (isNonNullType(type)) {
     const inner = planShape(type.ofType, planObject);
+    // GraphQL has no `Type!!`: this check only narrows the type.
     if (inner.kind === 'nonNull') throw new NotPlannable();
     return { kind: 'nonNull', of: inner };
   }
   if (isListType(type)) return { kind: 'list', item: planShape(type.ofType, planObject) };
   if (isLeafType(type)) return { kind: 'leaf', type };
+  // Interfaces, unions and objects with `isTypeOf` need a type check of each value, which a plan does not make.
   if (isObjectType(type) && type.isTypeOf == null) return { kind: 'object', selection: planObject(type) };
   throw new NotPlannable();
 }

@@ -86,6 +86,7 @@ export function createCostCheck(
 function createCostError({ operation }: ValidOperation, actual: number, max: number): GraphQLError {
   const rule = `An operation may have a cost of ${max} at most`;
   const nodes = [operation];
+  // The size of an introspection is Infinity if counting stopped at the limit. The error then omits the size.
   const violation = Number.isFinite(actual) ? { max, nodes, actual } : { max, nodes };
   return createLimitError('cost', rule, violation);
 }

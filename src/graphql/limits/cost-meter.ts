@@ -139,9 +139,10 @@ function createListCostError({ info: { path, fieldNodes } }: CountedList, max: n
 
 /** Wraps the resolver of each list that has a size argument, so that it reports its rows if the context has a meter. */
 export function addCostMeter(schema: GraphQLSchema): void {
-  for (const [coordinate, { items, nestedListSizes: itemsOf }] of collectFieldCosts(schema)) {
+  for (const [coordinate, { items, nestedListSizes }] of collectFieldCosts(schema)) {
     // The field is either a list, or a connection with the list `nodes`.
-    const listSize = items ?? itemsOf?.['nodes'];
+    const listSize = items ?? nestedListSizes?.['nodes'];
+    // `by` names the arguments that set the size, such as `first` and `last`.
     const hasSizeArgument = listSize?.by !== undefined;
     if (!hasSizeArgument) continue;
 

@@ -16,6 +16,7 @@ export function limitResponse(
   { plan, contextValue }: Pick<PreparedOperation, 'plan' | 'contextValue'>,
 ): ExecutionResult {
   // A query that has read no large page or row cannot reach the limit, so it is not measured.
+  // An operation without a plan is always measured.
   const isQuery = plan?.operation.operation === OperationTypeNode.QUERY;
   if (isQuery && !contextValue.store.hasReadMuch) return result;
 

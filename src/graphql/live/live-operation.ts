@@ -86,7 +86,7 @@ export function createLiveInspector(
   }
 
   function dependsOnCaller({ type, field }: SelectedField): boolean {
-    // Queries of type-graphql resolver classes are custom code too. They are recognized by having no extensions.
+    // Queries of type-graphql resolver classes are custom code too. They are recognized by lacking `extensions.requires`.
     const isResolverClassQuery = type === queryType && field.extensions.requires === undefined;
     return field.extensions.isPersonal ?? isResolverClassQuery;
   }
