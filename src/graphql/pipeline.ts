@@ -163,6 +163,7 @@ export class Pipeline {
       transport,
       byGet,
       signal,
+      // Unlike `earlierContext.identity`, this identity lacks the permissions that the earlier schema has implied.
       identity: earlierContext.authenticated,
       requestId: tracker.requestId,
       idempotencyKey: null,

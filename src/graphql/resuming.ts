@@ -74,6 +74,7 @@ export function resumeAcrossReleases(
 /** Returns where to continue after an error that a release has caused. Rethrows any other error. */
 function findResumption(error: unknown): Resumption {
   if (error instanceof ApiReplacedError) return error.resumption;
+  // The reader of the change log has its own error for a release, with the position that it has reached.
   if (error instanceof DeclarationReplacedError) return { after: error.after };
   throw error;
 }

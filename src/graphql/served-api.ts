@@ -17,6 +17,7 @@ export type ApiSource = Pick<ApiOptions, 'spaces' | 'operations' | 'plugins'>;
 
 /** The schema that is built from one `ApiSource`, with everything that executes its operations. */
 interface Api {
+  /** A random id, by which open web pages notice that the API was replaced. */
   readonly id: string;
   readonly spaces: ApiSource['spaces'];
   readonly pipeline: Pipeline;

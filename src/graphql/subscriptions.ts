@@ -101,6 +101,7 @@ export function createSubscriptionOpener(
 
   return async (prepared, openEvents) => {
     if (prepared.live !== null) {
+      // A live query bypasses `createSourceEventStream`, which validates the variables of a subscription.
       const errors = findVariableErrors(prepared);
       return errors === undefined ? openLiveQuery(prepared, prepared.live) : { errors };
     }

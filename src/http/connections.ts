@@ -85,6 +85,7 @@ export function limitHttpConnections(app: FastifyInstance, options: HttpConnecti
   });
 }
 
+/** Handles a socket timeout. Without unsent bytes, the client is not behind in reading, so the connection stays open. */
 function closeIfUnread(socket: Socket): void {
   if (socket.writableLength > 0) socket.destroy();
 }

@@ -26,6 +26,7 @@ export function addLocalTokenRoutes(
 ): void {
   async function requireUnrestrictedClient(request: FastifyRequest): Promise<void> {
     const { claims } = await authenticator.identify(readCredentials(request));
+    // Null claims mean that no row-level rules apply. A restricted client has claims, even if they are empty.
     const isUnrestricted = claims === null;
     if (!isUnrestricted)
       throw new UnauthenticatedError('Send a token of employee-gateway token --unrestricted');

@@ -56,6 +56,7 @@ export function parseOperationRequest({ method, url, body }: FastifyRequest): Op
   if (!isObject(parameters)) throw createBadRequestError('The body must be a JSON object');
 
   const { query, operationName, variables, extensions } = dropEmptyParameters(parameters);
+  // A persisted query has no text: the client sends its hash in `extensions`.
   if (query === undefined && extensions === undefined) throw createBadRequestError(missingQueryMessage);
   if (query !== undefined && typeof query !== 'string') throw createBadRequestError('query must be a string');
   if (operationName !== undefined && typeof operationName !== 'string') {

@@ -80,6 +80,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
     ...options,
     withoutToken: authenticator.withoutToken ?? 'unrestricted',
     directory: options.pagesDirectory,
+    // A gateway that runs local nodes reloads its schema whenever a file of the project is saved.
     isReloadable: localNodes !== null,
   });
   if (localNodes !== null) addLocalNodeRoutes(app, localNodes);

@@ -16,6 +16,7 @@ export function toTopology(view: ReplicaSetView, shard: string | null = null): T
     buckets: buckets && { ...buckets, total: buckets.count, isHome: isHomeShard(buckets) },
     term: view.term,
     leader: nodes.find(({ name }) => name === view.leader) ?? null,
+    // A view names a leader only while that node accepts writes.
     writable: view.leader !== null,
     quorum: view.quorum,
     nodes,

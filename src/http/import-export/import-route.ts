@@ -80,15 +80,15 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
   };
 
   try {
-    const job = new Importer(transfer, { format, listener });
-    if (job.options.repeated === 'skip') {
+    const importer = new Importer(transfer, { format, listener });
+    if (importer.options.repeated === 'skip') {
       throw createBadRequestError(
         'repeated must be add: only the command records which lines it has imported',
       );
     }
     occupySlot(options.running, request);
 
-    const summary = rewordSummaryForHttp(await importBody(job, request, transfer));
+    const summary = rewordSummaryForHttp(await importBody(importer, request, transfer));
     if (!isStreamed) {
       const status = summary.outcome === 'refused' ? 422 : 200;
       return await reply.code(status).send({ ...summary, problems });
@@ -170,7 +170,7 @@ function checkHeaders({ headers }: FileRouteRequest): void {
 
 /** Imports the request body through a temporary file, because an import reads its input several times. */
 async function importBody(
-  job: Importer,
+  importer: Importer,
   request: FileRouteRequest,
   transfer: FileJob,
 ): Promise<ImportSummary> {
@@ -181,13 +181,13 @@ async function importBody(
     await rm(path);
     await copyBodyToFile(request, handle);
     const source = createFileSource(handle);
-    if (job.options.isDryRun) return await job.dryRun(source);
+    if (importer.options.isDryRun) return await importer.dryRun(source);
 
     // A request that repeats the idempotency key and the file of an earlier run continues that run.
     const runId = joinHeaderValues(request.headers['idempotency-key']) ?? randomUUID();
-    const digest = await job.computeDigest(source);
+    const digest = await importer.computeDigest(source);
     const run = await findRun(transfer, runId, digest);
-    return await job.write(source, run);
+    return await importer.write(source, run);
   } finally {
     await handle.close();
   }

@@ -34,7 +34,7 @@ interface PagesOptions {
   readonly introspection: boolean;
   readonly projectName: string;
   readonly api: ServedApi;
-  /** True if the schema can change: open pages then poll the header `x-schema-id`. */
+  /** True if saving a file of the project changes the schema: open pages then poll the header `x-schema-id`. */
   readonly isReloadable: boolean;
   /** True if the pages must offer no mutation. */
   readonly isReadOnly: boolean;

@@ -172,6 +172,7 @@ export function createSocketProtocol(api: ServedApi, connections: ConnectionLimi
   });
 }
 
+/** Narrows the type of a hook's argument. The library passes on the result of `onSubscribe`, but types it as `ExecutionArgs`. */
 const isSocketOperation = (args: ExecutionArgs | SocketOperation): args is SocketOperation => 'plan' in args;
 
 /** Counts a socket toward the connection limit of its user until it closes. Throws if the limit is reached. */

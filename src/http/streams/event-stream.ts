@@ -54,6 +54,7 @@ export class EventStream {
    * unless the client reads slowly.
    */
   send(event: 'next' | 'complete', data: string | null): Promise<void> {
+    // A browser's EventSource drops an event that has no data field.
     const dataLine = data === null ? 'data:' : `data: ${data}`;
     return this.#write(`event: ${event}\n${dataLine}\n\n`);
   }

@@ -80,6 +80,7 @@ export class EventStreams {
 
     const acceptsStream = request.headers.accept?.includes(eventStream) === true;
     const search = new URL(request.url, 'http://localhost').searchParams;
+    // A browser's EventSource cannot set headers, so the token can also be in the URL.
     const token = joinHeaderValues(request.headers['x-graphql-event-stream-token']) ?? search.get('token');
     if (token === null) {
       if (!acceptsStream)

@@ -21,7 +21,7 @@ export class SharedStream {
   readonly #opened: Promise<EventStream | null>;
   #resolveOpened: (stream: EventStream | null) => void = () => {};
   #stream: EventStream | null = null;
-  /** The time at which the first of the tokens used with this stream expires. */
+  /** The time at which the first of the authentication tokens used with this stream expires. */
   #earliestExpiry = Infinity;
 
   constructor(subject: string) {

@@ -63,6 +63,7 @@ const createCsvEncoder: CreateEncoder = (columns, parameters) => {
 function createCellFormatter(field: SpaceField, decimalSign: string): (value: unknown) => string {
   if (getFieldType(field).input === 'json') return (value) => escapeText(JSON.stringify(value));
 
+  // Strings get an apostrophe if a spreadsheet would run them as formulas. Numbers do not: `-5` must stay a number.
   const isNumber = fieldTypes[field.type].numberKind !== undefined;
   if (isNumber) return (value) => String(value).replace('.', decimalSign);
   return (value) => escapeText(String(value));

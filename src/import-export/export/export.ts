@@ -82,6 +82,7 @@ export class Exporter {
 
 /** Returns a function that reads the field from a row, as the API would return it in JSON. */
 function createValueReader(field: SpaceField): (row: Row) => unknown {
+  // The API returns the field `id` as a GraphQL ID, which is a string even for a numeric key.
   if (isId(field)) return ({ id }) => String(id);
 
   const { scalar } = getFieldType(field);

@@ -144,6 +144,7 @@ export class BatchWriter {
       'import',
     );
 
+    // `outcome.added` lists only the upserts that found no stored row.
     const addedByUpserts = outcome.added.length;
     const addedDirectly = part.filter(({ step }) => step.kind === 'add').length;
     return addedByUpserts + addedDirectly;

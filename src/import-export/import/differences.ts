@@ -63,6 +63,7 @@ export const readVisibleValue = (
 /** Returns the stored value of a field, or undefined if it does not fit the field's type. Does not check the caller's permissions. */
 export function readValidValue(stored: Row, field: SpaceField): StoredValue | undefined {
   const value = Row.read(stored, field);
+  // A row that is older than the field has no value for it, and is read with the field's default.
   if (value === null) return field.default;
   return fitsDeclaredType(value, field) ? toStored(Row.raw(stored, field)) : undefined;
 }
@@ -70,6 +71,7 @@ export function readValidValue(stored: Row, field: SpaceField): StoredValue | un
 /** True if the row changes the stored value of a field. A hidden value counts as changed: otherwise a dry run would confirm a guess. */
 export function changesStoredValue({ values }: FileRow, target: UpdateTarget, field: SpaceField): boolean {
   const newValue = values[field.index];
+  // Undefined is a value that the file does not give. Null is an empty cell, which clears only a nullable field.
   const keepsStoredValue = newValue === undefined || (newValue === null && !field.isNullable);
   if (keepsStoredValue) return false;
 

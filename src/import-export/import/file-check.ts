@@ -43,6 +43,7 @@ export function assertCsvHasNeededColumns({ space, file, upsertKey, requiredFiel
  * @throws UnreadableFileError
  */
 export function assertJsonLinesHaveId({ space, file, isUpsertById }: ImportPlan): void {
+  // `file.columns` has the fields of all lines. An empty file has no columns, and needs no id.
   const isJsonLines = file.headerLine === null;
   if (!isJsonLines || !isUpsertById || file.columns.size === 0) return;
 

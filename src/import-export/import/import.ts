@@ -42,7 +42,7 @@ export class Importer {
   readonly #job: FileJob;
   readonly #format: FileFormat;
   readonly #listener: ImportListener;
-  readonly #operator: ImportCommandHooks | undefined;
+  readonly #commandHooks: ImportCommandHooks | undefined;
   readonly #forbidden: ForbiddenFields;
   readonly #warnings = new Set<string>();
   /** The questions reported so far, each as JSON with its column. A question is reported only once for a column. */
@@ -61,15 +61,15 @@ export class Importer {
     this.#job = job;
     this.#format = format;
     this.#listener = listener;
-    this.#operator = operator;
+    this.#commandHooks = operator;
     this.options = parseImportOptions(job);
     this.#forbidden = authorizeImport(job, this.options);
   }
 
   /** Hashes the file and the options that affect the written rows. An attempt can resume an earlier one only with an equal digest. */
   async computeDigest(source: ByteSource): Promise<string> {
-    const { upsertKey: by, read, reformatted } = this.options;
-    const upsertKeyNames = by?.map(({ name }) => name);
+    const { upsertKey, read, reformatted } = this.options;
+    const upsertKeyNames = upsertKey?.map(({ name }) => name);
     // JSON leaves out undefined options. So an import that version 0.5 has begun, with its fewer options, keeps its digest.
     const settings = [this.#job.space.name, this.#format, upsertKeyNames, { ...read, reformatted }];
 
@@ -81,7 +81,7 @@ export class Importer {
   /** Checks the file, and reports what an import would do. `repeats` leaves out the rows that a previous import has written. */
   async dryRun(source: ByteSource, repeats?: RepeatedRowGuard): Promise<ImportSummary> {
     const { check, isComplete } = await this.#checkFile(source, { depth: 'cluster', repeats });
-    if (isComplete) await this.#operator?.onChecked(check);
+    if (isComplete) await this.#commandHooks?.onChecked(check);
 
     const summary = this.#summarize('checked', check);
     if (check === null) return summary;
@@ -96,7 +96,7 @@ export class Importer {
     const hasBlockingProblems = this.#problemCount > 0 && !this.options.skipsInvalid;
     if (!isComplete || hasBlockingProblems) return this.#summarize('refused', check);
 
-    if (!run.hasBegun) await this.#operator?.onChecked(check);
+    if (!run.hasBegun) await this.#commandHooks?.onChecked(check);
     const counts = await this.#runAndReport(writeCheckedFile(check, { job: this.#job, run }));
     repeats?.recordSkippedLines(check.invalidLines);
 
@@ -141,7 +141,8 @@ export class Importer {
     const readOptions = {
       ...options.read,
       format: this.#format,
-      readsUpdateTimes: this.#operator !== undefined,
+      // Only the command line may import the automatic update times (`on_update`), which no client can set.
+      readsUpdateTimes: this.#commandHooks !== undefined,
     };
     const wholeFile = await openFile(job.space, source, readOptions);
     this.#reportWarnings(wholeFile.warnings);
@@ -159,7 +160,7 @@ export class Importer {
     for (const message of messages) {
       if (this.#warnings.has(message) || this.#warnings.size === maxWarnings) continue;
       this.#warnings.add(message);
-      this.#operator?.onWarning(message);
+      this.#commandHooks?.onWarning(message);
     }
   }
 

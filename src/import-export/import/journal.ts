@@ -53,6 +53,7 @@ export class ImportJournal implements ImportRun {
   readonly path: string;
   /** Identifies the file contents, the options and the cluster of the current command. */
   readonly digest: string;
+  /** Marks an import from the command line. An import over HTTP has no journal. */
   readonly isByOperator = true;
   /** The lines that the run leaves out, because the previous import has written them. Set it before `begin`. */
   omitted: readonly number[];
@@ -146,6 +147,7 @@ export class ImportJournal implements ImportRun {
   }
 
   onSending(sent: ImportBatch): void {
+    // A batch can be sent several times: in parts, or by a resumed import. Only its first sending is recorded.
     if (this.batchInDoubt === null) this.#append({ is: 'sent', ...sent, at: this.#clock.date().getTime() });
   }
 

@@ -62,6 +62,7 @@ export interface ImportOptions {
 
 /** Parses the flags of the command, or the parameters of the URL. @throws BadInputError */
 export function parseImportOptions({ space, parameters }: FileJob): ImportOptions {
+  /** A switch without a value, such as `--upsert` or `?upsert`, has the empty string, which means true. */
   function parseSwitch(name: keyof ImportParameters): boolean {
     const text = parameters.get(name) ?? 'false';
     if (!['', 'true', 'false'].includes(text)) throw new BadInputError(name, 'must be true, false or empty');
@@ -110,6 +111,7 @@ function parseUpsertKey(space: Space, text: string): NonEmptyFields {
   );
 }
 
+/** Lists the accepted names of a key, such as `tenantId,email`, `tenant_id,email` and `TENANT_ID_AND_EMAIL`, each normalized. */
 function listNormalizedSpellings(space: Space, key: NonEmptyFields): readonly string[] {
   const graphqlNames = formatKeyNames(key);
   const declaredNames = key.map(({ name }) => name).join(',');

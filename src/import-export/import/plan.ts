@@ -56,6 +56,7 @@ export class ImportPlan {
     const secondaryIndexes = listSecondaryKeys(space, upsertKey).map((key) => new KeyIndex(key));
     this.uniqueIndexes = [this.idIndex, ...secondaryIndexes];
 
+    // The import can use the former name of a renamed space, but references have the current name.
     const currentSpaceName = space.renamedTo ?? space.name;
     this.selfReferences = space.fields.filter(({ references }) => references === currentSpaceName);
     this.#changeableFields = listChangeableFields(space).filter((field) => !upsertKey?.includes(field));

@@ -55,6 +55,7 @@ export interface ImportRun {
  * Rejects like `Store.write`, also if the id was used with another digest, or with other presets.
  */
 export async function findRun(job: FileJob, id: string, digest: string): Promise<ImportRun> {
+  // The marker has the form of a successful custom operation. The nodes refuse its retry with other `args` or presets.
   const origin = { kind: 'operation', name: 'import', args: { digest }, hasFailed: false } as const;
   const beginMarker: Write = { origin, spaces: [], steps: [], presets: collectCallerPresets(job) };
   const idempotencyKey = `${id}:import`;

@@ -40,6 +40,8 @@ export class StoredRows {
   /** Resolves to the row for each entry of `lookups`, in the same order. Null if there is no such row, or the entry is null. */
   async find(key: NonEmptyFields, lookups: readonly KeyParts[]): Promise<readonly (MaskedRow | null)[]> {
     const [field] = key;
+    // One `in` filter finds many rows, but tests only one field, and booleans lack that operator.
+    // A primary key needs no filter, because rows can be read by id.
     const usesInFilter = key.length === 1 && key !== this.#space.key && field.type !== 'boolean';
     if (!usesInFilter)
       return Promise.all(lookups.map(async (parts) => (parts === null ? null : this.#findOne(key, parts))));

@@ -80,6 +80,7 @@ function needsTrial({ plan: { space }, isSpaceEmpty }: TrialContext): boolean {
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */
 async function tryWrite(store: Store, write: Write): Promise<void> {
   try {
+    // A trial must have a digest and an idempotency key. Their values do not matter, because no outcome is stored.
     await store.write({ ...write, digest: 'trial', isTrial: true }, `trial:${randomUUID()}`, 'import');
   } catch (error) {
     if (!(error instanceof TrialPassedError)) throw error;
@@ -123,6 +124,7 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
     const place = plan.selfReferences.includes(field)
       ? `${field.references} or in this file`
       : field.references;
+    // A label such as `Sales` is a valid string. For other types, the parser of the cell has given this advice.
     const advice = field.type === 'string' ? `: ${idAdvice}` : '';
     return plan.createProblem(row, [field], `does not exist in ${place}${advice}`);
   }

@@ -58,6 +58,7 @@ export function createCellReader(field: SpaceField, header: string, settings: Ce
     const text = cell.trim();
     if (text === '') return null;
 
+    // Full-width characters become ASCII (`１２` is `12`), except in JSON, whose strings must stay as they are.
     const input = parse(isJson ? text : toHalfWidth(text));
     // A time has no declared limits, so validation would only parse it once more.
     if (isDateTime && typeof input === 'string') return input;
@@ -76,6 +77,7 @@ function createStringReader(field: SpaceField): CellReader {
 
     const input = matchEnumValue === null ? cell : matchEnumValue(cell);
     const value = validateCellInput(input, field);
+    // A cell of only white space counts as empty, unless the field accepts that string.
     const isRefusedBlank = value instanceof CellMistake && cell.trim() === '';
     return isRefusedBlank ? null : value;
   };
@@ -156,6 +158,7 @@ export function toJsonInput(value: unknown): unknown {
   try {
     return jsonScalar.parseValue(value);
   } catch (error) {
+    // The scalar's message begins with `JSON`, so the user reads: `<cell> as JSON <problem>`.
     return new CellMistake(`as ${getErrorMessage(error)}`);
   }
 }
@@ -164,6 +167,7 @@ export function toJsonInput(value: unknown): unknown {
 export function validateCellInput(input: unknown, field: SpaceField): StoredValue | CellMistake {
   if (input === null || input instanceof CellMistake) return input;
   try {
+    // The input path is empty, because only the reason of an error is used.
     return parseValueToStore(input, field, '');
   } catch (error) {
     if (error instanceof BadInputError) return new CellMistake(error.reason);
@@ -185,6 +189,7 @@ function reconsiderInvalidCell(text: string, mistake: CellMistake, field: SpaceF
       ? null
       : new CellMistake('stands for no value, but the field requires one');
 
+  // A serial field holds ids that the database generates. A whole number that it refuses is outside their range.
   const isOutsideGeneratedIds = field.isSerial && /^\d+(\.0+)?$/.test(text);
   if (isOutsideGeneratedIds) {
     const key = field.references === null ? 'the key' : `the key of ${field.references}`;

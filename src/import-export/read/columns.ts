@@ -75,6 +75,7 @@ export class ColumnRegistry {
   /** Adds a column whose cells have all parts of a composite primary key. Its reader fills the key fields that have no value yet. */
   #addCompositeId(header: string): ColumnReader {
     const { key } = this.#space;
+    // An id is written as the API returns it: with decimal points, whatever the option `decimal` says.
     const parts = key.map((field) => ({
       field,
       readPart: this.#createReader(header, field, { decimal: 'point' }),

@@ -89,6 +89,7 @@ function describeDuplicateColumns(columns: readonly NamedColumn[], line: number)
       continue;
     }
 
+    // `--ignore` cannot tell equal names apart, and takes commas as separators.
     const needsPositions = first.name === name || first.name.includes(',') || name.includes(',');
     const choices = needsPositions
       ? [formatPositionName(first.index), formatPositionName(column.index)]

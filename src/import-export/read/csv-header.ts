@@ -57,6 +57,7 @@ export async function findHeader(
   assertNoRowAbove(best);
 
   const { record, delimiter, recordsAbove } = best;
+  // A header such as `id, name, email` shows that the spaces around cells are only layout.
   const laterCells = record.cells.slice(1);
   const isPadded = laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '));
   return { ...record, delimiter, titles: recordsAbove, isPadded };

@@ -125,6 +125,7 @@ class RowReader {
     for (let index = 0; index < record.cells.length; index++) {
       if (row.problems.length >= maxProblemsPerLine) return;
       const cell = record.cells[index] ?? null;
+      // An export has `#HIDDEN` for a value that its user may not read. Giving no value keeps the stored value.
       if (cell === hiddenMarker && !isDump) continue;
 
       const column = boundColumns[index];
@@ -150,6 +151,7 @@ class RowReader {
   #looksLikeNullMarker(cell: string): boolean {
     if (this.#layout.isDump && cell === '\\N') return true;
 
+    // The option `--null ''` says that the file has no null marker.
     const givenMarker = this.#context.options.null;
     if (givenMarker === undefined) return nullMarkers.includes(cell);
     return givenMarker !== '' && cell === givenMarker;
@@ -175,6 +177,7 @@ class RowReader {
     const problemCountBefore = row.problems.length;
     read(row, marker);
 
+    // The user is asked only about an optional field outside the primary key. Other targets are `id` and `skipped`.
     const isField = typeof target === 'object';
     if (!isField || target.isKey || !isOptionalInNewRow(target)) return;
     // Fields for numbers, dates and the like read a marker as null anyway.

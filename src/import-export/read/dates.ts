@@ -61,6 +61,7 @@ export function splitDateTime(cell: string): DateTimeParts {
 
 /** `amOrPm` is the first letter of AM or PM, or undefined if the time has neither. */
 function convertTo24Hours(hour: number, amOrPm: string | undefined): number {
+  // An hour such as in `13:05 PM` is on the 24-hour clock already.
   if (amOrPm === undefined || hour > 12) return hour;
   const isAfternoon = amOrPm.toLowerCase() === 'p';
   return (hour % 12) + (isAfternoon ? 12 : 0);

@@ -172,6 +172,7 @@ async function guessEncoding(source: ByteSource): Promise<{ encoding: Encoding; 
   return { encoding: 'windows-1252', warning };
 }
 
+/** Decodes a single-byte encoding. `stream` avoids the same bug of Node as in `decode`. */
 const decodeBytes = (bytes: Uint8Array, encoding: Encoding): string =>
   new TextDecoder(encoding).decode(bytes, { stream: true });
 

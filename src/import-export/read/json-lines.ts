@@ -120,6 +120,7 @@ class JsonRowReader {
 
     const object = parseJson(json);
     if (!isObject(object)) {
+      // A known key shows that an earlier line was an object. Then only this line is invalid, not the file's format.
       const looksLikeJsonLines = this.#bindingsByKey.size > 0 || json.startsWith('{"');
       if (!looksLikeJsonLines) throw createWrongFormatError(line, json);
 
@@ -173,7 +174,7 @@ class JsonRowReader {
     }
   }
 
-  /** True for null, and for the string that the option `null` names. */
+  /** True for null, and for the string that the option `null` names. An empty option names no string. */
   #meansNull(value: unknown): boolean {
     return value === null || (value !== '' && value === this.#context.options.null);
   }

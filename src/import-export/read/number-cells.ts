@@ -36,6 +36,7 @@ export function createFloatParser(settings: CellSettings, field: SpaceField): Ce
 }
 
 export function createDecimalParser(settings: CellSettings): CellParser {
+  // A number beyond the limits of Tarantool has no canonical form, and is left to the validation of its field.
   return createNumberParser((number) => toCanonicalNumber(number) ?? number, 'a number', settings);
 }
 
@@ -53,6 +54,7 @@ function createNumberParser(
   return (text) => {
     if (plainInteger.test(text)) return convert(text);
 
+    // The preference settles only `1.234`. A cell such as `1,234` stays ambiguous.
     const preferredSeparator = prefersDecimalPoint && text.includes('.') ? 'point' : undefined;
     const number = convention.parseAndNarrow(
       (separator) => parseLocalizedNumber(text, separator),

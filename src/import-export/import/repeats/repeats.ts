@@ -112,6 +112,7 @@ export class RepeatedRowGuard {
     // Repeating the same command only retries the lines that were skipped.
     if (previous.relation === 'sameCommand') {
       const { repeatedLines } = await findRepeatedLines(plan.file, {
+        // Rows with an id are left out too, because the file and the options are unchanged.
         isCandidate: () => true,
         wasWritten: createLineMatcher(previous),
       });
@@ -184,6 +185,7 @@ function createHashMatcher(fields: readonly SpaceField[], { hashes }: ImportedRo
   return (row) => {
     const hash = hashRow(fields, row);
     const unusedCount = unusedCounts.get(hash) ?? 0;
+    // A row with problems lacks its invalid values, so its hash can equal that of a different row.
     if (unusedCount === 0 || row.problems.length > 0) return false;
 
     unusedCounts.set(hash, unusedCount - 1);
