@@ -182,6 +182,7 @@ export function describeLeadershipChange(
   history: readonly LeadershipEvent[],
 ): string {
   const { kind, leader, previousLeader, term, leaderlessMs, reason, via } = event;
+  // `reason` is set if the previous leader has resigned. `via` is a node that relays the gateway's calls to the leader.
   const cause = reason === undefined ? '' : `; ${previousLeader} had ${describeSicknessReason(reason)}`;
   if (kind === 'LOST') return `Lost leader ${previousLeader}${cause}`;
 
@@ -190,6 +191,7 @@ export function describeLeadershipChange(
   if (isElection(event, history)) return `New leader ${leader}, term ${term}${detour}${outage}${cause}`;
 
   const route = via === undefined ? ', reached directly' : detour;
+  // `leaderlessMs` is 0 if only the route has changed, which is no outage.
   const nonzeroOutage = leaderlessMs === 0 ? '' : outage;
   return `Same leader ${leader}, term ${term}${route}${nonzeroOutage}`;
 }

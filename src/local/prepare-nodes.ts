@@ -53,6 +53,7 @@ export async function prepareNodes(
       'setpriv (util-linux) is missing: after a SIGKILL of this process, the nodes continue to run',
     );
 
+  // Only a test gateway brings the text with its configuration.
   const configText = configuration.configText ?? (await readConfigText(cluster.path));
   const paths = await provideConfigToNodes({ configuration, gateway }, configText);
   if (paths.project !== undefined && breaksLuaPath(paths.project)) {

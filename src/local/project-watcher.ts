@@ -129,6 +129,7 @@ export class ProjectWatcher {
    */
   async #reportErasuresAtStart(): Promise<void> {
     const { declaration } = this.#options.configuration.cluster;
+    // `given` is the section `spaces` as it is written in config.yaml.
     const declaredSpaces = Object.values(asObject(declaration.given));
     const hasRemovedFields = declaredSpaces.some((space) => 'removed' in asObject(space));
     if (!hasRemovedFields) return;
@@ -200,6 +201,7 @@ async function readProjectVersion(options: ProjectWatcherOptions): Promise<Proje
 
 async function listWatchedPaths({ configuration, gateway }: ProjectWatcherOptions): Promise<string[]> {
   const { cluster } = configuration;
+  // An unreadable folder must not end the watching: the reload reports the error.
   const sources = await findSources(getOperationsFolder(cluster)).catch(() => new Map<string, string>());
   const packageLists = packageListFiles.map((name) => join(dirname(cluster.path), name));
   const changedImports = gateway.importedFiles.findChanged();

@@ -66,6 +66,7 @@ export async function findDataDirectoryProblem(
 ): Promise<string | null> {
   const files = await readdir(directory);
   const snapshotNames = files.filter((file) => file.endsWith('.snap'));
+  // A snapshot is named by its zero-padded log position, so the last name is the newest.
   const newestName = snapshotNames.toSorted().at(-1);
   const snapshot = newestName === undefined ? null : join(directory, newestName);
 

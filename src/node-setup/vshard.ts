@@ -19,6 +19,7 @@ const probeExpressions = {
   // Tarantool 3 itself looks for these two modules.
   tarantool3: "package.search('vshard-ee') or package.search('vshard')",
   // On Tarantool 2, tarantool2/sharding.lua accepts only the stand-in for vshard that the tests use.
+  // The second result of `pcall` is the module, or an error string, for which `is_stand_in` is nil.
   tarantool2: "select(2, pcall(require, 'vshard')).is_stand_in",
 };
 

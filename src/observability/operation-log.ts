@@ -85,6 +85,7 @@ function createRateLimitedLog(logger: Logger, limiter: LogRateLimiter) {
     if (!limiter.tryAdmitLine()) return;
 
     const suppressed = limiter.takeSuppressedCount();
+    // The count is also logged under its former key, `keptBack`.
     const suppressionDetails = suppressed > 0 ? withDeprecatedKeys({ suppressed }) : {};
     logger[level]({ ...buildDetails(), ...suppressionDetails }, message);
   };

@@ -50,10 +50,12 @@ export function addCounter(
 const buildMetricConfig = (description: MetricDescription, read: () => readonly MetricSample[]) => ({
   ...description,
   name: `${metricPrefix}${description.name}`,
+  // Without this, prom-client would also add the metric to its global registry.
   registers: [],
   collect(this: Counter | Gauge) {
     this.reset();
     for (const { value, labels = {} } of read()) {
+      // A counter has no `set`, but after the reset `inc` has the same effect.
       if (this instanceof Gauge) this.set(labels, value);
       else this.inc(labels, value);
     }

@@ -52,6 +52,7 @@ export function inspectMutation(
 ): MutationAccess {
   const mutations = Object.values(schema.getMutationType()?.getFields() ?? {});
   const mutation = mutations.find(({ extensions }) => extensions.wantedName === wantedName);
+  // A generated mutation has one argument, `input`.
   const inputType = getNamedType(mutation?.args[0]?.type);
   const name = mutation?.name ?? '';
   const input = inputType?.name ?? '';

@@ -51,6 +51,7 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDesc
   readonly search?: {
     readonly key: string;
     readonly fields: readonly string[];
+    /** False if config.yaml has no `search`, so that `fields` are the default. */
     readonly isDeclared: boolean;
   };
   /** The mutations that exist, and that the client may use. A rule can still refuse a single row. */
@@ -219,6 +220,7 @@ function describeField(
 ): Omit<FieldDescription, 'isRequired' | 'can'> {
   const { graphqlName, isKey, isNullable, isMultiline, min, max, description } = field;
   const { scalar, input, example = null } = getFieldType(field);
+  // The order by the primary key is named `ID`, whatever the name of its first field.
   const order = field === space.key[0] ? 'ID' : getOrderName(field);
   const isReadable = view.allows(`${space.names.type}.${graphqlName}`);
   const orderNeedsFilter = describeRequiredFilter(listOrdersByField(space, field)) !== null;

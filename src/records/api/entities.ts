@@ -35,6 +35,7 @@ export function defineSubgraphQueries(
     return { sdl };
   };
 
+  // A representation names one row: `{ __typename: "Employee", id: "7" }`. Like any GraphQL ID, the id can be an integer.
   const resolveEntity = (representation: unknown, index: number, context: RecordContext) => {
     const { __typename: typeName, id } = asObject(representation);
     const path = `representations[${index}]`;

@@ -184,9 +184,11 @@ function wrapArgumentConsumers(field: GraphQLField<unknown, unknown>): void {
   const extensions = { ...field.extensions };
   const { plan, checkArguments, cost } = extensions;
   if (plan) extensions.plan = (args) => plan(convertArguments(args, 'throw'));
+  // `checkArguments` runs on a request that is already refused, with null in place of each value of a wrong type.
   if (checkArguments)
     extensions.checkArguments = (args) => checkArguments(convertArguments(args, 'tolerate'));
 
+  // The cost estimate tolerates both names, because the resolver reports that mistake.
   const estimateFilterCost = cost?.filter;
   const filterType = objectArguments.find(({ name }) => name === 'filter')?.type;
   if (estimateFilterCost && filterType) {

@@ -101,13 +101,13 @@ async function readGroups(
       'must be a name such as "Europe/Berlin", or an offset such as "+05:30"',
     );
 
-  const groupsByPeriod = by.some(({ period }) => period !== null);
+  const isGroupedByPeriod = by.some(({ period }) => period !== null);
   const grouping: RowGrouping = {
     by,
     sum: listAggregatedFields(['sum', 'average'], order, scope),
     min: listAggregatedFields(['min'], order, scope),
     max: listAggregatedFields(['max'], order, scope),
-    offsets: groupsByPeriod ? zoneOffsets : utcOffsets,
+    offsets: isGroupedByPeriod ? zoneOffsets : utcOffsets,
   };
   const allGroups = await page.readGroups(grouping);
 
@@ -143,5 +143,6 @@ function listAggregatedFields(
     selectedNames.has(field.graphqlName) || selectedNames.has(toFormerField(field).graphqlName);
   const isOrderedBy = (field: SpaceField) =>
     order.some((step) => isWantedKind(step.kind) && 'field' in step && step.field === field);
+  // The first kind stands for all: `sum` and `average` apply to the same fields.
   return listFieldsForTotal(space, kinds[0]).filter((field) => isSelected(field) || isOrderedBy(field));
 }

@@ -51,6 +51,7 @@ function buildOrderMetadata(name: string, variants: readonly Order[]): SchemaMem
   // Cursors contain the values of all fields of an order, so the client must be allowed to see all these fields.
   const requires = listPermissionsToReveal(variants.flatMap(({ parts }) => parts));
   const [firstVariant] = variants;
+  // `ID` is not named after a field, so it inherits no former name or deprecation. All variants have the same `field`.
   if (name === 'ID' || firstVariant === undefined) return { requires };
   return { requires, ...buildFieldDeprecation(firstVariant.field, getOrderName) };
 }

@@ -242,6 +242,7 @@ export class RowConnection {
    */
   async #hasEarlierRows(): Promise<boolean> {
     const { store, read, result } = this.#parts;
+    // An offset has skipped rows, unless the whole list is empty. For an empty page, only a count can tell.
     if (read.offset !== undefined) return result.rows.length > 0 || (await this.totalCount()) > 0;
     if (read.after === null) return false;
 

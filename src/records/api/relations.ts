@@ -82,6 +82,7 @@ function buildTargetMember(
 /** Builds the resolver, permissions and cost of a field such as `Department.employees`. */
 function buildListMember(space: Space, relation: RelationKey, spaces: readonly Space[]): SchemaMember {
   const referringSpace = findSpace(relation.space, spaces);
+  // Only a space whose primary key is a single field can be referred to.
   const [idField] = space.key;
   return {
     requires: listRelationPermissions(relation),

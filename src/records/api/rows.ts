@@ -30,8 +30,10 @@ export const semanticNonNull = /* GraphQL */ `
  */
 export const rowsFeature: SpaceFeature = (space) => {
   const { one, type } = space.names;
+  // `id` is defined separately, because every row has an id, even without a declared field of that name.
   const fields = space.fields.filter((field) => !isId(field));
   const hasEnumField = space.fields.some(({ values }) => values !== null);
+  // `@semanticNonNull` marks enum fields, and the relations (relations.ts) between this space and spaces that refer to it.
   const needsDirective = space.referrers.length > 0 || hasEnumField;
 
   return {
@@ -107,6 +109,8 @@ export function guardWithReadRule(space: Space, field: SpaceField, resolve: RowR
  */
 function createFieldResolver(field: SpaceField): (row: Row) => unknown {
   if (!isSentAsStored(field)) return (row) => readOutputValue(row, field);
+  // `default: now` has no constant to fall back on: a row that is older than the field has no value until the leader fills
+  // it in. For such a row, `readOutputValue` throws the error "has no time yet".
   if (field.defaultsToNow) return (row) => Row.read(row, field) ?? readOutputValue(row, field);
 
   const readStored = Row.readerOf(field);

@@ -46,6 +46,7 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   const withEnumNames = nameEnums(withFormerSpaces);
   const withReferrers = addReferrers(withEnumNames, spaceNames, report);
   const spaces = withReferrers.map((space) => {
+    // A former space is a copy of a renamed space that keeps its old API. Its rules are declared under the new name.
     const entry = asObject(declaration[space.renamedTo ?? space.name]);
     return addParsedRules(space, entry, withReferrers);
   });

@@ -197,8 +197,10 @@ function parseLimits(
     return field.isSerial ? idLimits : noLimits;
   }
 
+  // The limits of a string apply to its length.
   const startsAtZero = field.type === 'string' || field.type === 'unsigned';
   const widestLimits = { min: startsAtZero ? 0 : null, max: null };
+  // The default limits of a type do not apply to another program's data.
   const defaults = field.isExisting ? widestLimits : typeLimits.defaults;
   const { min = defaults.min, max = defaults.max } = keys;
 
@@ -206,6 +208,7 @@ function parseLimits(
   const [firstProblem] = declaredLimits.flatMap((limit) => typeLimits.check?.(limit) ?? []);
   if (firstProblem !== undefined) report(path, `min and max ${firstProblem}`);
 
+  // Only integer types have a variant for big values.
   if (bigIntegerType === undefined) return { min, max };
   // YAML rounds integers beyond 2^53, so such a limit stands for the whole range of the type.
   return {

@@ -160,6 +160,7 @@ function parseRelation(value: unknown, relation: RelationKey, context: RuleConte
   if (relatedSpace === undefined) return false;
 
   const relatedContext = { ...context, space: relatedSpace, relationDepth: context.relationDepth + 1 };
+  // An empty filter is allowed only here: `department: {}` requires just that a related row exists.
   const acceptsAnyRow = JSON.stringify(value) === '{}';
   const rule = acceptsAnyRow ? true : parseRule(value, relatedContext);
   return { kind: 'relation', space: relation.space, by: relation.field.name, isList: relation.isList, rule };

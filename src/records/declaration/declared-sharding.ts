@@ -42,6 +42,7 @@ export function parseSharding(
     return { shardingKey, bucketField: null };
   }
 
+  // In all other spaces, the nodes add the bucket field themselves.
   if (bucketField !== undefined)
     report(`${path}.fields[${bucketField.index}].name`, 'is reserved in a sharded space');
   checkUniqueKeys(space, shardingKey, report);

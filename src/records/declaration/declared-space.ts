@@ -145,6 +145,7 @@ function parseStructure({ name, isExisting }: Pick<Space, 'name' | 'isExisting'>
   const search = parseSearch(context);
   const label = parseFieldList('label', context);
 
+  // Invalid fields are missing from `fields`, so checking the sharding key and the rows would report false problems.
   const areAllFieldsValid = fields.length === asDeclaredList(keys['fields']).length;
   const shardingKey = areAllFieldsValid ? parseFieldList('sharding_key', context) : null;
   const sharding = parseSharding({ name, isExisting, fields, unique: indexes.unique }, shardingKey, report);

@@ -74,6 +74,7 @@ function findValueProblem(value: unknown): string | null {
 export function nameEnums(spaces: readonly Space[]): readonly Space[] {
   const names = new NameRegistry([
     ...listFixedNames(spaces),
+    // The schema also has these types, which `listFixedNames` omits.
     ...spaces.map((space) => `${space.names.type}Change`),
     'ChangeKind',
     'DeclarationProblem',

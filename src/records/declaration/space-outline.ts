@@ -28,6 +28,7 @@ export function readSpaceOutline(entry: DeclaredMap): SpaceOutline {
 
   const firstKeyPosition = keyPositions[0] ?? 0;
   const { type: keyType, generated } = fields[firstKeyPosition] ?? {};
+  // `generated` defaults to true only for a key that is the first field of the space.
   const wantsGeneratedIds = typeof generated === 'boolean' ? generated : firstKeyPosition === 0;
   const canGenerateIds = !isExisting && keyPositions.length === 1 && keyType === 'unsigned';
 

@@ -112,6 +112,7 @@ export class Row {
 /** True if a value from `Row.read` has the declared type of its field. */
 export function fitsDeclaredType(value: unknown, { type }: SpaceField): boolean {
   if (typeof value !== 'bigint') return hasType(value, type);
+  // `wide` is the variant of an integer type for values beyond 32 bits.
   const bigIntType = fieldTypes[type].wide;
   return bigIntType !== undefined && bigIntType.accepts(String(value));
 }
@@ -121,6 +122,7 @@ export function isSentAsStored(field: SpaceField): boolean {
   const { scalar } = getFieldType(field);
   // Another program can have stored anything in an existing space, and an enum can have lost a value.
   if (field.isExisting || field.values !== null) return false;
+  // Ids that are not generated must be formatted, and JSON arrives as a string that must be parsed.
   if (scalar === GraphQLID) return field.isSerial;
   return scalar !== jsonScalar;
 }
@@ -131,6 +133,7 @@ export function readOutputValue(row: Row, field: SpaceField): unknown {
 
   const value = Row.readOrDefault(row, field);
   if (value === null) {
+    // A row that is older than a field with `default: now` has no value until the leader fills it in.
     if (field.defaultsToNow) throw new InvalidStoredValueError(field, 'has no time yet');
     if (field.isNullable || field.type === 'any') return null;
   }

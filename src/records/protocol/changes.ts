@@ -112,6 +112,7 @@ const entryColumns = {
 const transactionIdPattern = /^[\da-z]{10,11}-[\da-z]+$/;
 const transactionIdRadix = 36;
 
+/** In a request, `buckets: true` means all buckets of a shard. The reply lists them as ranges, such as "1-1500,1502". */
 const segmentFields = z.object({
   start: listSchema,
   entries: listSchema,
@@ -288,6 +289,7 @@ function parseSegment(
     reply,
     'records.get',
   );
+  // The node reports only the total size, so each entry gets an equal share.
   const bytesPerEntry = Math.ceil(bytes / entries.length) + entryOverheadBytes;
   const parseRow = (values: unknown): Row | null => {
     if (values == null) return null;

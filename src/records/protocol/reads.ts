@@ -72,7 +72,7 @@ export interface CountRequest extends NodeListRequest {
   readonly groups?: GroupsRequest;
 }
 
-/** A request for a page. */
+/** A request for a page. `CursorKey` is the type of a position in its order. */
 export interface ScanRequest<CursorKey = RowSortKey> extends NodeListRequest<CursorKey> {
   /** The name of the field to sort by. */
   readonly order: string;
@@ -91,6 +91,7 @@ export interface ScanRequest<CursorKey = RowSortKey> extends NodeListRequest<Cur
   readonly merge?: readonly (readonly CursorKey[])[];
 }
 
+/** A request for a page whose `after` can also be the unparsed `scanned_to` of a reply. */
 export type NodePageRequest = ScanRequest<readonly unknown[]>;
 
 /**
@@ -174,6 +175,7 @@ type CountReply = ListReply & { readonly count: number };
 type GroupsReply = ListReply & { readonly groups: readonly PartialGroup[] };
 export type PageReply = ListReply &
   WithRows<z.output<typeof pageFields>> & {
+    /** The end of the change log of this page's space. `positions` has the unparsed ends of all reported logs, by space. */
     readonly position: ChangeLogPosition | null;
     readonly positions: Readonly<Record<string, unknown>>;
   };
@@ -222,6 +224,7 @@ export function buildPageRequest(read: Read<'page'>): NodePageRequest {
     ...(offset !== undefined && { offset }),
     ...(rule && { access: rule }),
     ...(logs?.[0] !== undefined && { logs }),
+    // `thenBy` asks for another order than that of the index, which can be expensive with any filter.
     ...((thenBy !== undefined || needsBudget(space, filter)) && { budget: fullBudget }),
   };
 }
@@ -237,7 +240,8 @@ export const buildCountRequest = (read: Read<'count' | 'groups'>): CountRequest 
 
 /** Builds the request for the rest of a list that the node has stopped early. */
 export function buildContinuationRequest<T extends NodeListRequest>(request: T, reply: ListReply): T {
-  const [{ budget }, after] = [request, reply.scanned_to];
+  const { budget } = request;
+  const after = reply.scanned_to;
   // Without progress, a scan would loop until the deadline.
   if (serializeListRequest({ after }) === serializeListRequest({ after: request.after }))
     throw new TypeError('A scan that makes no progress');
@@ -269,7 +273,8 @@ function parseRowsAndRecordDigests(
  */
 export function digestReadResult(result: ReadResults[RepeatableKind]): SeenRead['result'] {
   if (typeof result === 'number') return result;
-  const rows = result === null ? [] : result instanceof Row ? [result] : result.rows;
+  if (result === null) return '';
+  const rows = result instanceof Row ? [result] : result.rows;
   return rows.map((row) => digestsByRow.get(row)).join('');
 }
 
@@ -279,6 +284,7 @@ export function digestReadResult(result: ReadResults[RepeatableKind]): SeenRead[
  */
 export function encodeRepeatedRead({ read, result }: SeenRead) {
   if (read.kind === 'count') return { kind: read.kind, request: buildCountRequest(read), result };
+  // Nodes apply row-level rules only to lists, so a read by id that a rule restricts is sent as a page of one row.
   if (read.kind === 'row' && (read.rule ?? everyRow) === everyRow)
     return { kind: read.kind, request: { ...buildRequestTarget(read.space), ids: [read.id] }, result };
   return { kind: 'page', request: buildPageRequest(read.kind === 'row' ? toPageRead(read) : read), result };
@@ -340,8 +346,8 @@ export async function getCount(
   );
   tallyExaminedRows(wanted.tally, wanted.space, fields);
   if (fields.too_expensive != null) throw new FilterTooExpensiveError(fields.too_expensive);
-  if (fields[wanted.request.groups ? 'groups' : 'count'] === undefined)
-    throw new TypeError('A reply without a count');
+  const resultKey = wanted.request.groups ? 'groups' : 'count';
+  if (fields[resultKey] === undefined) throw new TypeError('A reply without a count');
   return { ...fields, count: fields.count ?? 0, groups: fields.groups ?? [], answeredBy };
 }
 
@@ -350,9 +356,12 @@ function tallyExaminedRows(
   space: Space,
   work: z.output<typeof workFields>,
 ): void {
-  tally?.add(space, work.steps ?? (work.too_expensive ? fullBudget : work.examined), work.missing_index);
+  // Older nodes send no `steps`. A read that they refuse as too expensive counts as the whole budget.
+  const estimatedRows = work.too_expensive ? fullBudget : work.examined;
+  tally?.add(space, work.steps ?? estimatedRows, work.missing_index);
 }
 
+/** A mode has at most one of `bookmark`, `logs` and `hasDigests`: query/read-mode.ts. */
 function encodeReadMode({ assurance: consistency, bookmark, hasDigests, logs }: ReadMode): ReadCallOptions {
   if (bookmark !== null)
     return { consistency, bookmark: { request_id: bookmark.requestId, applied_at: bookmark.appliedAt } };

@@ -78,6 +78,7 @@ export function toWriteError(reply: Reply, write: RejectedWrite): Error {
   const mutationKeys = listMutationKeys(write);
   const findMutationKey = ({ place }: WriteProblem) => (place == null ? undefined : mutationKeys[place]);
   const failedKey = findMutationKey(rejection);
+  // The write is not a transaction of several mutations, or the problem concerns no single step.
   if (failedKey === undefined) return createErrorForCode(rejection, write);
 
   // Problems of later mutations are dropped, because they can be consequences of the first failure.
@@ -109,6 +110,7 @@ function translateCode(code: string, spaces: readonly Space[]): string {
   if (suffix === undefined) return code;
   if (spaces.some(({ names }) => code === names.code + suffix)) return code;
 
+  // `otherCode` is the prefix that the codes of a renamed space have under its other name.
   const renamedSpace = spaces.find(({ otherCode }) => code === `${otherCode}${suffix}`);
   return renamedSpace ? renamedSpace.names.code + suffix : code;
 }
@@ -127,6 +129,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
 
   if (code === 'IDEMPOTENCY_KEY_REUSED') return new IdempotencyKeyReusedError(write.idempotencyKey);
   if (code === 'RESULT_ERASED') return new ResultErasedError();
+  // The next two codes are not failures. They answer a write that only looks up its idempotency key, and a dry run.
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
   if (code === 'TRIAL_PASSED') return new TrialPassedError();
   if (code === 'TOO_MANY_WRITES')

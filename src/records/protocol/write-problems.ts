@@ -27,6 +27,7 @@ export const writeProblemSchema = z.object({
   /** The field names of a reference or a unique key. A node sends no name, one name or a list. */
   field: z.preprocess((names) => [names ?? []].flat(), z.array(z.string())),
   id: z.unknown().optional(),
+  /** For INVALID_WRITE: the error text with which the database has refused the row. */
   message: z.string().nullish().catch(null),
   /** The space of a read that cannot be repeated, or the space that refers to a row which a cascade would remove. */
   space: z.string().default(''),
@@ -49,6 +50,7 @@ export function formatInputPath(
   stepIndex: number,
   field: string | null,
 ): string {
+  // A write can bring its own function for naming its inputs.
   if (inputAt !== undefined) return inputAt(stepIndex, field);
 
   const fallbackPath = isComputed(origin) ? origin.name : 'input';
@@ -76,6 +78,8 @@ function listPermissionsForDetails(problem: WriteProblem, { origin, spaces }: Wr
   if (!isComputed(origin))
     return code === 'INVALID_WRITE' ? spaces.flatMap(({ fields }) => listPermissionsToReveal(fields)) : [];
 
+  // Without a message, the node's own check of the values has failed (write/steps.lua), not a trigger or a constraint. The
+  // only detail is then the id of the row.
   if (code === 'INVALID_WRITE' && message == null) return spaces.map(({ name }) => toReadPermission(name));
 
   // Custom code can have found the row by any field, so the id can reveal the value of any field.
@@ -122,11 +126,13 @@ export function problemToInputError(problem: WriteProblem, write: RejectedWrite)
   if (conflict === undefined)
     return { field: formatPath(null), code: 'INVALID', reason: describeInvalidWrite(problem, write) };
   const { code, reason } = conflict;
+  // A row-level rule refuses the row as a whole, so the error names no field.
   if (code === 'FORBIDDEN') return { field: formatPath(null), code, reason };
 
   const step = write.steps[stepIndex];
   const fallbackName = code === 'CHANGED' ? 'expected' : findKeyInputName(step);
   const [name = fallbackName, ...otherNames] = listInputNames(problem, step);
+  // A client gives the amounts to add in a nested input, as in `input.increment.salary`.
   const isClientIncrement = code === 'OUT_OF_RANGE' && step !== undefined && !isComputed(write.origin);
   return {
     field: formatPath(isClientIncrement ? `${step.space.incrementName}.${name}` : name),
@@ -197,7 +203,7 @@ function describeDetails(suffix: string, problem: WriteProblem, write: RejectedW
 
 /** Names all row-level rules of a step, because the node does not tell which rule the row has failed. */
 function describeRules({ id }: WriteProblem, step: WriteStep): string {
-  // Only an upsert has two lists of rules. A problem without an id is about a new row.
+  // Only an upsert has two lists of rules: for updating, then for adding. A problem without an id is about a new row.
   const [mainPaths = [], newRowPaths = mainPaths] = listWriteRulePaths(step);
   const writePaths = id == null ? newRowPaths : mainPaths;
   const readPath = findRulePath(step.space, 'read');

@@ -62,6 +62,7 @@ function encodeStepsInSlots(steps: readonly WriteStep[], spaceNames: readonly st
 
 function encodeClientWrite(write: Write): EncodedWrite {
   const encoded: EncodedWrite = Object.assign(encodeClientSteps(write), { identity: null });
+  // A step that presets were applied to keeps the client's original values in `given`.
   const hasPresets = write.steps.some((step) => 'given' in step);
   if (hasPresets) encoded.given = encodeClientSteps({ ...write, steps: write.steps.map(withoutPresets) });
   return encoded;
@@ -164,7 +165,7 @@ const encodeBatch = (writes: readonly EncodedOperation[]): EncodedOperation => (
   arguments: { writes },
 });
 
-/** Returns the operation with a reference to the parent of the step, if the step has a parent. */
+/** Returns the operation with a reference to the parent of the step, if it has a parent: `distance` steps earlier. */
 function withParent(operation: EncodedOperation, { parent }: WriteStep, stepIndex: number): EncodedOperation {
   if (parent === undefined) return operation;
   return { ...operation, parent: { place: stepIndex - parent.distance, field: parent.field.name } };

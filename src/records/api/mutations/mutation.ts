@@ -233,6 +233,7 @@ export function buildInputMembers(
   return buildSchemaMembers(fields, (field) => {
     const rulePermissions = toSomeRowsPermissions(field.writeRule);
     const member = {
+      // Ids reveal the primary key anyway, so its fields cannot have a permission or a rule.
       requires: field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions],
       // Null overwrites nothing in a new row, but it can clear a value in a stored row.
       nullRequires: kind === 'add' ? [] : rulePermissions,
@@ -324,6 +325,7 @@ function buildMutationField(space: Space, spec: MutationSpec, spaces: readonly S
     cost: { work: callCost },
     plan,
     async resolve(_source, args: Input, context: RecordContext, info) {
+      // With `@transaction`, all mutations of the operation share one write.
       if (context.transaction !== null) return context.transaction.payloadOf(String(info.path.key), context);
 
       const planned = plan(args);

@@ -27,6 +27,7 @@ export function buildRemoveSpec(space: Space): MutationSpec {
   const { one, type, code } = space.names;
   const restrictingLists = findReferringLists(space, 'restrict');
   const cascadingLists = findReferringLists(space, 'cascade');
+  // A cascade can fail too: it can reach a row that a restricting reference protects.
   const canBeInUse = restrictingLists.length > 0 || cascadingLists.length > 0;
 
   const cascadeNote = cascadingLists.length === 0 ? '' : `, with all its ${cascadingLists.join(', ')}`;

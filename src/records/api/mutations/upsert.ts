@@ -88,6 +88,7 @@ function defineKeyEnum(
     members: buildSchemaMembers([...keysByName], ([name, key]) => {
       const member: SchemaMember = { requires: listPermissionsToReveal(key) };
       const hasRenamedField = key.some(({ renamedFrom }) => renamedFrom !== null);
+      // The primary key is always named `ID`, so a rename does not affect its enum value.
       if (key !== space.key && hasRenamedField) member.formerName = nameUniqueKey(key.map(toFormerField));
       return [`${keyEnum}.${name}`, member];
     }),
