@@ -89,6 +89,7 @@ export function buildWriteArguments(
   request: WriteRequest,
   { subject, operation }: Author,
 ): readonly unknown[] {
+  // All spaces have the same hash of the declaration. A write that changes no space can still have reads.
   const anySpace = write.spaces[0] ?? write.reads?.[0]?.read.space;
   const declarationHash = anySpace?.declarationHash ?? null;
   // `ReplicaSet` replaces this argument with the deadline on the node's clock.
@@ -169,6 +170,7 @@ const writeReplySchema = z.compile(
 /** Parses a reply with the status `ok`. @throws TypeError for a malformed reply */
 export function parseWriteReply(reply: Reply, write: Write, requestId: string): CommittedWrite {
   const fields = parseReplyFields(writeReplySchema, reply, 'records.write');
+  // The outcome of an import is stored without rows.
   const isImportBatch = write.digest !== undefined;
   return {
     rows: isImportBatch ? [] : parseWrittenRows(fields.rows, write, fields.columns),
@@ -196,6 +198,7 @@ function parseWrittenRows(
 
   if (origin.kind === 'operation') {
     if (!results.every(Array.isArray)) throw new TypeError('A reply to a batch without a list for each step');
+    // A failure is stored as one entry without slots: `[[]]`.
     const isStoredFailure = results[0]?.length === 0;
     if (isStoredFailure) return null;
     return results.flatMap((slots) => spaces.flatMap((space, index) => parse(space, slots[index])));

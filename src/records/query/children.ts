@@ -35,6 +35,7 @@ export function listChildRelations(parent: Space, spaces: readonly Space[]): rea
   for (const referrer of parent.referrers) {
     const name = referrer.graphqlName;
     const space = findSpace(referrer.space, spaces);
+    // The input of an update already uses `incrementName` for the amounts that it adds to fields.
     const isInputNameTaken = name === parent.incrementName;
     if (space.isReadOnly || isInputNameTaken) continue;
     relations.push({ name, space, field: findField(referrer.field.name, space) });

@@ -280,6 +280,7 @@ function createConditionMatcher(
 function isComparable(value: unknown, field: SpaceField): boolean {
   // Infinity can be compared, although clients cannot read it.
   if (typeof value === 'number' && isFloat(field.type)) return !Number.isNaN(value);
+  // Only an "existing" space, which another program owns, needs the check of the type.
   return field.isExisting ? fitsDeclaredType(value, field) : value !== null;
 }
 

@@ -172,6 +172,7 @@ function findOrder(
     // A caller who may see no rows gets an empty list in any order.
     if (rule === noRow) return true;
     const filterOperand = filter[field.name]?.['eq'];
+    // A rule has `in` in place of `eq` if a claim of the caller's token has several values.
     const ruleOperand = rule[field.name]?.['eq'] ?? rule[field.name]?.['in'];
     return (filterOperand ?? ruleOperand) !== undefined;
   };

@@ -48,6 +48,7 @@ export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): Row
   if (typeof rule === 'boolean') return toConstantFilter(rule);
   if (rule.kind === 'permission') return toConstantFilter(scope.permissions.has(rule.permission));
 
+  // Null if the result also depends on the row.
   const decisionByPermissions = decideRule(rule, scope.permissions);
   if (decisionByPermissions !== null) return toConstantFilter(decisionByPermissions);
 
@@ -130,6 +131,7 @@ const isWholeNumber = (value: StoredValue): boolean =>
 /** Parses a value like a GraphQL input of the field. Returns null if a filter on the field would not accept the value. */
 function tryParseInput(given: unknown, field: SpaceField): unknown {
   if (!isStoredValue(given) || given === null) return null;
+  // An enum is given by its stored string, whereas its GraphQL type would expect the name of a member.
   if (field.values !== null) return field.values.find((value) => value === given) ?? null;
   if (field.type === 'string' && typeof given !== 'string') return null;
 

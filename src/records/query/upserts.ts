@@ -21,6 +21,7 @@ export function listUpsertKeys(space: Space): readonly NonEmptyFields[] {
 }
 
 function isPrimaryKey(key: NonEmptyFields, space: Space): boolean {
+  // `listSpaceUniqueKeys` returns a composite primary key as the same array, but a single field in a new array.
   if (space.key.length > 1) return key === space.key;
   return key.length === 1 && key[0].isKey;
 }

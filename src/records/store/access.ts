@@ -88,6 +88,7 @@ export class Access {
   getRuleFilter(space: Space, path: string | null): RowFilter {
     const [mistake] = space.ruleMistakes;
     if (mistake !== undefined) {
+      // A mistake has the form "<path in config.yaml>: <problem>".
       const [mistakePath] = mistake.split(': ', 1);
       const message = `${space.name} is closed: config.yaml has a mistake in ${mistakePath}`;
       throw new NotAvailableError({ message });
@@ -178,6 +179,7 @@ export class Access {
    */
   buildStepFilter(step: WriteStep, kind: 'add' | 'update'): RowFilter {
     const readFilter = this.getReadFilter(step.space);
+    // Only an upsert has a second filter, for its new row.
     const [mainFilter = everyRow, newRowFilter = mainFilter] = this.#buildWriteFilters(step);
     return intersectFilters([readFilter, kind === 'add' ? newRowFilter : mainFilter]);
   }
@@ -188,6 +190,7 @@ export class Access {
    */
   isCallerSpecific({ origin, spaces }: Write): boolean {
     if (this.#caller.claims === null) return false;
+    // Custom code can compute its steps from the caller's claims, or from rows that only this caller sees.
     if (isComputed(origin)) return true;
 
     const dependsOnCaller = ({ preset, references }: SpaceField): boolean => {
@@ -237,6 +240,7 @@ export class Access {
    */
   #assertVisible(space: Space, fields: readonly SpaceField[]): void {
     const hiddenField = fields.find(({ readRule }) => this.getRuleFilter(space, readRule) !== everyRow);
+    // The error names the pseudo-permission "all of <rule path>". The list is empty if no field is hidden.
     const [missingPermission] = toAllRowsPermissions(hiddenField?.readRule ?? null);
     if (missingPermission === undefined) return;
 
@@ -288,6 +292,7 @@ function listComparedFields(step: WriteStep): readonly SpaceField[] {
   const increment = 'increment' in step ? (step.increment ?? {}) : {};
   const fields = step.space.fields.filter(({ name }) => name in expected || name in increment);
 
+  // A conflict in a unique key reveals that a stored row has the same values in all fields of that key.
   const givenFields = listGivenFields(step);
   for (const uniqueKey of listSpaceUniqueKeys(step.space)) {
     if (uniqueKey.some((field) => givenFields.includes(field))) fields.push(...uniqueKey);

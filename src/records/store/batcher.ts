@@ -64,7 +64,7 @@ export class Batcher<Item, Result> {
 
   /** Returns the batch that a read joins. The first batch of a wave schedules the sending of all batches. */
   #findOrStartBatch(mode: ReadMode, operation: StoreOperation): Batch<Item, Result> {
-    // The promise keeps the trace of the first operation.
+    // Unlike a plain callback, `then` keeps the async context, so the calls belong to the trace of the first operation.
     if (this.#batches.size === 0) void new Promise<void>(joinWave).then(() => this.#sendBatches());
     const owner = this.#replicaSet.view.leader === null ? operation : null;
     let byMode = this.#batches.get(owner);

@@ -81,7 +81,10 @@ class SumAccumulator {
     this.#field = field;
   }
 
-  /** Adds a partial sum, whose `terms` alternate between an exponent of ten and an amount. */
+  /**
+   * Adds a partial sum, whose `terms` alternate between an exponent of ten and an amount: `[3, -2, 1250, 0, 7]` is the
+   * sum 12.50 + 7 of three values. Floats and decimal strings such as "12.50" are complete values, with the exponent 0.
+   */
   add([count, ...terms]: PartialSum): void {
     this.#count += count;
     for (let index = 0; index < terms.length; index += 2) {

@@ -26,7 +26,7 @@ export interface ListPart<Kind extends keyof ListCalls> {
 }
 
 /**
- * Throws if a stopped list must not be continuePart with another call. The replica set checks the deadline of the
+ * Throws if a stopped list must not be continued with another call. The replica set checks the deadline of the
  * first call.
  */
 export function assertCanContinue(last: ListReply, mode: ReadMode, timeLeftMs: number): void {
@@ -55,7 +55,7 @@ async function continuePart<Kind extends keyof ListCalls>(
   }
 }
 
-/** Visits the replies for all rows of a list, in no order. After a failure, no part is continuePart. */
+/** Visits the replies for all rows of a list, in no order. After a failure, no part is continued. */
 export async function forEachReply<Kind extends 'count' | 'groups'>(
   first: readonly ListPart<Kind>[],
   visit: (reply: ListCalls[Kind]['reply']) => void,
@@ -95,30 +95,35 @@ export const concatLists = <T>(lists: readonly (readonly T[])[]): T[] => new Arr
 
 /**
  * Merges the parts of a page, and returns its first `limit` rows and the last reply. A stopped part is
- * continuePart only if its remaining rows can still belong to the page.
+ * continued only if its remaining rows can still belong to the page.
  */
 export async function mergePages(
   first: readonly [ListPart<'page'>, ...ListPart<'page'>[]],
   limit: number,
   merge: (runs: readonly SortedRun[]) => Promise<SortedRun>,
 ): Promise<{ readonly rows: readonly Row[]; readonly last: PageReply }> {
-  let [runs, last] = [first.map(toSortedRun), first[0].result];
+  let runs = first.map(toSortedRun);
+  let last = first[0].result;
   while (true) {
     const nonEmptyRuns = runs.filter((run) => run.length > 0);
     const rows: Row[] = [];
     const continuations: Promise<readonly ListPart<'page'>[]>[] = [];
-    for (const entry of nonEmptyRuns.length > 1 ? await merge(nonEmptyRuns) : concatLists(nonEmptyRuns)) {
+    const mergedRun = nonEmptyRuns.length > 1 ? await merge(nonEmptyRuns) : concatLists(nonEmptyRuns);
+    for (const entry of mergedRun) {
       if (rows.length === limit) break;
       if (entry instanceof Row) rows.push(entry);
       else continuations.push(resumePage(entry, limit - rows.length));
     }
     if (continuations.length === 0) return { rows, last };
     const parts = concatLists(await Promise.all(continuations));
-    [runs, last] = [[rows, ...parts.map(toSortedRun)], parts.at(-1)?.result ?? last];
+    // The new rows can sort before rows that were already taken, so all rows are merged again.
+    runs = [rows, ...parts.map(toSortedRun)];
+    last = parts.at(-1)?.result ?? last;
   }
 }
 
 async function resumePage(part: ListPart<'page'>, limit: number) {
+  // The first call has already skipped the rows of the offset.
   const { offset: _, ...request } = part.request;
   return continuePart(part, { ...buildContinuationRequest(request, part.result), limit });
 }

@@ -63,6 +63,7 @@ type Readers = {
  * or with an error of model/errors.ts.
  */
 export class Reader {
+  /** Asks a node to compare strings whose collation the gateway cannot reproduce. */
   readonly judge: TextJudge;
   readonly #home: ShardReader;
   readonly #clock: Clock;
@@ -81,9 +82,13 @@ export class Reader {
   read<Kind extends ReadKind>(read: Read<Kind>, operation: StoreOperation): Promise<ReadResults[Kind]>;
   read(read: Read, operation: StoreOperation): Promise<ReadResults[ReadKind]> {
     const { observer } = operation;
+    // A tally counts the rows that the nodes examine for a list. A read that already has a tally is a step of another
+    // read, such as a join, which reports the total.
     if (read.kind === 'row' || observer === undefined || read.tally !== undefined)
       return this.#dispatch(read, operation);
-    const [tally, startedAt] = [new ReadTally(read, observer), this.#clock.now()];
+
+    const tally = new ReadTally(read, observer);
+    const startedAt = this.#clock.now();
     const report = () => observer.reportRead(tally, this.#clock.now() - startedAt);
     const result = this.#dispatch(Object.assign({ tally }, read), operation);
     result.then(report, report);
@@ -119,12 +124,15 @@ export class Reader {
           : this.#readAndSkipOffset(read, operation);
       const request = buildPageRequest(read);
       const result = await this.#home.readList(read, request, operation);
+      // A node applies an offset only if it can skip the rows without reading them.
       if (read.offset !== undefined && result.has_skipped !== true)
         return this.#readAndSkipOffset(read, operation);
+      // `logs` names the related spaces that the caller's rules read. A subscription needs a position in their logs too.
       const position = request.logs ? parseLogPositions(read.space, request.logs, result) : result.position;
       if (!hasStoppedEarly({ request, result }))
         return position === result.position ? result : { ...result, position };
       const part = this.#toResumablePart(read, { request, result }, operation);
+      // The replies of one shard follow each other in order, so concatenating them is enough.
       const { rows, last } = await mergePages([part], read.limit, async (runs) => concatLists(runs));
       return { rows, answeredBy: last.answeredBy, position };
     },
@@ -149,8 +157,9 @@ export class Reader {
     },
   };
 
+  /** Applies the offset in the gateway. Joins and sharded spaces need this, because no single node knows which rows come first. */
   #readAndSkipOffset(read: Read<'page'>, operation: StoreOperation): Promise<ReadResults['page']> {
-    return skipRows(read, (longer) => this.read(longer, operation));
+    return skipRows(read, (readFromStart) => this.read(readFromStart, operation));
   }
 
   /** Creates a join in the gateway. Returns null if the nodes can serve the read alone. */
@@ -163,7 +172,8 @@ export class Reader {
       judge: this.judge,
       operation,
       mode: selection.mode,
-      read: (read, inner) => this.read(Object.assign({ tally: selection.tally }, read), inner),
+      read: (read, joinOperation) =>
+        this.read(Object.assign({ tally: selection.tally }, read), joinOperation),
     });
   }
 
@@ -220,6 +230,7 @@ function parseLogPositions(
 ): ChangeLogPositions | null {
   const found = new Map<string, ChangeLogPosition>();
   for (const name of [ownLogName, ...related]) {
+    // The reply lists each log by the name of its space. A cursor has the log of the read space under `ownLogName`.
     const position = parsePosition(positions[name === ownLogName ? space.name : name]);
     if (position === null) return null;
     found.set(name, position);

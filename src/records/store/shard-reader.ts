@@ -58,6 +58,7 @@ export class ShardReader {
   constructor(replicaSet: ReplicaSet & Pick<ReplicaSetObserver, 'view'>, options: ReaderOptions) {
     this.#replicaSet = replicaSet;
     this.#options = options;
+    // A call has only one count or aggregation, so these batchers just let equal requests share a call.
     const createCountBatcher = <Kind extends 'count' | 'groups'>() =>
       new Batcher<SpaceRequest<protocol.CountRequest>, ListCalls[Kind]['reply']>(replicaSet, (reads, call) =>
         Promise.all(
@@ -73,7 +74,8 @@ export class ShardReader {
       count: createCountBatcher<'count'>(),
       groups: createCountBatcher<'groups'>(),
     });
-    [this.#listBatchers, this.#budgetedListBatchers] = [createBatchers(), createBatchers()];
+    this.#listBatchers = createBatchers();
+    this.#budgetedListBatchers = createBatchers();
   }
 
   readRow({ space, id, mode }: Read<'row'>, operation: StoreOperation): Promise<RowLookup> {
@@ -107,7 +109,8 @@ export class ShardReader {
    * hold up all others.
    */
   #wouldStall({ onStamp }: StoreOperation): boolean {
-    return onStamp !== undefined && this.#replicaSet.view.leader === null;
+    const isLiveQuery = onStamp !== undefined;
+    return isLiveQuery && this.#replicaSet.view.leader === null;
   }
 
   #createNoLeaderError(): ClusterUnavailableError {
@@ -156,11 +159,12 @@ export class ShardReader {
     }
     const found = new Map(reply.rows.map((row) => [toCanonicalIdKey(space, readRowId(space, row)), row]));
     const { buckets, stamp, bytes } = reply;
+    const averageBytes = bytes / reads.length;
     for (const read of reads)
       settleWithinByteLimit(
         read,
         { row: found.get(toCanonicalIdKey(space, read.item)) ?? null, buckets, stamp },
-        bytes / reads.length,
+        averageBytes,
       );
     return undefined;
   }
@@ -174,7 +178,8 @@ export class ShardReader {
     if (call.mode.assurance === 'linearizable' && reads.length > 1)
       return this.#readPagesSeparately(reads, call);
     // The calls of live queries are sent concurrently: calls that arrive together mostly see the same state.
-    if (call.mode.logs !== undefined && reads.length > protocol.maxPagesPerCall) {
+    const isLiveQuery = call.mode.logs !== undefined;
+    if (isLiveQuery && reads.length > protocol.maxPagesPerCall) {
       const parts = [reads.slice(0, protocol.maxPagesPerCall), reads.slice(protocol.maxPagesPerCall)];
       return Promise.all(parts.map((part) => this.#readPages(part, call)));
     }
@@ -187,6 +192,7 @@ export class ShardReader {
           sent.map(({ item }) => item),
           call,
         );
+        // A node that runs out of time returns only the first pages. The next call asks for the rest.
         for (const [index, read] of sent.entries()) {
           const page = pages[index];
           if (page instanceof Error) read.reject(page);

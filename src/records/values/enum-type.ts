@@ -39,9 +39,11 @@ function createEnumType(name: string, values: readonly string[], stringType: Fie
   const check = (value: unknown) => findEnumValueProblem(value, values);
   const members = Object.fromEntries(values.map((value) => [toEnumMemberName(value), { value }]));
   return {
+    // `keepsOrder` exempts the members from sorting when the schema is printed, because user interfaces list them as options.
     scalar: new GraphQLEnumType({ name, values: members, extensions: { keepsOrder: true } }),
     operators: ['equality', 'list'],
     compare: stringType.compare,
+    // `forms` lists the Unicode encodings of a string that count as equal.
     ...(stringType.forms && { forms: stringType.forms }),
     input: 'code',
     example: toEnumMemberName(values[0] ?? ''),

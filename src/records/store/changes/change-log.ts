@@ -64,6 +64,7 @@ export class ChangeLog {
         // the log, and each subscriber finds out with its next read whether it can go on.
         this.#erasures = next.erasures;
         this.#olderSegments.clear();
+        // A request without `from` reads at the end of the log.
         this.#recent = await this.#read({});
         onChange();
       } else if (next.entries.length > 0) {

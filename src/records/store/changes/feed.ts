@@ -103,6 +103,7 @@ export class ChangeFeed {
   /** Reads the end of a log, never older than this call. The calls of one event-loop iteration share a request. Rejects like `readChangeLogEnd`. */
   readLogEnd(space: Space): Promise<ChangeLogPosition> {
     const { replicaSet, clock, isShard } = this.#source;
+    // `buckets: true` stands for all buckets of the shard.
     const target = isShard ? { space, buckets: true as const } : { space };
     const readSoon = async (): Promise<ChangeLogPosition> => {
       await new Promise(setImmediate);
@@ -133,6 +134,7 @@ export class ChangeFeed {
     let before = from.number;
     for (;;) {
       const result = await searchLog(replicaSet, { ...search, before }, options);
+      // `until` is inclusive and has only milliseconds, so the exact times are compared here.
       const olderChange = result.changes.find((change) => change.at < at);
       if (olderChange !== undefined) return olderChange;
       if (result.start.at >= at) throw new CursorExpiredError();
@@ -223,6 +225,7 @@ export class ChangeFeed {
     const wakeAll = () => channel.subscribers.forEach(({ wake }) => wake());
 
     try {
+      // A request without a position reads at the end of the log.
       const newestSegment = await readLogSegment(source, {});
       channel.log = new ChangeLog(newestSegment, readSegment);
       wakeAll();

@@ -139,6 +139,7 @@ export class IdLifetimes {
     if (!wasUndone) keepLatest(this.#latestRemovals, key, change);
   }
 
+  /** True if the rows are equal apart from automatic update times, which the node sets when a row is restored. */
   #isSameRow(a: Row, b: Row): boolean {
     return this.#space.fields.every(
       (field) =>

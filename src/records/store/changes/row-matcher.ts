@@ -10,7 +10,7 @@ import {
 
 /*
  * Evaluates the filter of a subscription in the gateway, with the result that a node would have for a list. The two can compare
- * some strings differently under a collation. Such a comparison is called a doubt, and a node is asked to settle it.
+ * some strings differently under a collation. A node is asked to resolve such uncertain conditions.
  */
 
 /** Does the asynchronous work for a row, and must have resolved before the row is matched. `testText` asks a node. */
@@ -27,15 +27,15 @@ export function createSubscriptionMatcher(space: Space, filter: RowFilter): Subs
   const collatedConditions = findCollatedConditions(space, filter);
   if (collatedConditions.length === 0) return { matches: matchesLocally };
 
-  const settledResults = new WeakMap<Row, boolean>();
+  const resolvedResults = new WeakMap<Row, boolean>();
   const prepare: PrepareRow = async (row, testText) => {
-    const doubts = findUncertainConditions(collatedConditions, row);
-    if (doubts.length === 0) return;
-    const settledFilter = await resolveUncertainConditions(filter, doubts, testText);
-    const matchesSettledFilter = createRowMatcher(space, settledFilter);
-    settledResults.set(row, matchesSettledFilter(row));
+    const uncertainConditions = findUncertainConditions(collatedConditions, row);
+    if (uncertainConditions.length === 0) return;
+    const resolvedFilter = await resolveUncertainConditions(filter, uncertainConditions, testText);
+    const matchesResolvedFilter = createRowMatcher(space, resolvedFilter);
+    resolvedResults.set(row, matchesResolvedFilter(row));
   };
-  return { prepare, matches: (row) => settledResults.get(row) ?? matchesLocally(row) };
+  return { prepare, matches: (row) => resolvedResults.get(row) ?? matchesLocally(row) };
 }
 
 /** Creates a predicate that asks no node. It is true if the row matches, and also if only a node could tell. */

@@ -18,7 +18,10 @@ export const batchRows = { first: 100, max: 2_000 } as const;
 const growthFactor = 4;
 const shrinkFactor = 8;
 
-/** True if a read has failed at a limit, so that a read of fewer rows can still succeed. */
+/**
+ * True if a read has failed at a limit, so that a read of fewer rows can still succeed. If the nodes do not run our Lua
+ * role, too many examined rows are reported as NotAvailableError.
+ */
 export const isReadLimitError = (error: unknown): error is Error =>
   [FilterTooExpensiveError, NotAvailableError, BytesExceededError].some((kind) => error instanceof kind);
 
@@ -51,6 +54,7 @@ export class BatchScan {
       const { rows } = await this.#readPage({ ...this.#list, filter, rule, after: this.after, limit });
       return { rows, isLast: rows.length < limit };
     } catch (error) {
+      // Even a few rows can exceed the limit of bytes, so for that error a batch shrinks down to one row.
       const minBatchSize = error instanceof BytesExceededError ? 1 : batchRows.first;
       if (!isReadLimitError(error) || limit <= minBatchSize) throw error;
 

@@ -175,6 +175,7 @@ export class TwoSidedScan {
     // The reads return distinct rows only if every row must satisfy the relation: not inside `$or` or `$not`.
     const isRequired = this.#clauses.some(({ filter }) => filter.$related?.[0] === related);
     if (!isRequired) return false;
+    // The nodes have refused to read candidates, so any complete listing is the better side.
     if (this.#wasRefused) return matches.size < Infinity;
 
     const isClearlySmallerSide = matches.size <= this.#candidates.scannedRows / 2;
@@ -192,6 +193,7 @@ export class TwoSidedScan {
   }): Pick<ReadSelection, 'filter' | 'rule'> {
     const replace: RelationReplacer = (related, { isNegated }) => {
       const matches = this.#relations.get(related);
+      // A relation that the nodes can evaluate stays in the filter.
       if (matches === undefined) return createCompoundFilter({ $related: [related] });
       if (related === override?.related) return buildValuesFilter(matches.link.near, override.values);
       if (matches.size <= maxInlinedValues) return buildValuesFilter(matches.link.near, matches.values);

@@ -104,6 +104,7 @@ export class FollowedSpace {
         await this.#followFromEnd(source, signal);
       } catch (error) {
         if (signal.aborted) break;
+        // An expired cursor fails no query: the retry starts at the end of the log, and runs all queries again.
         if (!(error instanceof CursorExpiredError)) this.#failListeners(error);
         await delay(liveRetryDelayMs);
       }

@@ -97,6 +97,7 @@ export class LiveRun {
         'read',
         'must have neither node nor LINEARIZABLE in a live query, which follows the leader',
       );
+    // Turns on the size check of the query's response. The read itself runs with another operation: see `#send`.
     if (read.kind === 'groups') beginAggregation(operation);
 
     const key = buildReadKey(read);
@@ -160,8 +161,10 @@ export class LiveRun {
         for (const { followedSpace, shard, to } of unreadGaps)
           await followedSpace.waitForEntry(shard, to, signal);
       } catch {
+        // The entries have not arrived in time.
         return false;
       } finally {
+        // Clears the timer of the timeout.
         done.abort();
       }
     }
@@ -236,6 +239,7 @@ function trackRows(result: ReadResults[ReadKind], sentRead: SentRead): ReadResul
 function buildReadKey(read: Read): string {
   if (read.kind === 'row')
     return `${read.space.name} ${toCanonicalIdKey(read.space, read.id)} ${JSON.stringify(read.rule)}`;
+  // A count request also describes an aggregation.
   const request = read.kind === 'page' ? buildPageRequest(read) : buildCountRequest(read);
   return serializeListRequest(request);
 }

@@ -37,6 +37,7 @@ const canCrossShards = (space: Space, otherName: string, spaces: readonly Space[
 /** True if the gateway must look for rows of `referrer` before a row of `space` is removed. */
 function needsReferrerLookup(space: Space, referrer: Referrer, spaces: readonly Space[]): boolean {
   const referringSpace = findSpace(referrer.space, spaces);
+  // An alias has the same rows as the renamed space, which is a referrer too.
   const isAliasOfRenamedSpace = referringSpace.renamedTo !== null;
   if (isAliasOfRenamedSpace) return false;
 
@@ -151,6 +152,7 @@ async function hasReferringRow(
     if (spaceName === referrer.space && 'id' in step) changedIds.add(toCanonicalIdKey(space, step.id));
   }
 
+  // A reference is one field, so the referenced id has only one part.
   const [firstIdPart = null] = [id].flat();
   const filter = withEqualCondition(everyRow, referrer.field, firstIdPart);
   // Nodes refuse a read without a rule if the space has rules.

@@ -27,6 +27,7 @@ export async function readShardedPage(
   senders: PageSenders,
 ): Promise<ReadResults['page']> {
   const request = buildPageRequest(read);
+  // The budget limits the rows that the filter may examine. The requests to merge keys and to read positions go without it.
   const { budget: _, ...requestWithoutBudget } = request;
 
   const pages = await senders.sendToMatching(request);

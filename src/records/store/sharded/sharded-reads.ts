@@ -124,6 +124,7 @@ export class ShardedReads {
       },
       sendToOne: (shard, request) => {
         const callShard = this.#createShardCall(read, request, operation);
+        // `buckets: true` stands for all buckets that the shard has.
         return callShard({ shard, buckets: true, needsLeader: false });
       },
     });

@@ -144,6 +144,7 @@ export class ShardedWrites {
     if (bucket === null) return encoded;
 
     const isSharded = seen.read.space.shardingKey !== null;
+    // `buckets` is a string of ranges, such as "1-1500,1502". Only the request for a sharded space has buckets.
     const request = isSharded ? { ...encoded.request, buckets: String(bucket) } : encoded.request;
     return Object.assign(encoded, { bucket, request });
   }
@@ -198,6 +199,7 @@ export class ShardedWrites {
       const secondShardIndexes = this.#groupIndexesByShard(buckets)[1];
       const foreignIndex = secondShardIndexes?.[0] ?? 0;
       const foreignRead = reads[foreignIndex - steps.length]?.read;
+      // `max` is unused for the reason 'shard'.
       if (foreignRead !== undefined)
         return new ReadNotRepeatableError({ reason: 'shard', space: foreignRead.space.name, max: 0 });
     }

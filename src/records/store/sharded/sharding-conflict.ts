@@ -33,6 +33,7 @@ export function findKeyConflict(space: Space, { keys }: BucketStatus): string | 
   const isAliasOfRenamedSpace = space.renamedTo !== null;
   if (keys === undefined || isAliasOfRenamedSpace) return null;
 
+  // If a field of the key was renamed, the nodes report the key twice: with the current names, then with the former names.
   const reportedKeys = keys.filter((key) => key.space === space.name).map((key) => key.text);
   const [nodeKey = noKey, ...alternativeNodeKeys] = reportedKeys;
   const gatewayKey = describeKey(space, ({ name }) => name);
