@@ -137,6 +137,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
       return `${leader} confirmed the transfer`;
     } catch (error) {
       if (!(error instanceof NodeError)) throw error;
+      // The called node no longer leads.
       if (error.code === 'READ_ONLY') throw this.#createRefusal(to, 'NO_LEADER');
       if (error.code === 'NOT_READY' && this.#hasFinishedStartup(leader)) {
         // The leader still lacks the stored function or its grant, so it will never get them.
@@ -145,6 +146,7 @@ export class LeadershipTransfer implements ReplicaSetAdmin {
       if (error.outcome === 'not-applied') throw this.#createUnavailableError(error);
       return `${leader} failed with ${error.code} (${error.message})`;
     } finally {
+      // The view must show the result of the election without waiting for the next regular poll.
       probeAll();
     }
   }

@@ -14,6 +14,7 @@ export function getMembership({ leader, nodes }: LeaderAndNodes): NonNullable<No
   return source?.status?.membership ?? { members: [], quorum: null };
 }
 
+/** A member can be registered without a name, and a node that has never answered has no known UUID, so either match counts. */
 const isSameNode = (member: RegisteredMember, { name, status }: NodeView): boolean =>
   member.name === name || member.uuid === status?.instanceUuid;
 

@@ -159,6 +159,7 @@ class PollLoop {
   #onPhase(phase: NodePhase): void {
     if (this.#state.state === 'stopped') return;
     if (phase.phase === 'ready') void this.#pollAndReschedule();
+    // `waiting` means that the connection has failed, and waits to reconnect.
     if (phase.phase === 'waiting') this.#onDisconnect(phase.reason);
   }
 

@@ -194,6 +194,7 @@ function reduceNode(node: NodeView, observation: Observation, moment: Observatio
     }
     case 'refused': {
       const { reach, status } = node;
+      // A rejected write adds nothing unless the view still shows the node as a writable leader.
       if (reach !== 'reachable' || status === null || !claimsToLead(status)) return null;
       const readOnly = { ...status, writable: false, readOnlyReason: observation.reason };
       return { ...node, status: readOnly, lastSeenAt: date };
@@ -241,6 +242,7 @@ function computeNextState(
   const leadership = decideLeadership(nodes, memory, now);
   const { term, leader, leaderOfTerm } = leadership;
 
+  // Only a restart after the term and its leader were learned can indicate a restore, so the boot ids are recorded anew then.
   const hasLearnedTermOrLeader = term !== memory.term || leaderOfTerm !== memory.leaderOfTerm;
   const keptBoots: KnownBoots = hasLearnedTermOrLeader ? new Map() : state.boots;
 

@@ -34,8 +34,10 @@ export class ReplicaSetLogger {
     if (after.term < before.term) logReplacement(this.#log, before, after);
     logRouteChanges(this.#log, before, after);
 
+    // An event with the same leader and term is a change of the route, which is logged above.
     const hasSameLeader = after.leader === before.leader && after.term === before.term;
     if (event !== null && !hasSameLeader) {
+      // An election after a time without a leader is logged with the cause of the earlier loss.
       this.#lossCause = explainLoss(before, after) ?? this.#lossCause;
       logLeadership(this.#log, event, this.#lossCause);
       this.#logResignation(event);
@@ -152,6 +154,7 @@ function logDeclarationProblems(log: Log, declarationProblems: readonly Reported
   log.warn({ declarationProblems }, `Problems of the declared spaces: ${list}`);
 }
 
+/** `cause` says why the previous leader was lost. It is null for the first leader that the gateway sees. */
 function logLeadership(
   log: Log,
   { leader, previousLeader, term, leaderlessMs }: LeadershipEvent,

@@ -211,8 +211,11 @@ export function createUnavailableError(
 
 /** Returns the error that a caller gets if retries have not helped. A node that still lacks a feature is reported as outdated. */
 export function toFinalError(error: NodeError, { args }: RoutedRequest, view: ReplicaSetView): Error {
+  // UNSUPPORTED: the node does not know a part of the request. NOT_READY: it lacks the stored function or its grant.
   if (error.code !== 'UNSUPPORTED' && error.code !== 'NOT_READY') return error;
 
+  // The cause can be a declared space that the nodes cannot apply. If this node reports no such problem, the list of the leader
+  // is used.
   const status = view.nodes.find(({ name }) => name === error.node)?.status;
   const problems = findProblemsForRequest(status?.declarationProblems ?? view.declarationProblems, args);
   return new NodeOutdatedError(error.node, { problems, cause: error });

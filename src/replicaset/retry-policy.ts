@@ -64,6 +64,7 @@ const retryRules = {
 export function decideRetry({ code, attempt, inRow, timeLeftMs, wasSetUp = false }: Failure): RetryDecision {
   const rule = retryRules[code];
   if (rule === 'retry a few times' && inRow >= maxInRow) return { kind: 'defect' };
+  // A first failure proves nothing: `wasSetUp` then refers to an earlier series of failures, with another code.
   if (rule === 'retry until set up' && inRow > 1 && wasSetUp) return { kind: 'defect' };
   if (rule === 'expire' || timeLeftMs <= 0) return { kind: 'expired' };
   if (rule === 'refuse') return { kind: 'refused' };

@@ -155,6 +155,7 @@ export class Router implements ReplicaSet {
       if (choice.kind !== 'use') {
         freeQueueSlot?.();
         if (choice.kind === 'fail') throw this.#createUnavailableFailure('failed', request, choice.message);
+        // The node was lost just after the queue released the request, so the request is queued again.
         continue;
       }
 
@@ -181,6 +182,7 @@ export class Router implements ReplicaSet {
     }
   }
 
+  /** `wasSetUp` tells the retry policy that a stored function is missing for good, and not because the node is still starting. */
   #createAttempt(request: RoutedRequest, node: string): Attempt {
     const { tracker, clock } = this.#deps;
     const isRetry = request.attempts > 0;

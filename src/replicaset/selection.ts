@@ -87,6 +87,7 @@ function getFollowerLag({ reach, status }: NodeView, leader: string | null): num
 }
 
 function getLagBehindLeader({ replication }: NodeStatus, leader: string): number | null {
+  // The upstream is the replication from the leader to this node. Tarantool reports a working stream as `follow`.
   const upstream = replication.find((link) => link.peer === leader)?.upstream;
   if (upstream?.status !== 'follow') return null;
   return upstream.lagSeconds ?? 0;

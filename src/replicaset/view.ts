@@ -162,6 +162,7 @@ export function isSetUp(node: NodeView | undefined): boolean {
   const { awaitsGrants, schemaVersion, readOnlyReason } = node.status;
   // Older nodes do not report `awaitsGrants`, but store their first schema version only after the grants.
   const hasGrants = awaitsGrants !== true && schemaVersion !== null;
+  // Tarantool calls a node an orphan until it has synced with its peers, so grants can still arrive by replication.
   const isCatchingUp = readOnlyReason === 'orphan';
   return hasGrants && !isCatchingUp;
 }

@@ -96,7 +96,9 @@ export function isPlacedBy({ key, bucketField, bucketCount }: BucketPlacement, t
 function toHashInput(field: Buffer | undefined): string | null {
   const value = decodeValue(field);
   if (typeof value === 'string' || Buffer.isBuffer(value)) return String(value);
+  // An extension is a UUID, a decimal or a time.
   if (value instanceof MsgpackExtension) return value.text;
+  // vshard hashes the result of Lua's `tostring`, which is `100000000000000ULL` for a large integer.
   if (typeof value === 'bigint') return formatAsLuaString(String(value), { type: 'integer' });
   if (typeof value === 'number') return formatAsLuaString(value, { type: 'number' });
   return null;

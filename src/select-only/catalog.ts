@@ -95,6 +95,7 @@ async function readSpaceDetails(spaceTuple: EncodedTuple, session: SelectSession
   // A space without indexes allows no SELECT that could test the privilege.
   const isReadable = indexTuples.length === 0 || (await canRead(spaceId, session));
 
+  // Newer versions of Tarantool have the flag `type`, whose values include `temporary` and `data-temporary`.
   const isTemporary =
     getOption(flags, 'temporary') === true || asString(getOption(flags, 'type')).endsWith('temporary');
   const fields = asList(format);
@@ -179,6 +180,7 @@ function parsePart(part: MsgpackValue): IndexPart {
   return {
     field: Number(listedField ?? getOption(part, 'field')),
     type: normalizeTypeName(listedType ?? getOption(part, 'type')),
+    // A missing option becomes 0, the id of the collation `none`.
     collation: Number(getOption(part, 'collation')),
     isNullable: getOption(part, 'is_nullable') === true,
   };

@@ -130,6 +130,7 @@ async function* scanCandidates(
   } else if (orderedRanges !== undefined || estimateNarrowness(narrowestRanges) > 0) {
     yield* scanInIndexOrder(reader, scan, { orderedRanges, narrowestRanges });
   } else {
+    // The scan is ordered by a primary key whose index is a hash, and no index narrows the filter.
     yield* scanPrimaryHash(reader, scan);
   }
 }
@@ -194,6 +195,7 @@ function scanOrderedRanges(
 
     const prefixParts = range.index.parts.slice(0, range.prefix.length);
     const comparePrefixes = createTupleComparator(prefixParts, { descending });
+    // The prefix of a range has the values of the first index parts, which all its rows share.
     const comparison = comparePrefixes(prefixToTuple(range), after);
     if (comparison < 0) return [];
     return comparison === 0 ? [{ ...wholeRange, after }] : [wholeRange];

@@ -74,6 +74,7 @@ export class NodeCatalog {
     const tableOrProblem = await openTable(space, { session, user });
     if (bucketCount === null) return tableOrProblem;
 
+    // A problem with the buckets affects every space, and is reported before a problem of this table.
     const bucketsOrProblem = await this.readBuckets(nodeSession);
     if (typeof bucketsOrProblem === 'string') return bucketsOrProblem;
     if (typeof tableOrProblem === 'string') return tableOrProblem;

@@ -57,6 +57,7 @@ const typeRanks = {
 function getTypeRank(value: MsgpackScalar, part: IndexPart): number {
   if (value === null) return typeRanks.null;
   if (value instanceof MsgpackExtension) return typeRanks[value.type];
+  // A string that is not valid UTF-8 is decoded as a Buffer, so only the type of the part tells it from binary data.
   if (typeof value === 'string' || part.type === 'string') return typeRanks.string;
   if (typeof value === 'object') return typeRanks.varbinary;
   if (typeof value === 'boolean') return typeRanks.boolean;

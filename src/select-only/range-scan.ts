@@ -96,6 +96,7 @@ function locateTuple(
   tuple: EncodedTuple,
 ): 'before' | 'inside' | 'after' {
   const part = index.parts[prefix.length];
+  // A prefix with all parts of the index leaves no part for bounds.
   if (part === undefined) return 'inside';
 
   if (low !== undefined) {
@@ -135,7 +136,7 @@ async function selectBatchAfter(
 
   if (!isUniqueKey(index, key)) {
     // The batch must start among rows with equal keys, for which Tarantool 2.11 has the option `after`. In the memtx engine, that
-    // option searches without hints, and so goes wrong if the index has a time out of order.
+    // option assumes that all times are in order, and so goes wrong if the index has a misplaced time (time-hints.ts).
     const isOptionUnreliable =
       reader.table.stored.engine === 'memtx' && (await hasMisplacedTime(reader, index));
     if (hasVersionAtLeast(reader.node, '2.11') && !isOptionUnreliable)

@@ -52,6 +52,7 @@ export function findIndexRanges(
     const filteredPart = { part, field, conditions };
 
     const values = listEqualValues(filteredPart);
+    // Each prefix costs a request, so their number has the same limit as the values of `in`.
     const canExtendPrefixes = values !== null && values.length * prefixes.length <= maxListLength;
     if (!canExtendPrefixes) {
       // A hash index finds only complete keys.
@@ -69,6 +70,7 @@ function listEqualValues({ part, field, conditions }: FilteredPart): readonly Bu
   const valueOrList = conditions['eq'] ?? conditions['in'];
   if (valueOrList === undefined) return null;
 
+  // A value that the field cannot have matches no row, and is dropped.
   const encodedValues = [valueOrList].flat().flatMap((value) => encodeKeyPart(value, field) ?? []);
   const sortedValues = encodedValues.toSorted((a, b) => compareEncodedFields(a, b, part));
   const differsFromPrevious = (value: Buffer, index: number) =>
@@ -122,6 +124,7 @@ const scorePerPrefixPart = 3;
 /** Scores a list of ranges by its first range. The score is higher for fewer expected rows, and 0 for a whole index. */
 export function estimateNarrowness(ranges: IndexRanges): number {
   const [range] = ranges;
+  // An empty list means that no row can match.
   if (range === undefined || isUniqueKey(range.index, range.prefix)) return Number.MAX_SAFE_INTEGER;
 
   const boundCount = Number(range.low !== undefined) + Number(range.high !== undefined);

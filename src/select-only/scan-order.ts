@@ -20,6 +20,7 @@ export function listNamedOrderFields(space: Space, scan: ScanRequest): readonly 
   return names.flatMap((name) => space.fields.filter((field) => field.name === name));
 }
 
+/** A scan asks for the order of the whole primary key by naming its first field, without other fields to break ties. */
 const isOrderedByPrimaryKey = (space: Space, scan: ScanRequest): boolean =>
   scan.order === space.key[0].name && !scan.then_by;
 
@@ -44,6 +45,7 @@ function isOrderedBy(
   if (firstRange?.index.kind !== 'tree') return false;
 
   // A field has no effect on the order if it has the same value in all ranges, or when it occurs for the second time.
+  // Ranges with the same value share one Buffer (see `findIndexRanges`), so `===` suffices.
   const isConstantPart = (partNumber: number) =>
     ranges.every(
       ({ prefix }) => partNumber < prefix.length && prefix[partNumber] === firstRange.prefix[partNumber],

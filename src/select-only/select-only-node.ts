@@ -98,6 +98,7 @@ class SelectOnlyNode extends TarantoolNode {
       throw new CallRefusedError(`The gateway can only read this cluster: ${addRoleAdvice}`);
     const [_functionName, _request, freshness] = call;
     const { consistency, bookmark } = freshness ?? {};
+    // A bookmark names an earlier write that the read must see.
     if (consistency === 'linearizable' || bookmark !== undefined)
       throw new CallRefusedError(`The nodes serve neither LINEARIZABLE nor bookmarks: ${addRoleAdvice}`);
 
@@ -137,6 +138,7 @@ class SelectOnlyNode extends TarantoolNode {
     return {
       name,
       instance_uuid: node.uuid,
+      // Without the role, a node has no id that changes with each start, so its permanent UUID stands in.
       boot_id: node.uuid,
       version: node.version,
       uptime: null,

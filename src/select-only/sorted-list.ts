@@ -73,6 +73,8 @@ async function openCandidates(reader: TableReader, request: SortedPageRequest): 
   const { scan, fields, narrowestRanges } = request;
   const firstFieldScans = planFirstFieldScans(reader.table, request);
   if (firstFieldScans === null) {
+    // These fields are suggested for a new index. If no index could have the whole order, as with mixed directions, an index on
+    // the first field still helps.
     const missingIndexFields = canIndexServeThenBy(reader.table, scan) ? fields : fields.slice(0, 1);
     reader.setLimitFor(scan.filter, missingIndexFields);
     return { tuples: scanDistinctTuples(reader, narrowestRanges), isOrderedByFirstField: false };

@@ -28,6 +28,7 @@ const maxExaminedRows = 10_000;
 const maxExaminedIndexedRows = 100_000;
 /** The rows that memtx may skip one by one for an offset. */
 const maxMemtxOffset = 100_000;
+/** Stands for no limit, and still fits the 32 bits that the offset of a SELECT has. */
 const unlimitedOffset = 2 ** 31;
 /** The factor by which `countWhile` raises the offset until it has passed the end. */
 const probeGrowthFactor = 4;

@@ -27,6 +27,7 @@ export function toWireRow({ fields }: Space, tuple: EncodedTuple): unknown[] {
     try {
       return toWireValue(decodeValue(tuple[index]), type);
     } catch (error) {
+      // A RangeError means a value without a wire form, such as an interval, or NaN inside JSON.
       if (error instanceof RangeError) return invalidValue;
       throw error;
     }
@@ -48,6 +49,7 @@ function toWireValue(value: MsgpackValue, type: TypeName): unknown {
     return value.type === type ? value.text : invalidValue;
   }
 
+  // The remaining objects are arrays, maps and bytes, which fit none of the remaining types.
   return typeof value === 'object' ? invalidValue : value;
 }
 
@@ -76,6 +78,7 @@ export function encodeKeyPart(value: unknown, field: SpaceField): Buffer | undef
   const { type } = field;
   const text = typeof value === 'string' ? value : JSON.stringify(value);
 
+  // An integer beyond 2^53 is a string on the wire, so integers are recognized by their digits.
   if (isStorableInteger(text, type)) return encodeInteger(BigInt(text));
   if (isFloat(type)) return typeof value === 'number' ? encodeDouble(value) : undefined;
   if (!fieldTypes[type].accepts(value)) return undefined;
@@ -106,9 +109,11 @@ const keyEncoders: Readonly<Record<TypeName, KeyEncoder>> = {
   map: encodeUnchanged,
   array: encodeUnchanged,
   any: encodeUnchanged,
+  // The equality key of a decimal has no trailing zeros: `1.5` for `1.50`.
   decimal: (_, text, field) => encodeExtension('decimal', toEqualityKey(text, field)),
   uuid: (_, text) => encodeExtension('uuid', text),
   datetime: (_, text) => encodeExtension('datetime', text),
   varbinary: (_, text) => encodeValue(Buffer.from(text, 'base64')),
+  // The wire value of a `scalar` field is JSON, such as `true` or `"a"`.
   scalar: (_, text) => encodeValue(parseJson(text)),
 };

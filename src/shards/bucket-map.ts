@@ -45,7 +45,7 @@ export class BucketMap {
     return null;
   }
 
-  /** The shards that have buckets. Null if the list may be incomplete, because a shard has never replied. */
+  /** The shards that have buckets. Null if the list may be incomplete, because a shard that has never replied may own the unclaimed buckets. */
   get owners(): readonly Shard[] | null {
     const hasSilentShard = this.#claims.length < this.#shards.all.length;
     if (hasSilentShard && this.#hasUnclaimedBuckets()) return null;

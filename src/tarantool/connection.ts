@@ -82,6 +82,7 @@ export class Connection {
       user: options.user,
       password: options.password,
       onReady: () => {
+        // The driver reports the login asynchronously, so the socket can have closed meanwhile.
         if (!this.#socket.writable) return;
         this.#cancelConnectTimeout();
         events.onReady();

@@ -144,6 +144,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
     this.#pending.set(sync, { receiver });
     if (this.#pending.size > maxPending) {
       const message = `The node has not replied to ${this.#pending.size} requests`;
+      // Deferred, so that the caller has registered this request, and rejects it together with the others.
       process.nextTick(() => this.destroy({ code: 'CONNECTION_LOST', message }));
     }
 
@@ -237,6 +238,7 @@ export class FramedSocket extends EventEmitter<{ data: [Buffer] }> {
   /** Removes the pending request that a frame replies to, and returns its receiver; null if there is no such request. */
   #takeReceiver({ kind, sync }: FrameHeader): Receiver | null {
     const request = this.#pending.get(sync);
+    // A frame of the kind `other` is a push or an event, which does not end a request.
     if (kind === 'other' || request === undefined) return null;
     const { receiver } = request;
     request.receiver = null;

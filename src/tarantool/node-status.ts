@@ -92,7 +92,7 @@ export interface DeclarationStatus {
   readonly hasGateways?: boolean | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: { readonly id: string; readonly hash: string } | null;
-  /** True if the node does not know the declaration of the gateway that polls it. */
+  /** True if the node does not know the declaration of the gateway that polls it, and asks for a summary (the outline). */
   readonly needsOutline: boolean;
 }
 

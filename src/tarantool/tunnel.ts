@@ -99,7 +99,8 @@ export class Tunnel extends Duplex {
 
   async #callRelay(request: object): Promise<unknown> {
     const deadlineAt = this.#options.clock.now() + callTimeoutMs;
-    // The status function also serves tunnels: it takes their requests as its second argument.
+    // The status function also serves tunnels, because an existing config.yaml would not grant a new function. Only status polls
+    // use its first argument.
     const reply = await this.#relay.call('replicaset.status', [null, request], deadlineAt);
     if (reply.status === 'rejected') throw new Error(String(reply['message']));
     return reply;

@@ -51,6 +51,7 @@ const maxPortAttempts = 100;
  */
 export async function readTestConfiguration(dataDir: string, releases: DisposeStack): Promise<Configuration> {
   const dotEnvWarnings = await loadDotEnv(process.env);
+  // Port 0 lets the system choose a free port. The empty values turn off settings that the project may have.
   const testSettings = { HOST: '127.0.0.1', PORT: '0', TRUSTED_PROXIES: '', METRICS_ADDRESS: '' };
   const original = await readConfiguration({ ...process.env, ...testSettings, DATA_DIR: dataDir });
   checkProjectIsTestable(original);

@@ -73,6 +73,7 @@ async function startCluster(configuration: Configuration, releases: DisposeStack
   const tarantool = await findTarantool({
     wanted: settings.tarantool,
     searchPath: process.env['PATH'] ?? '',
+    // Tests never install a missing Tarantool.
     install: async () => false,
   });
   const nodes = await prepareNodes({ configuration, gateway: settings }, { tarantool, terminal, releases });
@@ -101,6 +102,7 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
     import('../observability/log.js'),
   ]);
   const logger = createLog({ logLevel: 'error' }, { write: recordLoggedError });
+  // The empty callback discards the progress output.
   const localNodes = new NodeControl(nodes, () => {});
   const gateway = await createGateway(configuration, logger, { localNodes });
   const { url } = await gateway.start();

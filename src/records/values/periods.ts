@@ -45,6 +45,7 @@ export function formatPeriod(periodNumber: number, period: Period): string | num
   if (period === 'year') return periodNumber;
 
   const enclosingPeriod = Math.floor(periodNumber / 100);
+  // Unlike `%`, the subtraction also works for negative years.
   const dayOrMonth = periodNumber - 100 * enclosingPeriod;
   const prefix = period === 'day' ? formatPeriod(enclosingPeriod, 'month') : padYear(enclosingPeriod);
   return `${prefix}-${String(dayOrMonth).padStart(2, '0')}`;

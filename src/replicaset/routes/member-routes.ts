@@ -169,11 +169,13 @@ export class MemberRoutes {
   #switchTo(route: Route): void {
     const oldRoute = this.#current;
     this.#current = route;
+    // `#endSearch` closes all candidates, so the chosen detour is taken out first.
     if (route.via !== undefined) this.#candidates.delete(route.via);
     this.#endSearch();
 
     // The switch is announced before the calls in flight fail, so that they are retried on the new route.
     this.#options.onSwitch(route.requestConnection);
+    // The direct route stays open, so that its polls show when it works again. A former detour is closed.
     if (oldRoute === this.#direct) oldRoute.requestConnection.renew('The direct connection does not answer');
     else if (oldRoute.overdueSince === null) this.#closeAfterDrain(oldRoute);
     else oldRoute.stop();

@@ -84,6 +84,7 @@ export async function downloadExport(
     }
     return new Blob(chunks);
   } catch (error) {
+    // The gateway breaks the connection after a failure line, so only a failed download can have that line.
     const tail = await new Blob(chunks).slice(-maxFailureLineBytes).text();
     const message = failureLinePattern.exec(tail)?.[1];
     throw message === undefined ? error : createNoResponseError(message);

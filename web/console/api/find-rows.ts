@@ -88,6 +88,7 @@ export async function findReferenceCandidates(
  * If no row matches, resolves to the unchanged text. Rejects with ApiError if several rows match, or the lookup fails.
  */
 export async function completeReference(field: FieldDescription, text: string): Promise<string> {
+  // `many` is the plural name of the referenced space, which is unknown if the user may not read that space.
   const space = findKnownSpace(field.relation?.many);
   if (space === undefined || text.trim() === '' || isChoiceText(field, text)) return text;
 

@@ -67,6 +67,7 @@ export async function followQuery<Value, Result>(
   observer: QueryObserver<Value>,
 ): Promise<void> {
   const { signal, onRead, onInterruption } = observer;
+  // `node` is empty unless the user has chosen a node.
   const readsFromLeader = source.node === '' && source.read === 'LEADER';
   let liveQueryFailures = 0;
 
@@ -96,6 +97,7 @@ export async function followQuery<Value, Result>(
       const endReason = await runSubscription(outcome.liveQuery, { onResult, silenceLimitMs, signal });
       if (signal.aborted) return;
 
+      // `silent` means that no result has arrived. A subscription that closes after results is renewed without a warning.
       if (endReason === 'silent') onInterruption('no connection');
       if (endReason instanceof ApiError) onInterruption(describeInterruption(endReason));
       liveQueryFailures += 1;

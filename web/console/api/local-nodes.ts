@@ -31,6 +31,7 @@ export async function listLocalNodes(): Promise<readonly LocalNodeInfo[] | null>
 /** Resolves to the new state of all processes. Rejects with an Error whose message is shown to the user. */
 export async function actOnNode(name: string, action: NodeProcessAction): Promise<readonly LocalNodeInfo[]> {
   const url = toGatewayUrl(`local/nodes/${encodeURIComponent(name)}/${action}`);
+  // The gateway requires this header against cross-site requests: a page of another origin cannot send it.
   const headers = { 'x-local-control': '1', ...buildAuthorizationHeader(getTokenState().token) };
   const response = await fetch(url, { method: 'POST', headers }).catch(() => null);
   if (response === null) throw new Error('Gateway unreachable');

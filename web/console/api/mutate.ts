@@ -25,6 +25,7 @@ export async function mutate<Payload>(
   const retryUntil = performance.now() + retryForMs;
   for (;;) {
     try {
+      // Each operation selects the payload of its mutation under the alias `written`.
       const { written } = await queryGateway(operation, { input }, signal);
       if (written === null) throw createNoResponseError('The response has no payload');
       if (typeof written === 'object' && 'bookmark' in written) bookmark = String(written.bookmark);
@@ -55,7 +56,10 @@ export async function fetchInputError(
   }
 }
 
-/** True if the error proves that the mutation was not applied. After other errors, this attempt or an earlier one may have been applied. */
+/**
+ * True if the error proves that the mutation was not applied. A denial of access says nothing about an earlier attempt with the same
+ * idempotency key, and an internal error can occur after the write.
+ */
 export const isDefiniteRefusal = ({ retryable, code }: ApiError): boolean =>
   !retryable && !['UNAUTHENTICATED', 'FORBIDDEN', 'INTERNAL_SERVER_ERROR'].includes(code);
 

@@ -16,6 +16,7 @@ export async function readFamily(
   signal: AbortSignal,
 ): Promise<InitialRead<RowFamily, RowFamily>> {
   const childLists = findChildLists(space, spaces);
+  // `read` has the node or the consistency that the URL selects. The null stands for no bookmark: no earlier write is awaited.
   const variables = { id: unescapeRowId(address.row), read: buildReadVariable(address, null) };
   const operations = [
     buildFamilyQuery(space, childLists, { isCounted: true }),

@@ -37,12 +37,14 @@ export async function readListPage(request: ConsoleListRequest, signal: AbortSig
     baseVariables: Variables,
     search?: SearchStrategy,
   ) {
+    // With the bookmark of the last write of this page, even a read from a replica sees that write.
     const variables = { ...baseVariables, read: buildReadVariable(address, getLastBookmark()) };
     const liveQuery: SubscriptionPayload = { query: toLiveQueryText(operation), variables };
     const result = await queryGateway(operation, variables, signal);
     return { page: toListPage(result, search), liveQuery };
   }
 
+  // An id in the URL restricts the list to that row.
   if (address.id !== '') return runQuery(buildRowQuery(space), { id: unescapeRowId(address.id) });
 
   let refusal: unknown;

@@ -61,6 +61,7 @@ async function forwardResults<Result>(
   }
 
   clearTimeout(silenceTimer);
+  // The connection can still be open, as after an error response or in a hidden tab.
   connection.abort();
   return endReason;
 }

@@ -69,7 +69,9 @@ export interface RowHistoryEntry {
   readonly at: string;
   /** The user who made the change; null if unknown. */
   readonly subject: string | null;
+  /** The name of the mutation, or `@transaction`, `import` or `undo`. */
   readonly operation: string | null;
+  /** An id that all changes of one transaction share. */
   readonly transaction: string;
   readonly before: ApiRow | null;
   readonly after: ApiRow | null;
