@@ -181,6 +181,7 @@ function UnlockForm({ problem, onSubmit }: UnlockFormProps) {
   );
 }
 
+/** Renders nothing for an empty message, which a `LockedError` has until the user has tried a token. */
 const ProblemAlert = ({ problem }: { readonly problem: Error | null }) =>
   problem?.message ? (
     <p class="problem" role="alert">

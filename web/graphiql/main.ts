@@ -94,6 +94,7 @@ const fetcher: Fetcher = (params, options) => {
     return streamClient.iterate({
       query: params.query,
       variables: params.variables,
+      // The types of graphql-sse allow no null here.
       operationName: operationName ?? '',
     });
   }

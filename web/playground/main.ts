@@ -34,6 +34,7 @@ document.head.append(library);
 const probe = new WebSocket(subscriptionEndpoint, 'graphql-ws');
 probe.addEventListener('open', () => probe.close());
 probe.addEventListener('error', () => void reportBlockedSockets());
+// Closing a socket that is still connecting fires `error`, so a connection that hangs is reported too.
 setTimeout(() => probe.close(), connectTimeoutMs);
 
 function openEditor(): void {
@@ -41,6 +42,7 @@ function openEditor(): void {
   // Playground reads endpoints from the page URL: a crafted link could send the queries of a user to another site.
   history.replaceState(null, '', location.pathname);
 
+  // Playground stores the tabs of all endpoints in one JSON text, which has the URL of each endpoint.
   const hasStoredTabs = localStorage.getItem('graphql-playground')?.includes(`"${endpoint}"`) === true;
   window.GraphQLPlayground.init(document.querySelector('#root'), {
     endpoint,

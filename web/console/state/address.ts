@@ -13,6 +13,7 @@ export interface AddressCondition {
 
 /** Returns the name of the URL parameter of a condition. */
 export const formatConditionKey = ({ path, operator }: AddressCondition): string =>
+  // The operator is empty for an unknown URL parameter without a hyphen, such as the typo `pgae=2`.
   operator === '' ? path : `${path}-${operator}`;
 
 /** All URL parameters other than conditions, with their default values. An empty string means that nothing is chosen. */

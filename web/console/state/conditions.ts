@@ -77,6 +77,7 @@ function listRelatedFields(
   const relatedSpace = readableSpaces.find(({ many }) => many === relation?.many);
   if (relation?.canFilter !== true || relatedSpace === undefined) return [];
 
+  // A condition on the reference itself already compares the id.
   return listDirectFields(relatedSpace)
     .filter(({ path }) => path !== 'id')
     .map((relatedField) => ({

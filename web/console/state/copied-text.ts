@@ -45,6 +45,7 @@ export function formatClipboardCell(row: ApiRow, field: FieldDescription): strin
     return mayHideStoredValue ? '#HIDDEN' : '';
   }
 
+  // A number is not escaped, because its minus sign would be taken for the start of a formula.
   if (hasNumberInput(field)) return String(value);
   return escapeClipboardCell(toDeclaredText(String(value), field));
 }
@@ -59,6 +60,7 @@ export const copiedValuesType = 'text/x-employee-gateway-values';
 export function formatClipboardValue(row: ApiRow, field: FieldDescription): string {
   const value = getCellValue(row, field);
   if (value === null) return '';
+  // The input of a time takes no trailing `Z`.
   return field.input === 'time' ? formatInputText(row, field) : toDeclaredText(String(value), field);
 }
 

@@ -22,6 +22,7 @@ const formatRemainder = (value: number, unit: string): string => (value === 0 ? 
 /** Formats a duration as a whole number of its largest unit, such as `2 h`. The minimum is `1 s`. */
 export function formatUptime(seconds: number): string {
   const wholeSeconds = Math.max(1, Math.round(seconds));
+  // Durations below ten seconds have a decimal place, as in `3.0 s`.
   const duration = formatTimeSpan(wholeSeconds * 1_000).replace('.0', '');
   const [value, largestUnit] = duration.split(' ');
   return `${value} ${largestUnit}`;

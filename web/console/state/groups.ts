@@ -128,6 +128,7 @@ function buildTotalsSelection(number: NumberField | undefined): string {
 
 /** Selects one group more than a page shows, to learn whether there is a next page. */
 function buildGroupsSelection(key: GroupKeyChoice, { number, measure, rank }: GroupingChoice): string {
+  // The order is `{ count: true }`, or names a field: `{ sum: TOTAL }`. Without `orderBy`, groups are sorted by their key.
   const orderOperand = measure === 'count' ? 'true' : number?.name;
   const orderBy = rank === 'value' ? '' : `orderBy: { ${measure}: ${orderOperand}, direction: DESC }`;
   const groupArguments = `by: [${key.name}], first: ${groupsPerPage + 1}, offset: $offset, ${orderBy}`;

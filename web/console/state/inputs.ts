@@ -100,7 +100,9 @@ function compactJson(text: string): string | null {
 
 const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
   text: { control: 'text', operator: 'contains', parse: (text) => text },
+  // A UUID, an enum value or Base64.
   code: { control: 'text', operator: 'eq', parse: (text) => text.trim() },
+  // An id that is not generated. It can be any string, so its spaces are kept.
   key: { control: 'text', operator: 'eq', parse: (text) => text },
   json: {
     control: 'lines',
@@ -117,6 +119,7 @@ const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
   integer: createNumberInput(toSafeInteger, explainInteger),
   bigInteger: createNumberInput(toBigInteger, explainInteger),
   float: createNumberInput(toFiniteNumber, explainFraction),
+  // A decimal stays a string, because a JavaScript number could lose digits.
   decimal: createNumberInput((text) => text, explainFraction),
   day: {
     control: 'day',
@@ -130,6 +133,7 @@ const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
     parse: parseTime,
     problem: () => 'Must be a date with a time, such as 2026-01-31 12:00.',
   },
+  // A generated integer id, or a reference to such an id.
   id: {
     control: 'text',
     operator: 'eq',

@@ -13,6 +13,7 @@ export interface LeaderInterval {
 /** Drops the entries that only say that the gateway now reaches the same leader by another route, without having lost it. */
 function dropRouteChanges(changes: readonly LeadershipHistoryEntry[]): readonly LeadershipHistoryEntry[] {
   return changes.filter(({ kind, isElection }, index) => {
+    // ELECTED only says that a leader is available. `isElection` says whether that leader was newly elected.
     const hadLeader = changes[index - 1]?.kind === 'ELECTED';
     const isRouteChange = hadLeader && kind === 'ELECTED' && !isElection;
     return !isRouteChange;

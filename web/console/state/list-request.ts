@@ -86,6 +86,7 @@ function mergeFilters(filters: readonly FilterVariable[]): FilterVariable | null
       continue;
     }
 
+    // A string is the text of a word search, as in `{ search: 'ada' }`, and cannot be merged.
     if (typeof existing === 'string' || typeof value === 'string') return null;
     const overlaps = Object.keys(value).some((name) => Object.hasOwn(existing, name));
     if (overlaps) return null;

@@ -72,6 +72,7 @@ function hasLeaderForAllBuckets(topologies: readonly TopologyState[]): boolean {
   const shardsWithLeader = topologies.filter(({ leader }) => leader !== null);
   const bucketCounts = shardsWithLeader.flatMap(({ buckets }) => buckets ?? []);
   const bucketsWithLeader = bucketCounts.reduce((sum, { active }) => sum + active, 0);
+  // Each shard reports its own buckets as `active`, and the buckets of the whole cluster as `total`.
   const bucketsInCluster = bucketCounts[0]?.total;
   return bucketsWithLeader === bucketsInCluster;
 }
@@ -213,6 +214,7 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'DEADLINE_EXCEEDED':
       return 'The query scans too many rows. Narrow the filter.';
     case 'BAD_USER_INPUT':
+      // `reason` is the problem without the name of the input, such as `must not be blank`.
       return reason === null ? `${message}.` : formatReasonAsSentence(reason);
     case 'NOT_AVAILABLE':
       return message;

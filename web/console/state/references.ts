@@ -37,6 +37,7 @@ export function selectExactMatches(
   // Without generated ids, picking a row leaves its bare id in the input. That id must win over an equal label of another row.
   if (rowWithId !== undefined && !hasGeneratedIds(field)) return [rowWithId];
 
+  // `upsertKeys` lists the fields of each unique key, such as `[['id'], ['email'], ['room', 'desk']]`.
   const uniqueFieldNames = space.upsertKeys.filter((fieldNames) => fieldNames.length === 1).flat();
   const uniqueFields = space.fields.filter(
     ({ name, relation }) => relation === null && uniqueFieldNames.includes(name),

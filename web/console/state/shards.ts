@@ -22,6 +22,7 @@ export function measureRebalancing(topologies: readonly TopologyState[]) {
   if (reports[0] === undefined || reports.length < topologies.length) return null;
 
   return {
+    // Every shard reports the same `total`: the number of buckets in the whole cluster.
     total: reports[0].total,
     placed: reports.reduce((sum, { active, target }) => sum + Math.min(active, target), 0),
     // Garbage counts as movement, because most reports fall between two moves, and show only the garbage of the last move.

@@ -30,6 +30,7 @@ export function parseInputText(text: string, field: InputField): CellValue {
 
 /** Returns the title of a column or input. A reference is named after its relation: `Department`, not `Department id`. */
 export function formatFieldTitle({ name, relation, input, type }: FieldDescription): string {
+  // The gateway appends an underscore to a field name that its API reserves.
   const nameWithoutTrailingUnderscore = name.replace(/_$/, '');
   let title = camelCaseToTitle(relation?.name ?? nameWithoutTrailingUnderscore);
   if (input === 'time') title += ' (UTC)';
@@ -50,6 +51,7 @@ export function formatInputText(row: ApiRow, field: FieldDescription): string {
   const value = getCellValue(row, field);
   if (value === null) return '';
   if (field.input === 'json') return JSON.stringify(row[field.name], null, 2);
+  // The input kind `id` is for generated integer ids. Only these can be told apart from a label that follows.
   if (field.input === 'id') return formatReferenceText(String(value), formatRelatedLabel(row, field));
   // A `datetime-local` input accepts no time zone.
   if (field.input === 'time') return String(value).replace('Z', '');

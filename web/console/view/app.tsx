@@ -33,6 +33,7 @@ function Console() {
 
   // Screen readers read the announcement aloud whenever it changes.
   const [announcement, announce] = useState('');
+  // Each snapshot has new objects, so the effect depends on the properties that identify a change.
   const lastChange = live.snapshot?.history.at(-1);
   useEffect(() => {
     if (lastChange !== undefined) announce(describeChange(lastChange));

@@ -2,7 +2,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { type ConsoleAddress, formatConsoleAddress, parseConsoleAddress } from '../state/address.js';
 
 /*
- * The console keeps the user's choices (space, filter, open dialog) in the URL fragment. An `Address` is the parsed fragment.
+ * The console keeps the user's choices (space, filter, open dialog) in the URL fragment. An address is the parsed fragment.
  * When `navigate` adds a history entry, it stores the fragment of the previous entry in `history.state`.
  */
 

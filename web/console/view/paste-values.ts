@@ -23,6 +23,7 @@ export function pasteValues(event: ClipboardEvent): void {
   if (rawValues === clipboardData.getData('text/plain')) return;
 
   event.preventDefault();
+  // The copied cell was empty or hidden. Its plain text, such as `#HIDDEN`, must not be inserted either.
   if (rawValues === '') return;
 
   const isSingleLine = input instanceof HTMLInputElement;

@@ -97,6 +97,7 @@ function NodeRow(props: NodeRowProps) {
   const { node, deviating } = props;
   const { name, uri, version, uptimeSeconds } = node;
   const roleClass = node.writable ? 'leader' : node.role.toLowerCase();
+  // Tarantool reports a version such as `3.2.1-0-g219c4de1a`.
   const versionWithoutBuild = version?.split('-')[0];
   const markIfDeviating = (value: string | null, deviatingNames: readonly string[]) =>
     deviatingNames.includes(name) ? <mark>≠ {value ?? 'none'}</mark> : value;

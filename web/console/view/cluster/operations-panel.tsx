@@ -54,6 +54,7 @@ function OperationTable({ operations }: { operations: readonly OperationCost[] |
 }
 
 function OperationRow({ signature, count, totalMs, maxMs, rowsExamined, largestRead }: OperationCost) {
+  // A subscription, or a query that is still running, has examined rows but has no count and no duration.
   const hasFinishedRuns = count > 0;
   const formatMs = (ms: number) => (hasFinishedRuns ? formatLag(ms / 1_000) : '–');
 

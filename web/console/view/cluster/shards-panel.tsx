@@ -61,6 +61,7 @@ function ShardCard({ topology, live, selectedShard, onSelect }: Props & { topolo
       {live.link === 'live' && <HealthLabels topologies={[topology]} />}
       <span class="muted">{describeTopologyDetails([topology])}</span>
       <span class="muted">{buckets === null ? 'Buckets unknown' : describeBuckets(buckets)}</span>
+      {/* `preparing` says what the shard must finish before buckets can move. */}
       {buckets?.preparing != null && <span class="preparing">Preparing: {buckets.preparing}</span>}
     </label>
   );

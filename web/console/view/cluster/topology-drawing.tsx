@@ -151,6 +151,7 @@ const minWidthForDetails = 130;
 
 function formatNodeCaption(node: NodeState, boxWidth: number): string {
   const hasRoomForDetails = boxWidth >= minWidthForDetails;
+  // The full description, "Elected, not writable yet", is too long for a box.
   const isReadOnlyLeader = node.role === 'LEADER' && !node.writable;
   const role = isReadOnlyLeader ? 'Elected' : describeNodeRole(node);
   if (isSick(node)) return hasRoomForDetails ? `${role} · sick` : 'Sick';

@@ -7,7 +7,7 @@ import { listSearchStrategies } from '../../state/search.js';
 
 /**
  * Downloads all rows of a list, with the list's filter and order. The text in the search box can be matched in several ways
- * (`Search`). If the cluster refuses the most thorough search, a cheaper search is tried, as for the list on the screen.
+ * (`SearchStrategy`). If the cluster refuses the most thorough search, a cheaper search is tried, as for the list on the screen.
  */
 export async function downloadList(
   list: ConsoleListRequest,
@@ -44,6 +44,7 @@ function buildRowParameters(list: ConsoleListRequest, search: SearchStrategy): F
   return { filter: JSON.stringify(filter), 'order-by': JSON.stringify(orderBy) };
 }
 
+/** True if the search would examine too many rows, or needs something that the cluster lacks, such as an index. */
 const isSearchRefusal = (error: unknown): boolean =>
   error instanceof ApiError && ['FILTER_TOO_EXPENSIVE', 'NOT_AVAILABLE'].includes(error.code);
 

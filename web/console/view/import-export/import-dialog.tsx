@@ -145,6 +145,7 @@ function proposeUpsertKey(
   const hasOtherQuestions = problems.some(({ question }) => question !== undefined);
   if (mayHaveWritten || hasOtherQuestions) return undefined;
 
+  // `upsertBy` is the unique key, such as `email`, with which an update would avoid the problem.
   const suggestedKeys = new Set(problems.map(({ upsertBy }) => upsertBy));
   return listModes(space).find(({ mode }) => suggestedKeys.has(mode))?.mode;
 }

@@ -96,6 +96,7 @@ function ImportButtons({ session, proposedKey, onDismiss, onImported }: Props) {
     if (hasFailed && mayHaveWritten) return { label: 'Continue', run: importRows };
     if (hasFailed) return { label: 'Check again', run: session.check };
 
+    // The valid rows include the `unchanged` rows, whose values are already stored.
     const changesRows = validRowCount > (summary?.unchanged ?? 0);
     const isBlockedByProblems = problems.length > 0 && !skipsInvalid;
     return {

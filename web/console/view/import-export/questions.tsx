@@ -80,6 +80,7 @@ export function ImportQuestions({ problems, warnings, answers, onAnswer }: Props
   );
 }
 
+/** A warning about a guess names the query parameter that overrides the guess, as in `the parameter encoding`. */
 function findGuessedOptions(warnings: readonly string[]): readonly string[] {
   return Object.keys(choicesByGuessableOption).filter((option) =>
     warnings.some((warning) => warning.includes(`the parameter ${option}`)),
@@ -124,6 +125,7 @@ interface OptionSelectProps extends QuestionProps {
 }
 
 function OptionSelect({ option, choices, isGuessed, answer, onAnswer }: OptionSelectProps) {
+  // The gateway's question lists only UTC, but the option accepts any time zone.
   const offeredChoices = option === 'timezone' ? listTimeZones() : choices;
   const labeledChoices: DropDownOptions = offeredChoices.map((choice) => [
     choice,

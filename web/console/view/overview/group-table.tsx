@@ -76,6 +76,7 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
           <tr>
             <th scope="row">All</th>
             <td class="chart" />
+            {/* The API returns the totals of all rows as a list with a single group. */}
             {grandTotals.map(renderTotalCells)}
           </tr>
         </tfoot>

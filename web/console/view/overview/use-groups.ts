@@ -28,6 +28,7 @@ interface LoadedGroups {
 export function useGroups({ space, grouping, variables, revision }: GroupsRequest) {
   const [loaded, setLoaded] = useState<LoadedGroups | null>(null);
   const operation = buildGroupsQuery(space, grouping);
+  // Groups in order of their value have the same query for every measure, but `loaded.grouping` must follow the measure.
   const requestKey = JSON.stringify([operation, variables, revision, grouping.measure]);
 
   useEffect(() => {

@@ -41,6 +41,7 @@ export function DateInput({ value, onInput, hasTime, ...attributes }: Props) {
       {...attributes}
       ref={input}
       type={hasTime ? 'datetime-local' : 'date'}
+      // A step of one second makes the browser show the seconds of a time.
       step={1}
       onInput={reportIfEdited}
       onKeyUp={reportIfEdited}

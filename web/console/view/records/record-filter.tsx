@@ -26,6 +26,7 @@ interface Props extends ListProps {
 export function RecordFilterForm({ spaces, space, address, onReload }: Props) {
   const { filter } = address;
   const fields = listFilterFields(space, spaces);
+  // `space.label` is the text field that names a row, such as `title`, or null.
   const defaultField = fields.find(({ path }) => path === space.label) ?? fields[0];
 
   // A condition gets the focus if the user has added it with the button, but not after Back or a link.

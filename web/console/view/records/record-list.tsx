@@ -88,6 +88,7 @@ function ListFooter({
 }: Props & { readonly held: HeldRows }) {
   const { page, isLoading } = records;
   const clusterNodes = live.snapshot?.topologies.flatMap(({ nodes }) => nodes) ?? [];
+  // Only a sharded space has fields with a role in sharding, such as the sharding key.
   const isSharded = space.fields.some(({ sharding }) => sharding !== undefined);
   const isSingleRow = address.id !== '';
 

@@ -136,6 +136,7 @@ function TitleRow({ spaces, space, address, live, records, status, setStatus, on
       <span
         class="muted count"
         role="status"
+        // Screen readers announce the count after an action of the user, but not after each live update.
         aria-live={records.isUpdate ? 'off' : 'polite'}
         data-testid="count"
       >

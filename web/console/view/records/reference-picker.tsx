@@ -215,6 +215,7 @@ function describeMatchedRow(lookup: ReferenceLookup, result: RowLookupResult): s
   const [row, ...otherRows] = selectExactMatches(lookup, result);
   if (row === undefined || otherRows.length > 0) return '';
 
+  // Only a generated id (input kind `id`) has the name of its row in the input.
   const isAlreadyNamedInInput = field.input === 'id' && text === formatChoiceText(field, space, row);
   return isAlreadyNamedInInput ? '' : `${row.id} · ${formatRowName(space, row)}`;
 }

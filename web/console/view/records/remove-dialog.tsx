@@ -84,6 +84,7 @@ function useRemoval({ space, rows, onFinish }: Props) {
   async function removeOneByOne(startIndex: number): Promise<void> {
     for (let index = startIndex; index < rows.length; index++) {
       setRemovedCount(index);
+      // `operation` is still the bulk mutation, whose input is a list: `{ tasks: [{ id }] }`.
       const singleRowInput = { [space.many]: [{ id: rows[index]?.id }] };
       const written = await submit(async () => singleRowInput);
       if (written === null) return;

@@ -39,6 +39,7 @@ function measureLayout(list: HTMLElement): LayoutSnapshot {
   const listBox = list.getBoundingClientRect();
 
   const anchorSelectors = [':is(a, button, input):hover', ':focus'];
+  // Once the user has scrolled into the list, the first visible row is the fallback anchor.
   const startsAboveWindow = listBox.top < 0;
   if (startsAboveWindow) anchorSelectors.push('tbody tr');
 

@@ -20,6 +20,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   // Only the initial value counts, so that the element is not replaced while the user types.
   const [hadLineBreaks] = useState(value.includes('\n'));
 
+  // The picker is a text input. A reference that needs another control, such as a date, keeps that control.
   const referencedSpace = findKnownSpace(field.relation?.many);
   if (referencedSpace !== undefined && control === 'text') {
     return (
@@ -33,6 +34,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
     );
   }
 
+  // `choice` is the control of a boolean, and only an enum has `values`.
   if (control === 'choice' || field.values !== null) {
     const enumOptions = field.values?.map(
       (enumValue) => [enumValue, toDeclaredText(enumValue, field)] as const,

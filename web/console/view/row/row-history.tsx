@@ -46,6 +46,7 @@ export function RowHistory(props: Props) {
 /** Shows the time and the author of a change, and the old and new value of each changed field. */
 function ChangeEntry({ space, address, change }: ConsoleListRequest & { readonly change: RowHistoryEntry }) {
   // `before` is null if the row was added, and `after` is null if it was removed.
+  // `subject` is the user who made the change, or null for a direct write to Tarantool that bypassed the gateway.
   const { kind, at, subject, operation, transaction, before, after } = change;
   const changedFields = space.fields.filter((field) => {
     const oldValue = before === null ? null : getCellValue(before, field);
@@ -110,6 +111,7 @@ function useHistory({ space, address, rowVersion }: Props) {
     queryGateway(buildHistoryQuery(space), variables, controller.signal).then(
       ({ page }) => setResult({ ...page, nodes: [...loadedChanges, ...page.nodes] }),
       (reason: unknown) => {
+        // An aborted request rejects with another kind of error, which is ignored.
         if (reason instanceof ApiError) setResult(reason);
       },
     );

@@ -21,6 +21,7 @@ interface Props {
 export function RowValue({ row, field, address, length }: Props) {
   const value = getCellValue(row, field);
   const shortText = formatValue(row, field);
+  // Without a value, the text is a placeholder such as `–` or `hidden`.
   if (value === null) return <span class="muted">{shortText}</span>;
 
   if (field.relation !== null) {

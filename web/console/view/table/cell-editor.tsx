@@ -26,6 +26,7 @@ export function CellEditor(props: Props) {
   useLayoutEffect(() => {
     const input = container.current?.querySelector<HTMLElement>('input, select, textarea');
     input?.focus();
+    // The selection lets typing replace a reference such as `12 · Research`, or a text that could not be saved, as a whole.
     const shouldSelectText = field.relation !== null || hadProblem;
     if (input instanceof HTMLInputElement && shouldSelectText) input.select();
 

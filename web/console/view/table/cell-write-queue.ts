@@ -35,6 +35,7 @@ export class CellWriteQueue {
       .finally(() => {
         const isLastForCell = this.#lastWriteByCell.get(cellKey) === thisWrite;
         if (isLastForCell) this.#lastWriteByCell.delete(cellKey);
+        // The write has ended, so this abort only removes its warning about leaving the page.
         controller.abort();
         stopWatchingToken();
         this.#onWriteEnded();

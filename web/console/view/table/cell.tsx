@@ -42,7 +42,10 @@ export function Cell({ grid, row: listedRow, field }: Props) {
 
   const text = edit?.text ?? formatValue(row, field);
   const link = edit === null ? buildCellLink({ grid, row, field }) : null;
+  // The link of a primary key needs no tab stop: the row's "Open" link leads to the same page.
+  const linkTabIndex = field.relation === null ? -1 : tabIndex;
   const isMuted = isSerialId(field) || getCellValue(row, field) === null;
+  // `space.label` is the field that names a row, such as `title`.
   const isRowHeader = field.name === space.label;
   const Tag = isRowHeader ? 'th' : 'td';
 
@@ -81,7 +84,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
         {link === null ? (
           text
         ) : (
-          <a href={link} tabIndex={field.relation === null ? -1 : tabIndex}>
+          <a href={link} tabIndex={linkTabIndex}>
             {text}
           </a>
         )}

@@ -26,6 +26,7 @@ export function handleRowKey(event: KeyboardEvent, grid: Grid, row: ApiRow): voi
   if (!(target instanceof HTMLElement) || target.closest('.editor') !== null) return;
 
   const move = movesByKey[event.key];
+  // Keys with Alt are left to the browser, which uses them for Back and Forward.
   if (move !== undefined && !event.altKey) {
     event.preventDefault();
     if (event.shiftKey && (move === 'up' || move === 'down')) extendSelection(grid, row, move);

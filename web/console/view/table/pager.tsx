@@ -80,6 +80,7 @@ function GoToPage({ pageCount, lastPage }: { pageCount: number; lastPage: PagePo
     const pageNumber = Number(digits);
     if (pageNumber < 1) return;
 
+    // `lastPage` can read from the end of the list, which avoids an offset that the gateway may refuse.
     if (pageNumber >= pageCount && lastPage !== undefined) navigate(lastPage);
     else navigate(toPagePosition(pageNumber));
     input.value = '';

@@ -39,6 +39,7 @@ export function SetFieldDialog(props: Props) {
   async function save(): Promise<void> {
     if (isCrossShardError(error)) {
       form.saveOneByOne();
+      // This only closes the dialog. The cells of the table show how each write ends.
       onCancel();
     } else if (!isPending) {
       const written = await form.saveInTransaction();
@@ -74,6 +75,7 @@ export function SetFieldDialog(props: Props) {
           key={field.name}
           field={field}
           value={form.text}
+          // An empty text stores null, except in a field that is hidden from the user, which keeps its value.
           placeholder={field.isNullable && field.isReadable ? 'no value' : null}
           problem={form.textProblem}
           onInput={form.setText}
@@ -81,6 +83,7 @@ export function SetFieldDialog(props: Props) {
         <p class="muted replaced">Replaces: {joinFirstDistinct(oldValues, ', ')}</p>
         {error !== null && (
           <p class="problem" role="alert">
+            {/* After a retryable error, such as a lost connection, the outcome can be unknown. */}
             {error.retryable ? '' : 'Nothing was changed. '}
             {explainError(error, space, form.snapshotRows)}
           </p>
@@ -123,6 +126,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
   async function validateAndBuildInput(): Promise<object | null> {
     const completedText = await completeReference(field, text);
     const updates = rows.map((row) => {
+      // The user's own write of this cell can be newer than the list, and must not cause a conflict.
       const newestRow = readCellState({ space, row, field }).row;
       const edit = { text: completedText, seen: getCellValue(newestRow, field) };
       return parseForm(space, { row, edits: { [field.name]: edit } });

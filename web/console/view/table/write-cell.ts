@@ -45,6 +45,7 @@ async function sendUpdate(
     const payload = await mutate(buildRowMutation('update', space), inputWithKey, signal);
     return { kind: 'saved', storedRow: payload.row };
   } catch (error) {
+    // The code of a conflict begins with the type of the row, as in `EMPLOYEE_CHANGED`.
     const isConflict = error instanceof ApiError && error.code.endsWith('_CHANGED');
     if (!isConflict) throw error;
 
@@ -72,6 +73,8 @@ export function storesText(row: ApiRow, field: FieldDescription, text: string): 
     return isCertainlyNull && trimmedText === '';
   }
 
+  // The gateway trims strings unless the field is declared with `trim: false`, so either form can be stored.
   const isSameValue = parseInputText(text, field) === value || parseInputText(trimmedText, field) === value;
+  // A reference can be typed as the label of its row, such as `Research`.
   return isSameValue || trimmedText === formatRelatedLabel(row, field);
 }
