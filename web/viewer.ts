@@ -44,6 +44,7 @@ function decodeBase64Url(encoded: string): string {
 /** Resolves to the JSON body of the response. Rejects with an Error whose message is shown to the user. */
 async function callTokenEndpoint<Result>(init: RequestInit): Promise<Result> {
   const token = unrestrictedToken;
+  // The gateway requires `x-local-control` against CSRF: a page of another origin cannot send this header.
   const headers: Record<string, string> = { 'x-local-control': '1', 'content-type': 'application/json' };
   if (token !== null) headers['authorization'] = `Bearer ${token}`;
 

@@ -64,6 +64,7 @@ end
 ---@param shown table<string, ShownSpace>
 local function add_stored(shown)
     for _, row in box.space._space:pairs(box.schema.SYSTEM_ID_MAX, {iterator = 'GT'}) do
+        -- A space of a version up to 0.3.0 is recognized by its sequence, which is named after the singular that such a version derived.
         local belongs_to_other_program = ownership.is_existing({name = row.name, singular = names.old_singular(row.name)})
         if not belongs_to_other_program then
             local fields = {}

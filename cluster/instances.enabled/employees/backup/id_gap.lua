@@ -14,6 +14,7 @@ local id_gap = {}
 local MAX_ID = ids.LIMITS.MAX_ID
 -- Ids from this value on were chosen by clients, and are too high for a sequence to reach.
 local UNREACHABLE = ids.LIMITS.UNREACHABLE
+-- The ids of sharded spaces follow the clock: they grow by IDS_PER_SECOND from the Unix time EPOCH on.
 local EPOCH = ids.LIMITS.EPOCH
 local IDS_PER_SECOND = ids.LIMITS.IDS_PER_SECOND
 
@@ -122,6 +123,7 @@ local function advance_buckets(gap, backup_time)
             local last = tonumber(row.last)
             -- Consecutive ids of one bucket differ by the number of buckets.
             local after_gap = last + gap * buckets.count()
+            -- Near MAX_ID the gap shrinks, so that some ids remain. The last id never decreases.
             local capped = math.min(after_gap, MAX_ID - gap)
             last_ids:replace({row.id, math.max(capped, last), row.bucket_id})
         end

@@ -25,6 +25,7 @@ end
 
 -- Sets triggers that replace names and UUIDs while the snapshot loads, because Tarantool refuses these changes later.
 local function rename_during_recovery(target)
+    -- By the key in `_schema`. Tarantool 2 stores the UUID of the replica set as `cluster`, and Tarantool 3 as `replicaset_uuid`.
     local new_values = {cluster = target.uuid, replicaset_uuid = target.uuid, replicaset_name = target.name}
     box.space._schema:before_replace(function(_, row)
         local new_value = row and new_values[row[KEY]]

@@ -43,6 +43,7 @@ end
 
 -- Counts the rows of the buckets that have moved to another shard, which vshard removes only some time later.
 local function count_moved_rows(bucket_index)
+    -- Bucket ids are numbers. An index on strings only happens to have the same name or id, and vshard ignores it.
     local is_sharded = bucket_index ~= nil and bucket_index.parts[1].type ~= 'string'
     if not is_sharded then
         return 0

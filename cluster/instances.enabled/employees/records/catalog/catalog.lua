@@ -154,6 +154,7 @@ local function map_columns(space)
     local needs_reordering = false
     for place, field in ipairs(space.listed) do
         local column = find_column(space, field)
+        -- A missing field behind the end of the row needs no reordering: no other value is at its place.
         local is_missing_at_end = column == NO_COLUMN and place > row_width
         if column ~= place and not is_missing_at_end then
             needs_reordering = true

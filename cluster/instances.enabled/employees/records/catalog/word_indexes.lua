@@ -199,6 +199,7 @@ end
 -- False if a leader may have written rows without keeping the indexes current.
 function word_indexes.are_valid()
     local stored_term = word_indexes.stored_term()
+    -- The last two election terms that have had a leader. A term whose election has failed has no writes.
     local last_led_term, previous_led_term = leadership.led_terms()
     if stored_term == nil then
         return false

@@ -28,6 +28,7 @@ local OPERATION = 9
 
 -- Returns the primary key for the id of a request, as a comparable string. Returns nil if no row can have the id.
 function history.encode_id(space, id)
+    -- values.key_of() takes a row, so this builds a row of only the key fields. An invalid id leaves the row empty, which gives nil.
     local key = wire.parse_id(space, id)
     local row = {}
     if key then

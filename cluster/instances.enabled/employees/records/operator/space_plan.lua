@@ -96,6 +96,7 @@ local function plan_new_fields(plan, space)
     end
 
     for _, field in ipairs(new_fields) do
+        -- A default is normally supplied when a row is read. It must be stored if it is the current time, or if an index sorts by it.
         local needs_backfill = field.defaults_to_now or (field.has_default and field.is_indexed)
         local is_required = not layout.entry_of(field).is_nullable
         local work = needs_backfill and 'rewrite' or format_work

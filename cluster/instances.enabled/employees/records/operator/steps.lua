@@ -129,6 +129,7 @@ function steps.run(name, encoded_argument)
         box.rollback()
         reply = {refusal = tostring(result), code = classify_error(result, at_start)}
     end
+    -- The prefix lets the command find the reply among the other output of a console (src/admin/steps/step-protocol.ts).
     return 'reply_' .. encoder.encode(reply):hex()
 end
 

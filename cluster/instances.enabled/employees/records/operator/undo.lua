@@ -56,6 +56,7 @@ local function prepare_item(requested, catalog, hold_bucket)
     end
 
     local space = catalog:find(requested.space)
+    -- Each is {previous, row}: the row before and after a change. An addition has no `previous`, and a removal has no `row`.
     local first = log.exact_rows(space.name, requested.first)
     local last = log.exact_rows(space.name, requested.last)
     if space.write_obstacle ~= nil then
@@ -76,7 +77,7 @@ local function prepare_item(requested, catalog, hold_bucket)
                 item.rejection = MOVED
             end
         end
-        -- Adds the finding to the item.
+        -- Adds what the command has read on other shards to the item, which takes the place of the `write` of a gateway.
         targets.prepare({space = space, write = item, values = item.wanted or {}}, requested.finding, hold_bucket)
     end
     return item
@@ -135,6 +136,7 @@ local function check_references(item)
     end
     local referring_space = item.is_referenced or constraints.is_referenced(item.space, item.key, IN_MEMTX)
     if referring_space then
+        -- The rejection needs no id (nil): its position in the result identifies the row.
         return rejections.in_use(item.space, nil, referring_space)
     end
     return nil
@@ -144,7 +146,9 @@ end
 -- returns false: the other items must then be checked again without that item.
 local function try_transaction(items)
     local is_valid = true
-    local transaction = recorder.begin({box.session.user(), 'undo'})
+    -- The change log shows this pair as the subject and the operation of each change.
+    local author = {box.session.user(), 'undo'}
+    local transaction = recorder.begin(author)
     for _, item in ipairs(items) do
         if item.rejection == nil then
             local _, rejection = rejections.catch(restore_row, item.space, item)

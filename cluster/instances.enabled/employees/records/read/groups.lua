@@ -267,6 +267,7 @@ local function encode_keys(scan, row)
         local value = read_value(scan.space, field, row)
         local to_period = scan.groups.periods[i]
         if rawequal(value, INVALID) then
+            -- The marker by which the gateway recognizes a value of a wrong type.
             keys[i] = wire.MISFIT
         elseif value ~= nil and to_period ~= nil then
             keys[i] = to_period(value)
@@ -333,6 +334,7 @@ function groups.finish(result, scan, scanned_to, examined)
         add_to_totals(scan, totals, chunk)
     end
 
+    -- msgpack.object() encodes a group now, between yields. Tarantool 2.6 lacks that function.
     local encodes_early = #totals.groups > MANY_GROUPS and msgpack.object ~= nil
     local entries = {}
     for i, group in ipairs(totals.groups) do

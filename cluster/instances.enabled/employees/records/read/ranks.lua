@@ -4,6 +4,8 @@
 --   scan  the state of one read: its `filter`, its `order`, and the key `after` which it continues (read/iterators.lua)
 --   plan  the parts of an `index` to read (read/plans.lua): each of its `prefixes` has values for the first `length` columns, and
 --         its `ranges` restrict the next column
+--   index its `columns` are its own `width` parts, and then the rest of the primary key. `is_complete` is true if all of these
+--         columns are usable. `handle` is the Tarantool index (catalog/indexes.lua)
 --   span  {from, to}: the rows with from <= rank < to
 --
 -- Computing a rank is slow while the old row versions of a large transaction remain (storage/row_versions.lua). So all loops stop
@@ -77,6 +79,7 @@ local function enforces_conditions(plan, field_filter, position)
     if index_part.collation ~= field_filter.field.collation then
         return false
     end
+    -- `are_values` is true if each range is a single value.
     local selects_single_values = position <= plan.length or plan.ranges.are_values
     return selects_single_values or not can_range_have_mismatches(field_filter, index_part)
 end
@@ -304,6 +307,7 @@ end
 -- True if a page has its rows in the order of their ranks: they are neither merged from several prefixes, nor sorted afterwards.
 local function reads_in_rank_order(plan)
     local walks_tree = plan.index.is_tree and not plan.is_lookup
+    -- The plan of a page has a `depth` only if reading the index in one direction does not give the whole order (read/sorting.lua).
     return walks_tree and #plan.prefixes == 1 and plan.depth == nil
 end
 

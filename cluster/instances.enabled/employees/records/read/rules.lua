@@ -19,6 +19,7 @@ local COMPLETE_CACHE = {__index = function() return false end}
 
 -- Returns a meter that raises {exceeded} after MAX_ROWS rows.
 function rules.new_meter()
+    -- `advice` names the indexes that a search lacks, and makes the meter apply the budget for scans. Rules have only MAX_ROWS.
     return meters.new({advice = {}}, {rows = rules.MAX_ROWS, seconds = math.huge})
 end
 

@@ -197,6 +197,7 @@ local function plan_field(space, field, add_step)
     end
 
     if not field.is_hidden then
+        -- With a namesake, take_name_from_namesake() records the name.
         if field.namesake == nil then
             plan_names(space, field, add_step)
         end

@@ -58,6 +58,7 @@ local function set_nullable(space, number, is_nullable)
 end
 
 -- Returns a message that names the rows without a value in a field, or nil.
+-- With an implied default, every row shows a value.
 local function find_missing_values(space, field)
     if field.implied ~= nil then
         return nil

@@ -72,6 +72,7 @@ end
 -- True if appending fields cannot make the local space equal to the space of the home shard.
 local function conflicts_with_home(space, local_space, home)
     local format = local_space:format()
+    -- The bucket field must still be added at the position that it has on the home shard, but a longer format already uses that position.
     if not has_bucket_field(space) and #format > #home.format then
         return true
     end

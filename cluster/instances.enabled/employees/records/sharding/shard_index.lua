@@ -26,6 +26,7 @@ local function is_left_to_application(name)
     if spaces.declared()[name] ~= nil or ownership.is_claimed(name) then
         return false
     end
+    -- This project stores the key FOUNDER when it creates the buckets itself (sharding/founding.lua).
     local has_application_created_buckets = box.space._schema:get(buckets.FOUNDER) == nil
     return has_application_created_buckets or vshard.has_routers()
 end
@@ -39,6 +40,7 @@ local function find_conflict(space)
     end
 
     if bucket_position == nil then
+        -- index_of() is nil if the index does not begin with a number. vshard ignores such an index.
         local would_vshard_move_rows = vshard.index_of(space) ~= nil
         if would_vshard_move_rows and not is_left_to_application(space.name) then
             return 'the space has no sharding_key'

@@ -90,6 +90,7 @@ function long_reads.run_on_snapshot(read, limits)
     local function abandon_if_long(slice_count)
         if slice_count >= SLICES_WITHOUT_TRANSACTION then
             is_abandoned = true
+            -- This is the reply if no time is left for a second attempt. As in read/meters.lua, 'rows' also stands for the time limit.
             error({exceeded = 'rows'}, 0)
         end
     end

@@ -66,6 +66,7 @@ local function run_in_transaction(index, step)
 
     -- The step must see the writes that wait for their quorum: these have indexed only the words that they added to a row.
     box.begin({txn_isolation = 'read-committed', is_sync = true})
+    -- Only index entries change, so the triggers for the change log and for indexing have nothing to do.
     triggers.skip_all()
     local succeeded, err = pcall(step, index, box.space[index.definition.space], progress)
     if not succeeded then

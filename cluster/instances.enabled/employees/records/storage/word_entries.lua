@@ -32,6 +32,7 @@ local function mark_pending(index, key, old_text, row)
     local entry = word_indexes.build_entry(index, word_indexes.PENDING, key)
     local stored_entry = index.handle:get(entry)
     local earlier_texts = stored_entry and stored_entry[index.width + 1] or ''
+    -- An update operation of Tarantool: '!' inserts a field, and -1 means at the end.
     local append_texts = {'!', -1, earlier_texts .. old_text}
     local entry_with_texts = box.tuple.new(entry):update({append_texts})
 

@@ -152,6 +152,7 @@ function word_walks.run(walk, options, meter, visit)
     local primary = walk.space.indexes[1].handle
     local function read_and_visit(key)
         local row = indexes.lookup(primary, key)
+        -- The meter counts the tuples that are left to the garbage collector, in order to run it in time.
         meter.garbage = meter.garbage + 1
         return row and visit(row)
     end

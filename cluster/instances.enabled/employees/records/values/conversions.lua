@@ -111,6 +111,7 @@ local function is_less_number(a, b)
     if decimal.is_decimal(a) or decimal.is_decimal(b) then
         local decimal_a = to_decimal(a)
         local decimal_b = to_decimal(b)
+        -- A double can be NaN, infinite, or outside the range of decimals.
         if decimal_a == nil or decimal_b == nil then
             return types.number.less(a, b)
         end

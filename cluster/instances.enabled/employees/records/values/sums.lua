@@ -138,6 +138,7 @@ local function try_add_encoded_decimal(sum, bytes)
         return false
     end
     local integer = decode_packed_digits(bytes, type_position + 2, type_position + length)
+    -- The scale is the number of digits behind the decimal point: 12.50 is 1250 with the scale 2.
     add_scaled_integer(sum, 0 - scale, integer)
     return true
 end

@@ -202,6 +202,7 @@ times.datetime.as_text = setmetatable({
     end,
     milliseconds = function(value)
         local seconds, nanoseconds = parse_instant(value)
+        -- has() checks only the pattern, so a stored string can be an impossible time, such as February 30.
         if seconds == nil then
             return 0
         end

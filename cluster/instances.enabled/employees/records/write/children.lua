@@ -11,6 +11,8 @@ local validation = require('records.values.validation')
 local children = {}
 
 local PARENT_KEYS = validation.set({'place', 'field'})
+-- The state of a new row before the write. constraints.check_references() then checks all references, not only changed ones.
+local NO_PREVIOUS_ROW = nil
 
 -- Validates the `parent` of a step. Returns {place, field}, with the field itself instead of its name.
 function children.parse_parent(space, given)
@@ -65,9 +67,14 @@ function children.check_orphans(targets, parent_field)
         if target.is_new then
             -- {field -> whether the referenced row exists}, for the references that need no lookup.
             local known_references = table.copy(target.write.known or {})
+            -- The parent counts as existing, because its own rejection is already reported.
             known_references[parent_field] = true
-            local row_rejection = constraints.check_references(target.space, target.values, nil, known_references, target.write.guard)
-            rejection = rejections.join(rejection, row_rejection, i - 1)
+            -- With row-level rules, the guard makes a row that the caller cannot see count as missing (write/guards.lua).
+            local guard = target.write.guard
+            local row_rejection = constraints.check_references(target.space, target.values, NO_PREVIOUS_ROW, known_references, guard)
+            -- A rejection tells the gateway the position of its row, counted from 0.
+            local place_in_step = i - 1
+            rejection = rejections.join(rejection, row_rejection, place_in_step)
         end
     end
     return rejection

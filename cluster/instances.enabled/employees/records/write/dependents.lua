@@ -41,6 +41,7 @@ end
 local function mark_removed(plan, space, row)
     local keys = plan.removed_keys[space.name] or {}
     plan.removed_keys[space.name] = keys
+    -- key_of() is nil if the stored key does not have the declared type. The whole row then serves as the key.
     local key = values.key_of(space.key, row) or tostring(row)
     local is_new = not keys[key]
     keys[key] = true
@@ -108,6 +109,7 @@ end
 function dependents.delete(space, row)
     delete_row(space, row)
     if space.has_serial_ids then
+        -- A serial id, which the leader generates, is always the first field.
         ids.retire(space, {row[1]})
     end
 end

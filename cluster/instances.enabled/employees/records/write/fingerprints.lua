@@ -8,9 +8,9 @@ local spaces = require('records.catalog.spaces')
 local translation = require('records.write.translation')
 local validation = require('records.values.validation')
 
--- The operations and arguments of version 0.4. Do not extend these sets.
-local RELEASED_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
-local RELEASED_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
+-- The operations and arguments of version 0.4. A legacy request uses only these. Do not extend these sets.
+local LEGACY_OPERATIONS = validation.set({'add', 'update', 'remove', 'update_many', 'remove_many', 'batch'})
+local LEGACY_ARGUMENTS = validation.set({'rows', 'id', 'changes', 'expected', 'items', 'writes'})
 
 -- Declared here because it is recursive: the hash of a request includes the hashes of its nested writes.
 local hash_request
@@ -64,7 +64,7 @@ local function append_field_values(parts, space, arguments)
 end
 
 -- Returns the list of the values to hash, exactly as version 0.4 builds it.
-local function list_released_parts(request, catalog)
+local function list_legacy_parts(request, catalog)
     local arguments = request.arguments
     local parts = {request.operation, arguments.rows or box.NULL, arguments.id or box.NULL}
     local space = catalog.served[request.space]
@@ -87,13 +87,13 @@ local function list_released_parts(request, catalog)
     return parts
 end
 
-local function is_released_request(request)
+local function is_legacy_request(request)
     for name in pairs(request.arguments) do
-        if not RELEASED_ARGUMENTS[name] then
+        if not LEGACY_ARGUMENTS[name] then
             return false
         end
     end
-    return RELEASED_OPERATIONS[request.operation] == true
+    return LEGACY_OPERATIONS[request.operation] == true
 end
 
 -- Returns the list of the values to hash for the operation and the arguments of a request.
@@ -101,8 +101,8 @@ local function list_parts(request, catalog)
     if request.identity ~= nil then
         -- If the gateway computed the arguments, they can differ in a retry. `identity` stands for the client's own input.
         return {request.operation, request.identity}
-    elseif is_released_request(request) then
-        return list_released_parts(request, catalog)
+    elseif is_legacy_request(request) then
+        return list_legacy_parts(request, catalog)
     end
     return {request.operation, digest.sha1_hex(encode_canonically(request.arguments))}
 end

@@ -34,6 +34,7 @@ end
 ---@param by_space GivenIds
 function given_ids.advance_sequences(by_space)
     for space, given in pairs(by_space) do
+        -- A sharded space has no sequence: its ids are generated for each bucket (write/ids.lua).
         if space.has_serial_ids and space.sharding_key == nil then
             ids.advance_past(space, given)
         end

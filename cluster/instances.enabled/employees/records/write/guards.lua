@@ -69,6 +69,7 @@ function Guard:check(space, row, id)
     if self:shows(space.name, row) and filter.matches(rule, row, meter) then
         return nil
     end
+    -- The code begins with the singular of the space, as in EMPLOYEE_FORBIDDEN.
     return rejections.of_row(space, '_FORBIDDEN', {id = id})
 end
 
@@ -126,6 +127,7 @@ local function freeze_cache(relation, meter)
     end
 
     local function handle_cache_miss()
+        -- `near` is the field by which the tested row is joined to the related rows. Its values are the keys of the cache.
         if relation.near.is_key then
             -- The value is an id that this write has generated, so no row refers to it yet.
             return false

@@ -37,6 +37,7 @@ function repeated_reads.verify(reads, catalog, is_vinyl)
         if obstacle ~= nil then
             return {status = 'rejected', code = 'READ_NOT_REPEATABLE', reason = obstacle, space = read.request.space, max = MAX_ROWS}
         elseif result ~= read.result then
+            -- `place` is the position of the read in the request, counted from 0.
             error({status = 'rejected', code = 'READS_CHANGED', place = i - 1}, 0)
         end
         rows_left = rows_left - examined

@@ -22,6 +22,7 @@ local function to_stored_order(space, declared_row)
     for declared_position, value in ipairs(declared_row) do
         local stored_position = space.columns[declared_position] or 0
         if value == nil then
+            -- The value is box.NULL, which equals nil. Null is allowed even for a field that is not stored: it lands at the unused key 0.
             row[stored_position] = row[stored_position] or box.NULL
         elseif stored_position == 0 then
             local field = space.listed[declared_position]

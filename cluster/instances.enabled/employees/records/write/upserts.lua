@@ -27,6 +27,7 @@ local function new_row_finder(space, field_names)
         return function(row) return new_rows.find_same(space, row) end
     end
     for _, unique in ipairs(space.unique_keys) do
+        -- Only a unique index that config.yaml does not declare has a `definition` (catalog/served_space.lua).
         if unique.definition == nil and names == indexes.names_of(unique.fields, ', ') then
             return function(row) return constraints.find_duplicate(space, unique, row) end
         end
@@ -65,6 +66,8 @@ end
 
 -- Parses the rows like an addition, and gives each resulting write what it needs to become an update instead.
 -- Returns the writes, and the problem of the first invalid value, if any. The list then ends early.
+-- All operations get the same parameters. An upsert ignores the third, and the fourth: the reference to the parent of a nested write.
+-- `is_trial` is true if the rows are only checked, and not written.
 function upsert.parse(space, given, _, _, declaration_hash, is_trial)
     local find_stored_row = new_row_finder(space, given.by)
     local writes, problem = new_rows.add.parse(space, given, nil, nil, declaration_hash, is_trial)

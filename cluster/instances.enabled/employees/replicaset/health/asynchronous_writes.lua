@@ -63,6 +63,7 @@ end
 local function update_commit_trigger()
     local trigger = require('trigger')
     local is_follower = box.info.election.state == 'follower'
+    -- A deposed leader owns the synchronous queue until the next leader takes over, and its open transactions can still commit.
     local owns_queue = box.info.synchro.queue.owner == box.info.id
     if is_follower and not owns_queue then
         trigger.del('box.before_commit', TRIGGER_NAME)

@@ -160,6 +160,7 @@ end
 -- True if Tarantool has deposed this leader for lack of a quorum (fencing) before it could resign, and there is no new leader
 -- yet. This node has the longest log, and would be elected again.
 ---@return boolean
+-- `election.leader` is 0 without a leader. The last leader owns the synchronous queue until the next leader takes over.
 local function is_fenced_leader()
     local election = box.info.election
     if election.leader ~= 0 or candidate_backoff.is_active() then

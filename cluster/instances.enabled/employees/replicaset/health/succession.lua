@@ -125,6 +125,7 @@ function succession.settle_announcement()
         return
     end
     local election = box.info.election
+    -- `election.leader` is 0 while this node knows no leader.
     if election.term > announced.term or election.leader == 0 then
         last_resignation = announced
         announced = nil
