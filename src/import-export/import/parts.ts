@@ -89,7 +89,7 @@ function recoverFromLimit(limitError: Error, rowSteps: readonly RowStep[]): Reco
 
 /** Gives up the rows that the error names, and retries the other rows. */
 function recoverFromInvalidRows(error: RecordError | BadInputError, rowSteps: readonly RowStep[]): Recovery {
-  // A row can fail only because it needs a row of an earlier, refused list. So the lists are first retried one by one.
+  // A row can fail merely because it needs a row of an earlier, refused list. So the lists are first retried one by one.
   const lists = splitIntoLists(rowSteps);
   if (lists.length > 1) return { refusals: [], parts: lists };
 

@@ -27,7 +27,8 @@ import { listRowVersions } from './row-versions.js';
  * disappear for a subscriber, though the change log of the tasks has no entry for that. This file detects such related changes, and
  * throws CursorExpiredError, after which the client loads its list again.
  *
- * Additions and removals of parents are exempt. A parent is a related row that the nodes require to exist while its children (here,
+ * Additions and removals of parents are exempt, if nothing else has changed.
+ * A parent is a related row that the nodes require to exist while its children (here,
  * the tasks) refer to it, so the children have log entries of their own. These entries are evaluated as if the parent still existed.
  */
 
@@ -98,13 +99,18 @@ export class VisibilityCheck {
     for (;;) {
       const { relevantRemovals } = this.#removedParents;
       const removalCountBefore = relevantRemovals.length;
+      // This also appends to `relevantRemovals`.
       const newChanges = await this.#consumeRelatedLogs();
       const hasNewRemovals = relevantRemovals.length > removalCountBefore;
       if (newChanges.length === 0 && !hasNewRemovals) return;
 
       const changes = [...previousChanges, ...newChanges];
-      if (changes.length > 0) await this.#assertNoEffect([...changes, ...relevantRemovals]);
-      else await this.#reapplyRulesWithRemovedParents();
+      if (changes.length === 0) {
+        await this.#reapplyRulesWithRemovedParents();
+      } else {
+        // Beside other changes, removals lose their exemption: a rule can combine both, so its former result needs all of them undone.
+        await this.#assertNoEffect([...changes, ...relevantRemovals]);
+      }
       previousChanges = newChanges;
     }
   }
