@@ -184,7 +184,12 @@ export class Injector {
     // The checks read it at the end.
     await writeFile(logPath, log);
     await this.#cluster.restart(node);
-    if (!(await this.waitForHealth())) throw new Error(`${node} has not joined in ${healthTimeoutMs} ms`);
+
+    const hasJoined = async () => {
+      await this.#cluster.repeatInterruptedJoin?.(node);
+      return this.checkHealth();
+    };
+    await waitFor(`${node} has joined`, hasJoined, { timeoutMs: healthTimeoutMs });
   }
 
   #pairsOf([one, other]: readonly [End, End], leader: string): readonly (readonly [string, string])[] {

@@ -36,7 +36,13 @@ await runCommand(async (shutdown) => {
     const target = await openTarget(plan, { terminal, shutdown, directory });
     const progress = { describe: () => 'starting the clients' };
     const running = runFaults({ plan, target, directory, signal, progress });
-    const run = await terminal.showProgress(() => progress.describe(), running);
+    const run = await terminal
+      .showProgress(() => progress.describe(), running)
+      .catch((error: unknown) => {
+        isEvidence ||= !signal.aborted;
+        if (isEvidence) terminal.say(`The logs are in ${directory}`);
+        throw error;
+      });
     const checks = evaluate(run);
     const results = summarize(run, checks);
     terminal.say(renderReport(run, results, checks, terminal.paint));

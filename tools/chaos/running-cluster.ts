@@ -26,6 +26,8 @@ export type TargetCluster = Pick<
   readonly directory: string | null;
   /** Must resolve before `kill` and `freeze`, which then signal the process synchronously. */
   locate?(name: string): Promise<void>;
+  /** Absent if the nodes belong to an operator, where no node is made to join. */
+  repeatInterruptedJoin?(name: string): Promise<void>;
 };
 
 /** Tarantool gives its triggers three seconds when it gets SIGTERM. */

@@ -59,7 +59,7 @@ export class PrivateCluster {
   readonly #connections: DirectConnections;
   /** Processes that were told to exit. */
   readonly #stopping = new Set<NodeProcess>();
-  readonly #deaths: string[] = [];
+  readonly #deaths = new Map<NodeProcess, string>();
   /** Processes whose ports are polled until they are open. */
   readonly #starting = new Set<NodeProcess>();
 
@@ -160,7 +160,7 @@ export class PrivateCluster {
 
   /** Exits that were not requested, in words. */
   get deaths(): readonly string[] {
-    return this.#deaths;
+    return [...this.#deaths.values()];
   }
 
   process(name: string): NodeProcess {
@@ -175,6 +175,20 @@ export class PrivateCluster {
     this.#stopping.add(process);
     process.signal(signal);
     await process.exited;
+  }
+
+  /**
+   * Tarantool exits if the leader is replaced while a new node copies its data. Starts such a node again, as systemd would, and does not
+   * count that exit as a death. Does nothing for any other node.
+   */
+  async repeatInterruptedJoin(name: string): Promise<void> {
+    const process = this.process(name);
+    if (!process.hasExited()) return;
+    const lastLines = await process.lastLogLines();
+    if (!lastLines.includes("can't initialize storage: Can't modify data on a read-only instance")) return;
+
+    this.#deaths.delete(process);
+    await this.restart(name);
   }
 
   /** Signals all processes at once and resolves when they have exited. */
@@ -355,7 +369,8 @@ export class PrivateCluster {
   }
 
   #recordExit(process: NodeProcess, { code, signal }: NodeExit): void {
-    if (!this.#stopping.delete(process)) this.#deaths.push(`${process.name} ended with ${signal ?? code}`);
+    if (!this.#stopping.delete(process))
+      this.#deaths.set(process, `${process.name} ended with ${signal ?? code}`);
   }
 
   /** Opens the links to a node once its port is open. */

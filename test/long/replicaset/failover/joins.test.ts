@@ -48,6 +48,25 @@ describe.runIf(isTarantool3)('A node without data', () => {
     await expectNothingLost(cluster(), load.ledger);
   });
 
+  test('joins at its next start if the leader is replaced before it is registered', async () => {
+    const leader = await cluster().waitForLeader();
+    // What a leader answers to the registration if it has been deposed during the copy.
+    await cluster().evaluate(
+      leader,
+      `local function refuse()
+           box.space._cluster:before_replace(nil, refuse)
+           box.error({code = box.error.READONLY, reason = "Can't modify data on a read-only instance"})
+       end
+       box.space._cluster:before_replace(refuse)`,
+    );
+    const { follower } = await replaceFollower();
+    await waitFor('the node exits', () => cluster().process(follower).hasExited());
+
+    await cluster().repeatInterruptedJoin(follower);
+    await waitForReplication(cluster());
+    expect(cluster().deaths).toEqual([]);
+  });
+
   test('starts over if other programs disturb its join, which the leader reports', async () => {
     const writer = await cluster().waitForLeader();
     await cluster().evaluate(writer, createSpace);
