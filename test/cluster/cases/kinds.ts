@@ -138,3 +138,11 @@ export const kinds: readonly Kind[] = [
     start: (spaces, keep) => startPlain(mapSpaces(spaces, withBucketField), keep, bucketsOf),
   },
 ];
+
+/** One kind for each way to the rows: the role, shards, and SELECT. */
+export const mainKinds = kinds.filter(({ name }) =>
+  ['declared', 'sharded', 'plain-unsharded'].includes(name),
+);
+
+/** The variants of the main kinds, which the long tests run. */
+export const furtherKinds = kinds.filter((kind) => !mainKinds.includes(kind));

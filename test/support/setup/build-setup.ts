@@ -9,8 +9,8 @@ export async function setup({ name }: TestProject): Promise<void> {
   const pages = name.startsWith('long') ? [] : ['console'];
   const built = pages[0] ?? 'yes';
   if ([built, 'yes'].includes(process.env['IS_BUILT_FOR_TESTS'] ?? '')) return;
-  for (const script of [['pages', '--', ...pages], ['bundle']]) {
-    await promisify(execFile)('npm', ['run', ...script], { cwd: packageRoot });
-  }
+  const run = promisify(execFile);
+  await run('tools/build/build.sh', ['bundle'], { cwd: packageRoot });
+  await run(process.execPath, ['dist/tools/build/pages.js', ...pages], { cwd: packageRoot });
   process.env['IS_BUILT_FOR_TESTS'] = built;
 }
