@@ -7,6 +7,9 @@ import { FileJob } from '../import-export/file-job.js';
 import { listDeclaredSpaces, lookUpSpace, type Space } from '../records/model/space.js';
 import type { ClusterConnection } from './cluster-connection.js';
 
+/** Unlike a gateway, a command never reloads config.yaml. */
+const isDeclarationReplaced = async () => false;
+
 interface FileJobRequest {
   readonly spaceName: string;
   /** The options of the command, by their name without dashes. */
@@ -29,8 +32,6 @@ export async function createCommandFileJob(
   const api = { schema: buildGatewaySchema(spaces), permissions: new Map() };
 
   const unrestricted = await allowAll.identify({ authorization: null, address: '127.0.0.1' });
-  // Unlike a gateway, a command never reloads config.yaml.
-  const isDeclarationReplaced = async () => false;
   const createContext = createContextFactory(
     { spaces, shards, clock: systemClock, requestTimeoutMs },
     isDeclarationReplaced,
