@@ -5,7 +5,7 @@ import { exportOptionNames } from '../../import-export/export/request.js';
 import type { FileFormat } from '../../import-export/file-job.js';
 import { acceptsGzip, addVary, GzipEncoder } from '../compression.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
-import { beginStream, exportPath, openTransfer, reportFailure, getFailureStatus } from './file-requests.js';
+import { beginStream, exportPath, openFileJob, reportFailure, getFailureStatus } from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 
 export interface ExportRouteOptions extends FileRouteOptions {
@@ -28,11 +28,11 @@ export function addExportRoute(app: FastifyInstance, options: ExportRouteOptions
 
 async function serveExport(request: FileRouteRequest, reply: FastifyReply, options: ExportRouteOptions) {
   const { connections, compression, logger } = options;
-  const { transfer, format } = openTransfer(request, reply, {
+  const { job, format } = openFileJob(request, reply, {
     ...options,
     parameterNames: exportOptionNames,
   });
-  const { signal: disconnected, space } = transfer;
+  const { signal: disconnected, space } = job;
   const { subject } = request.identity;
 
   const releaseConnection = connections.open(subject);
@@ -45,7 +45,7 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
   if (shouldCompress) headers['content-encoding'] = 'gzip';
 
   try {
-    const file = new Exporter(transfer, format);
+    const file = new Exporter(job, format);
     for await (const text of file.streamText()) {
       // The response begins only with the first chunk, so that an earlier failure can still get an error status.
       if (!reply.sent) beginStream(reply, headers);

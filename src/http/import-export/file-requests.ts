@@ -25,7 +25,7 @@ import {
 import type { HttpSettings } from '../settings.js';
 
 /*
- * The checks and responses that the export and import routes share. A transfer is one export or import: it moves the
+ * The checks and responses that the export and import routes share. A job is one export or import: it moves the
  * rows of a space (table) in batches, and can take minutes.
  */
 
@@ -47,20 +47,20 @@ export interface FileRouteOptions extends Pick<
   readonly isStopping: () => boolean;
 }
 
-interface OpenTransferOptions extends FileRouteOptions {
+interface OpenFileJobOptions extends FileRouteOptions {
   /** The names of the parameters that the URL may have. */
   readonly parameterNames: readonly string[];
 }
 
 /**
- * Checks an authenticated request for a file, without reading its body, and creates its transfer.
+ * Checks an authenticated request for a file, without reading its body, and creates its job.
  * @throws HttpRequestError or GraphQLHttpError if the request is refused
  */
-export function openTransfer(
+export function openFileJob(
   request: FileRouteRequest,
   reply: FastifyReply,
-  options: OpenTransferOptions,
-): { readonly transfer: FileJob; readonly format: FileFormat } {
+  options: OpenFileJobOptions,
+): { readonly job: FileJob; readonly format: FileFormat } {
   const { api, clock, requestTimeoutMs } = options;
   const { identity, id: requestId } = request;
   admitRequest(request, options);
@@ -78,7 +78,7 @@ export function openTransfer(
   const tracker = new OperationTracker({ ...identity, requestId, transport: 'http', clock, observers: [] });
   const context = pipeline.createContext({ ...buildOperationSource(request, 'http', signal), tracker });
   const admitBatch = () => admitNextBatch({ identity, signal, spacesAtStart: spaces }, options);
-  const transfer = new FileJob({
+  const job = new FileJob({
     space,
     api: pipeline,
     context,
@@ -87,7 +87,7 @@ export function openTransfer(
     signal,
     admitBatch,
   });
-  return { transfer, format };
+  return { job, format };
 }
 
 /** Applies the checks of `/graphql`: the origin, trusted documents and the rate limit. Throws if a check fails. */
@@ -104,16 +104,16 @@ function admitRequest({ headers, identity }: FileRouteRequest, options: FileRout
   if (waitMs > 0) throw createRateLimitError(waitMs);
 }
 
-interface RunningTransfer {
+interface RunningFileJob {
   readonly identity: Identity;
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
   readonly spacesAtStart: readonly Space[];
 }
 
-/** Waits until the rate limit allows another batch. Rejects if the transfer must not continue. */
+/** Waits until the rate limit allows another batch. Rejects if the job must not continue. */
 async function admitNextBatch(
-  { identity, signal, spacesAtStart }: RunningTransfer,
+  { identity, signal, spacesAtStart }: RunningFileJob,
   { api, rateLimiter, clock, isStopping }: FileRouteOptions,
 ): Promise<void> {
   if (rateLimiter !== null) {
@@ -172,11 +172,11 @@ export function beginStream(reply: FastifyReply, headers: Readonly<Record<string
   reply.hijack();
   for (const [name, value] of Object.entries(reply.getHeaders()))
     if (value !== undefined) reply.raw.setHeader(name, value);
-  // nginx must not buffer the chunks. A keep-alive connection would delay a shutdown that begins during the transfer.
+  // nginx must not buffer the chunks. A keep-alive connection would delay a shutdown that begins during the job.
   reply.raw.writeHead(200, { ...headers, 'x-accel-buffering': 'no', connection: 'close' });
 }
 
-/** Formats the error that has ended a transfer for the client. An internal error is logged, and gets the request id. */
+/** Formats the error that has ended a job for the client. An internal error is logged, and gets the request id. */
 export function reportFailure(
   error: unknown,
   { id }: FileRouteRequest,

@@ -20,7 +20,7 @@ import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
 import { createBadRequestError, joinHeaderValues, HttpRequestError } from '../operation-request.js';
 import { enableLingeringClose } from '../raw-response.js';
 import { createUnsupportedMediaError } from '../request-body.js';
-import { beginStream, importPath, openTransfer, reportFailure, getFailureStatus } from './file-requests.js';
+import { beginStream, importPath, openFileJob, reportFailure, getFailureStatus } from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 
 const jsonLines = 'application/x-ndjson';
@@ -65,7 +65,7 @@ export function addImportRoute(app: FastifyInstance, options: FileRouteOptions):
 async function serveImport(request: FileRouteRequest, reply: FastifyReply, options: ServeImportOptions) {
   // On a keep-alive connection, Node would read the rest of a refused upload, and a shutdown would wait for that.
   void reply.header('connection', 'close');
-  const { transfer, format } = openTransfer(request, reply, { ...options, parameterNames: importParameters });
+  const { job, format } = openFileJob(request, reply, { ...options, parameterNames: importParameters });
   if (options.isReadOnly) {
     const message = 'The nodes lack the role roles.records: this gateway only reads';
     throw new HttpRequestError(403, 'FORBIDDEN', message);
@@ -76,11 +76,11 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
   const problems: ImportProblem[] = [];
   const listener: ImportListener = (originalEvent) => {
     const event = rewordEventForHttp(originalEvent);
-    return isStreamed ? sendEvent(reply, event, transfer) : collectProblem(problems, event);
+    return isStreamed ? sendEvent(reply, event, job) : collectProblem(problems, event);
   };
 
   try {
-    const importer = new Importer(transfer, { format, listener });
+    const importer = new Importer(job, { format, listener });
     if (importer.options.repeated === 'skip') {
       throw createBadRequestError(
         'repeated must be add: only the command records which lines it has imported',
@@ -88,14 +88,14 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
     }
     occupySlot(options.running, request);
 
-    const summary = rewordSummaryForHttp(await importBody(importer, request, transfer));
+    const summary = rewordSummaryForHttp(await importBody(importer, request, job));
     if (!isStreamed) {
       const status = summary.outcome === 'refused' ? 422 : 200;
       return await reply.code(status).send({ ...summary, problems });
     }
-    await sendEvent(reply, { type: 'done', ...summary }, transfer);
+    await sendEvent(reply, { type: 'done', ...summary }, job);
   } catch (error) {
-    if (transfer.signal.aborted || request.socket.destroyed) {
+    if (job.signal.aborted || request.socket.destroyed) {
       // The client is gone, so Fastify must not send a response.
       reply.hijack();
       return undefined;
@@ -172,7 +172,7 @@ function checkHeaders({ headers }: FileRouteRequest): void {
 async function importBody(
   importer: Importer,
   request: FileRouteRequest,
-  transfer: FileJob,
+  job: FileJob,
 ): Promise<ImportSummary> {
   const path = join(tmpdir(), `employee-gateway-import-${randomUUID()}`);
   const handle = await open(path, 'wx+', 0o600);
@@ -186,7 +186,7 @@ async function importBody(
     // A request that repeats the idempotency key and the file of an earlier run continues that run.
     const runId = joinHeaderValues(request.headers['idempotency-key']) ?? randomUUID();
     const digest = await importer.computeDigest(source);
-    const run = await findRun(transfer, runId, digest);
+    const run = await findRun(job, runId, digest);
     return await importer.write(source, run);
   } finally {
     await handle.close();
