@@ -52,11 +52,20 @@ end
 -- {term, previous}: the term that this node has won last, and that of the leader before it.
 local won = {}
 
+-- A new leader stays read-only until a majority has acknowledged the rows in the synchronous queue. Tarantool discards an
+-- acknowledgement that arrives before its row, and the next one comes with a heartbeat. A linearizable read requests it at once.
+local function request_acknowledgements()
+    linearizable.read(function() end, box.cfg.replication_timeout)
+end
+
 -- Runs before the new leader takes the queue over.
 local function note_victory()
     local election, queue = box.info.election, box.info.synchro.queue
     if election.state == 'leader' and queue.term < election.term then
         won = {term = election.term, previous = queue.term}
+        if queue.len > 0 then
+            fibers.start('acknowledgements', request_acknowledgements)
+        end
     end
 end
 

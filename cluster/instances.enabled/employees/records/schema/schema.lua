@@ -39,6 +39,7 @@ schema.version = migrations.last_version
 
 -- Seconds.
 local FIRST_JOINS_TIMEOUT = 10
+local PAUSE_BETWEEN_SPACES = 0.001
 
 -- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
 local failures, logged, cached = {}, {}, {}
@@ -185,6 +186,21 @@ local function changes_meanings()
     return false
 end
 
+-- Iterates over a list of own_spaces(), with a pause before each space: a new leader checks them all while clients wait for it, and
+-- each takes up to 3 ms. Ends early if a reload of config.yaml has replaced the declaration.
+local function each_with_pause(own)
+    local position = 0
+    return function()
+        position = position + 1
+        local declared = own[position]
+        if declared == nil then
+            return nil
+        end
+        fiber.sleep(PAUSE_BETWEEN_SPACES)
+        return spaces.parsed[declared.name] == declared and declared or nil
+    end
+end
+
 -- Returns false while the space waits for the home shard.
 local function add_to(declared, found)
     local space = bind(declared)
@@ -205,7 +221,7 @@ end
 -- Runs the steps that restrict or remove, as far as they may run now. Returns those that remain, that stage, and true if any has run.
 local function restrict(own, found)
     local left, stage, version = {}, agreement.stage(), binding.schema_version()
-    for _, declared in ipairs(own) do
+    for declared in each_with_pause(own) do
         local space = bind(declared)
         local is_served = #catalog.conflicts(space) == 0
         -- A step can resolve a conflict of a type or of the key. If it cannot, that conflict is reported already.
@@ -219,20 +235,27 @@ end
 
 -- Returns true if all spaces have what they can get now; and true if a step has restricted or removed something.
 local function ensure_spaces(on_served, found, ensure_again)
+    local parsed = spaces.parsed
     local own, is_complete = own_spaces(), true
     vinyl_writes.ensure(spaces.declared())
-    for _, declared in ipairs(own) do
+    for declared in each_with_pause(own) do
         is_complete = add_to(declared, found) and is_complete
+    end
+    if parsed ~= spaces.parsed then
+        return false, false
     end
     -- After the initial rows: otherwise a waiting client could write first, and take their ids.
     on_served()
-    local parsed, left, stage, has_changed = spaces.parsed, restrict(own, found)
-    for _, declared in ipairs(own) do
+    local left, stage, has_changed = restrict(own, found)
+    for declared in each_with_pause(own) do
         if #catalog.conflicts(bind(declared)) == 0 then
             space_schema.check_rows(bind(declared), found)
         end
     end
-    local is_released = is_complete and stage == agreement.ALL_AGREE and parsed == spaces.parsed and not has_changed
+    if parsed ~= spaces.parsed then
+        return false, false
+    end
+    local is_released = is_complete and stage == agreement.ALL_AGREE and not has_changed
     if is_released and #stored.list() > 1 and not changes_meanings() then
         stored.remove_others()
         enums.check_again()
@@ -263,7 +286,10 @@ function schema.ensure(function_names, renamed, ensure_again)
     public_role.revoke_public_privileges(spaces.parsed)
     recorder.ensure()
     outcomes.ensure()
-    spaces.invalidate()
+    -- Removing rows can have resolved a problem. Otherwise the catalog stays, because the first requests would wait for a new one.
+    if #spaces.problems() > 0 or next(spaces.differences()) ~= nil or schema.is_changing() then
+        spaces.invalidate()
+    end
     -- A reload can replace the declaration meanwhile.
     local parsed, found = spaces.parsed, {}
     stored.add_own()
