@@ -40,11 +40,15 @@ schema.version = migrations.last_version
 -- Seconds.
 local FIRST_JOINS_TIMEOUT = 10
 local PAUSE_BETWEEN_SPACES = 0.001
+-- The requests that have waited for a new leader are served within this time.
+local HEAD_START = 0.05
 
 -- The problems that ensure() found last; {text -> true} of those in the log; the cached result of problems().
 local failures, logged, cached = {}, {}, {}
 -- The declaration that ensure() last went through, and the steps of schema/alterations.lua that it has left.
 local ensured, remaining = nil, {}
+-- The last term in which requests have had their head start.
+local head_start_term
 
 local function create_function(name)
     box.schema.func.create(name, {setuid = true, if_not_exists = true})
@@ -267,6 +271,14 @@ local function ensure_spaces(on_served, found, ensure_again)
     return is_complete and not has_changed, has_changed
 end
 
+-- After a failover, the spaces are usually complete, and the waiting requests are more urgent than a check of the spaces.
+local function give_requests_head_start()
+    if head_start_term ~= leadership.term() and schema.stored_version() ~= nil then
+        fiber.sleep(HEAD_START)
+    end
+    head_start_term = leadership.term()
+end
+
 -- Brings the schema up to date, on a writable leader. Raises Tarantool's errors. Returns false while a space has a
 -- problem; the other spaces are still served. Returns nil while a new shard waits for the others, with its grants pending.
 function schema.ensure(function_names, renamed, ensure_again)
@@ -286,6 +298,7 @@ function schema.ensure(function_names, renamed, ensure_again)
     public_role.revoke_public_privileges(spaces.parsed)
     recorder.ensure()
     outcomes.ensure()
+    give_requests_head_start()
     -- Removing rows can have resolved a problem. Otherwise the catalog stays, because the first requests would wait for a new one.
     if #spaces.problems() > 0 or next(spaces.differences()) ~= nil or schema.is_changing() then
         spaces.invalidate()
