@@ -92,6 +92,42 @@ describe.runIf(tarantool.engine !== 'tarantool2')('yield points', () => {
     expect(await countItems()).toBe(0);
   });
 
+  test('a cascade records each row as it goes, and its entries have one time', async () => {
+    await lua(actDuringYields(''));
+    await lua(`
+      local log = box.space['records.changes']
+      rawset(_G, 'first_entry', log.index[0]:max('items').number + 1)
+      require('trigger').set('box.before_commit', 'test', function()
+        rawset(_G, 'entries_before_commit', rawget(_G, 'entries_before_commit') or log:count({'items', first_entry}, 'GE'))
+      end)`);
+    await removeList();
+    const recorded = await lua(`
+      require('trigger').del('box.before_commit', 'test')
+      local times, count = {}, 0
+      for _, entry in box.space['records.changes']:pairs({'items', first_entry}, 'GE') do
+        if entry.space == 'items' then
+          times[tostring(entry.at)] = true
+          count = count + 1
+        end
+      end
+      return {count = count, times = require('fun').iter(times):length(), is_early = entries_before_commit >= count}`);
+    expect(recorded).toEqual({ count: itemCount, times: 1, is_early: true });
+  });
+
+  test('a row that a trigger of another program changes again is recorded in the order of its changes', async () => {
+    await lua(actDuringYields(''));
+    await lua(`
+      rawset(_G, 'raise', box.space.items:on_replace(function(_, row)
+        if row ~= nil and row.amount == 1 then box.space.items:update(row.id, {{'=', 'amount', 2}}) end
+      end))`);
+    await send('mutation { updateItem(input: { id: 1, amount: 1 }) { __typename } }');
+    const amounts = await lua(`
+      box.space.items:on_replace(nil, raise)
+      local last, previous = unpack(box.space['records.changes']:select('items', {iterator = 'LE', limit = 2}))
+      return {previous[6][3], last[6][3]}`);
+    expect(amounts).toEqual([1, 2]);
+  });
+
   test('a cascade also removes the rows that another program adds during each of its yields', async () => {
     await lua(actDuringYields(`box.space.items:insert({1000 + yields, 1, 100, 'Late'})`));
     await removeList();

@@ -4,6 +4,7 @@
 -- transaction commits between the call and the commit. It replaces the last function of the space; nil removes it.
 -- triggers.set_indexer() sets a second function, which also sees the transactions that are hidden from the first.
 local ffi = require('ffi')
+local foreign_triggers = require('records.catalog.foreign_triggers')
 local has_events, trigger = pcall(require, 'trigger')
 
 local TRIGGER_NAME = 'records.changes'
@@ -78,9 +79,14 @@ local function set_event(event, handler)
     end
 end
 
+-- The id of the transaction whose statements are observed as they run, and not at the commit.
+local observed_at_once
+-- The number of statements on observed spaces so far.
+local statement_count = 0
+
 local function before_commit(statements)
     local id = transaction_id()
-    if id == skipped or (id == hidden and next(indexers) == nil) then
+    if id == skipped or id == observed_at_once or (id == hidden and next(indexers) == nil) then
         return
     elseif is_replicated() then
         return suspend_on_follower()
@@ -93,19 +99,19 @@ local function before_commit(statements)
     end
 end
 
--- The number of statements on observed spaces so far, and the last one.
-local seen = {count = 0}
-
-local function remember(previous, row, name)
-    seen.count, seen.name, seen.previous, seen.row = seen.count + 1, name, previous, row
+local function after_statement(previous, row, name)
+    statement_count = statement_count + 1
+    if transaction_id() == observed_at_once then
+        notify_all(name, previous, row)
+    end
 end
 
--- A shortcut just before the commit of a transaction that has neither yielded nor undone a statement since `count` was
--- taken. Most change one row, and iterating over their statements would cost as much as recording it.
-local function notify_if_single(count)
-    if seen.count == count + 1 then
-        notify_all(seen.name, seen.previous, seen.row)
-        skipped = transaction_id()
+-- Observes each statement of the open transaction as it runs, so that a long transaction has no long commit. The caller must roll
+-- back if another transaction commits first. Does nothing while the owner of a space has a trigger, which could yield, or change
+-- a row again before the first change is observed.
+local function observe_at_once()
+    if has_events and not foreign_triggers.exist(TRIGGER_NAME) then
+        observed_at_once = transaction_id()
     end
 end
 
@@ -115,7 +121,7 @@ local function set_before_commit(name, is_observed)
     -- that has a statement which a before_replace trigger has skipped.
     set_event('box.before_commit', (next(observers) or next(indexers)) and before_commit)
     -- With such a trigger, `replace` counts as a read. Without, two overlapping ones would both commit with the same `previous`.
-    set_event(('box.space.%s.on_replace'):format(name), is_observed and remember or nil)
+    set_event(('box.space.%s.on_replace'):format(name), is_observed and after_statement or nil)
     -- Runs before the node can become writable.
     trigger.set('box.ctl.on_election', TRIGGER_NAME, resume)
 end
@@ -157,8 +163,8 @@ return {
     transaction_id = transaction_id,
     -- For a new leader, in case an on_election trigger of the application has failed before ours.
     resume = resume,
-    count = function() return seen.count end,
-    notify_if_single = notify_if_single,
+    count = function() return statement_count end,
+    observe_at_once = observe_at_once,
     -- Hides the open transaction from the observers. Must precede its statements.
     skip_transaction = function() hidden = transaction_id() end,
     -- From the indexers, too.

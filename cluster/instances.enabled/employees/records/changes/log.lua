@@ -34,6 +34,8 @@ local grown_bytes = 0
 local numbers, numbers_term = {}, nil
 -- The term is read once for each transaction: that is a quarter of the cost of an entry.
 local last_transaction
+-- The last transaction with a change: {id, at}. All its entries have the same `at`, even if it yields.
+local stamped = {}
 
 local RESET_PREFIX = 'records_changes_of_'
 local ERASURES = 'records_erasures'
@@ -80,7 +82,11 @@ function log.names()
     end, log.index(), ''
 end
 
--- Adds an entry in the open transaction, which must commit without a yield. Returns its number.
+local function now()
+    return math.floor(1e6 * fiber.time())
+end
+
+-- Adds an entry in the open transaction, which must commit before any other does. Returns its number.
 local function append(name, kind, first, second, transaction, author)
     local term = transaction ~= nil and transaction == last_transaction and numbers_term or leadership.term()
     last_transaction = transaction
@@ -88,7 +94,8 @@ local function append(name, kind, first, second, transaction, author)
         numbers, numbers_term = {}, term
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
-    local entry = {name, numbers[name], math.floor(1e6 * fiber.time()), kind, first, second, transaction, author and author[1], author and author[2]}
+    local at = (kind == 'change' or kind == 'part') and stamped.at or now()
+    local entry = {name, numbers[name], at, kind, first, second, transaction, author and author[1], author and author[2]}
     grown_bytes = grown_bytes + box.tuple.bsize(box.space[log.NAME]:insert(entry))
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0
@@ -107,6 +114,10 @@ end
 
 -- `previous` and `row` are tuples or nil. `author` is {subject, operation} or nil.
 function log.append_change(name, previous, row, transaction, author)
+    if transaction ~= stamped.id then
+        stamped.id = transaction
+        stamped.at = now()
+    end
     local size = math.floor(box.cfg.memtx_max_tuple_size / 2)
     if (previous and box.tuple.bsize(previous) or 0) + (row and box.tuple.bsize(row) or 0) <= size then
         return append(name, 'change', previous or box.NULL, row or box.NULL, transaction, author)

@@ -26,7 +26,7 @@ function recorder.is_recorded(name)
         and (space.is_sync or not leadership.has_synchronous_spaces() or not ownership.is_existing(wanted[name].declared))))
 end
 
--- The last transaction of recorder.begin(): {id, count, author, and the condition of each space that it has changed}.
+-- The last transaction of recorder.begin(): {id, author, and the condition of each space that it has changed}.
 local own = {}
 
 -- Begins a transaction that yields only as a long write before recorder.commit(), which gets the result. Recording it is cheaper than
@@ -35,13 +35,13 @@ function recorder.begin(author)
     -- A long write would lose its author with `own`.
     long_writes.disturb()
     box.begin()
-    own = {id = triggers.transaction_id(), count = triggers.count(), author = author}
+    triggers.observe_at_once()
+    own = {id = triggers.transaction_id(), author = author}
     return own
 end
 
 -- Like leadership.commit(). After a rollback to a savepoint, call that instead.
 function recorder.commit(transaction, timeout)
-    triggers.notify_if_single(transaction.count)
     leadership.commit(timeout)
     for _, changed in ipairs(transaction) do
         changed:broadcast()

@@ -146,7 +146,7 @@ function ids.next(space, bucket, given)
     if bucket ~= nil then
         return next_in_bucket(space, bucket, given)
     end
-    -- A write that is disturbed and repeated would leave a gap in the ids.
+    -- The sequence writes to `_sequence_data`, and a yield aborts a transaction that has written to a system space.
     yield_points.disable()
     local sequence, rows = sequence_of(space), box.space[space.name]
     local removed, id = removed_ids(space), nil

@@ -1,0 +1,52 @@
+-- Tells whether another program has set a trigger on the rows of a space. For Tarantool 3 only.
+local foreign_triggers = {}
+
+local WATCHER_NAME = 'records.foreign_triggers'
+
+---@type boolean? nil until the triggers are searched again
+local cached_result
+
+-- Returns the space of an event such as `box.space[512].on_replace` or `box.space.orders.before_replace`, or nil for another event.
+---@param event string
+local function find_space(event)
+    local id = event:match('^box%.space%[(%d+)%]%.%a+_replace$')
+    if id ~= nil then
+        return box.space[tonumber(id)]
+    end
+    local name = event:match('^box%.space%.(.+)%.%a+_replace$')
+    return name and box.space[name]
+end
+
+---@param own_name string
+---@return boolean
+local function search(own_name)
+    for event, handlers in pairs(require('trigger').info()) do
+        local space = find_space(event)
+        -- The spaces of Tarantool and vshard begin with an underscore.
+        if space ~= nil and not space.name:startswith('_') then
+            for _, handler in ipairs(handlers) do
+                if handler[1] ~= own_name then
+                    return true
+                end
+            end
+        end
+    end
+    return false
+end
+
+local function forget_result()
+    cached_result = nil
+end
+
+--- True if a space has a trigger `on_replace` or `before_replace` with another name than `own_name`.
+---@param own_name string
+---@return boolean
+function foreign_triggers.exist(own_name)
+    if cached_result == nil then
+        require('trigger').set('tarantool.trigger.on_change', WATCHER_NAME, forget_result)
+        cached_result = search(own_name)
+    end
+    return cached_result
+end
+
+return foreign_triggers
