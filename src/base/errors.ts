@@ -10,9 +10,19 @@ export const getErrorMessage = (error: unknown): string => asError(error).messag
 export interface InputError {
   readonly field: string;
   readonly code:
-    'REQUIRED' | 'INVALID' | 'EXISTS' | 'NOT_FOUND' | 'CHANGED' | 'IN_USE' | 'FORBIDDEN' | 'OUT_OF_RANGE';
+    | 'REQUIRED'
+    | 'INVALID'
+    | 'EXISTS'
+    | 'NOT_FOUND'
+    | 'CHANGED'
+    | 'IN_USE'
+    | 'FORBIDDEN'
+    | 'OUT_OF_RANGE'
+    | 'VIOLATED';
   /** For people: completes a sentence that begins with the label of the field. */
   readonly reason: string;
+  /** The name of the violated constraint, such as `ends_after_start` or `email.pattern`. Only with the code VIOLATED. */
+  readonly constraint?: string;
 }
 
 /** The most input errors that are reported together: one for each row of the largest mutation. */

@@ -117,8 +117,9 @@ function toEquivalentWrite({ space, first }: Reversal): WriteStep {
 }
 
 /** Tells the operator why a row stays as it is. A code can begin with the name of the row type, as in `EMPLOYEE_EXISTS`. */
-function explainRejection({ code, field, message, referrer }: UndoRejection): string {
+function explainRejection({ code, field, message, referrer, constraint }: UndoRejection): string {
   const fieldNames = field.join(' and ');
+  if (constraint !== undefined) return `its former values would violate the constraint ${constraint}`;
   if (code.endsWith('CHANGED')) return 'it has just been changed';
   if (code.endsWith('EXPIRED')) return `its change has just left the log; ${backupAdvice}`;
   if (code.endsWith('MOVED'))

@@ -96,6 +96,8 @@ export const undoRejectionSchema = z.object({
   /** The fields at fault, always as a list. The node sends nothing, one name, or the names of a unique key. */
   field: z.preprocess((given) => [given ?? []].flat(), z.array(z.string())),
   message: z.string().optional(),
+  /** The name of the constraint that the row would violate. */
+  constraint: z.string().optional(),
   /** The space whose rows refer to the row. */
   referrer: z.string().optional(),
 });

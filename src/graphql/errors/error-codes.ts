@@ -6,6 +6,7 @@
  */
 export const errorCodes = {
   BAD_USER_INPUT: { retryable: false },
+  CONSTRAINT_VIOLATED: { retryable: false },
   IDEMPOTENCY_KEY_REUSED: { retryable: false },
   RESULT_ERASED: { retryable: false },
   IDS_EXHAUSTED: { retryable: false },

@@ -140,10 +140,12 @@ export class BatchWriter {
     // Such an import also takes the automatic update times from the file, and setting the references must not overwrite these times.
     const keepsTimes = run.isByOperator && this.#isReferencePass;
 
+    const exemptions = { skipsTransitions: run.isByOperator, completesReferences: this.#isReferencePass };
+
     const store = await this.#job.beginBatch(batchTimeoutMs);
     run.onSending?.(batch);
     const outcome = await store.write(
-      { ...write, digest, advancesIds, keepsTimes },
+      { ...write, ...exemptions, digest, advancesIds, keepsTimes },
       idempotencyKey,
       'import',
     );

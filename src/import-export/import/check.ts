@@ -49,6 +49,8 @@ interface CheckOptions {
   readonly forbidden: ForbiddenFields;
   /** True to ask the user before an upsert adds a row that has no id and has a "twin": a stored row with the same values. */
   readonly asksAboutTwins: boolean;
+  /** True for an import from the command line. */
+  readonly isByOperator: boolean;
 }
 
 interface SampleRow {
@@ -84,6 +86,7 @@ export class ImportCheck {
   readonly #options: ImportOptions;
   readonly #forbidden: ForbiddenFields;
   readonly #asksAboutTwins: boolean;
+  readonly #isByOperator: boolean;
   /** The first rows that equal their stored rows. The preview shows them last. */
   readonly #unchangedSamples: SampleRow[] = [];
   /** The first rows that are new, changed or invalid. The preview shows them first. */
@@ -92,13 +95,17 @@ export class ImportCheck {
   readonly #changeCounts: number[] = [];
   #unchangedCount = 0;
 
-  constructor(plan: ImportPlan, { file, job, options, forbidden, asksAboutTwins }: CheckOptions) {
+  constructor(
+    plan: ImportPlan,
+    { file, job, options, forbidden, asksAboutTwins, isByOperator }: CheckOptions,
+  ) {
     this.plan = plan;
     this.file = file;
     this.#job = job;
     this.#options = options;
     this.#forbidden = forbidden;
     this.#asksAboutTwins = asksAboutTwins;
+    this.#isByOperator = isByOperator;
   }
 
   /** The number of rows that equal their stored rows. Undefined if that is unknown, or the import only adds. */
@@ -182,7 +189,12 @@ export class ImportCheck {
       problems.push(...valueQuestions, ...keyQuestions);
     }
     if (this.isFullCheck) {
-      const trialProblems = await tryRows(rows, storedRows, { plan, store, isSpaceEmpty });
+      const trialProblems = await tryRows(rows, storedRows, {
+        plan,
+        store,
+        isSpaceEmpty,
+        isByOperator: this.#isByOperator,
+      });
       problems.push(...trialProblems);
     }
     return { problems, targets };

@@ -156,7 +156,8 @@ export class Importer {
     // A twin is a stored row that equals a row without an id. The user is not asked about twins after `--repeated add`, or if the rows
     // of the previous import are already left out.
     const asksAboutTwins = options.repeated !== 'add' && !repeats?.hasOmittedRows;
-    return new ImportCheck(plan, { file, job, options, forbidden, asksAboutTwins });
+    const isByOperator = this.#commandHooks !== undefined;
+    return new ImportCheck(plan, { file, job, options, forbidden, asksAboutTwins, isByOperator });
   }
 
   #reportWarnings(messages: Iterable<string>): void {

@@ -1,3 +1,4 @@
+import { findOwnConstraint } from '../../records/model/constraints.js';
 import type { Id } from '../../records/model/ids.js';
 import { readRowId, Row } from '../../records/model/row.js';
 import {
@@ -140,13 +141,23 @@ export class ImportPlan {
     const path = String(row.line);
 
     const values = space.fields.map(({ index }) => row.values[index] ?? null);
-    for (const field of this.listDeferredReferences(row)) {
+    const deferredFields = this.listDeferredReferences(row);
+    for (const field of deferredFields) {
       // A reference that cannot be null points to the row itself for now.
       values[field.index] = field.isNullable ? null : this.getValueOrFallback(row, space.key[0]);
     }
 
     if (upsertKey === null || this.isAlwaysAdded(row)) return { kind: 'add', space, path, values };
-    return { kind: 'upsert', space, path, values, by: upsertKey, changes: this.collectChanges(row) };
+    const step = {
+      kind: 'upsert',
+      space,
+      path,
+      values,
+      by: upsertKey,
+      changes: this.collectChanges(row),
+    } as const;
+    const updateOnly = deferredFields.filter((field) => this.#isImmutable(field)).map(({ name }) => name);
+    return updateOnly.length > 0 ? { ...step, updateOnly } : step;
   }
 
   buildUpdate({ line }: FileRow, id: Id, changes: FieldValues): WriteStep<'update'> {
@@ -170,8 +181,16 @@ export class ImportPlan {
     return changes;
   }
 
+  #isImmutable(field: SpaceField): boolean {
+    return findOwnConstraint(this.space, field, 'immutable') !== undefined;
+  }
+
+  /**
+   * An update does not defer an immutable reference. The last pass may set such a reference, so a stored row with another value must be
+   * refused before that pass.
+   */
   #listUndeferredFields(row: FileRow): readonly SpaceField[] {
-    const deferredFields = this.listDeferredReferences(row);
+    const deferredFields = this.listDeferredReferences(row).filter((field) => !this.#isImmutable(field));
     if (deferredFields.length === 0) return this.#changeableFields;
     return this.#changeableFields.filter((field) => !deferredFields.includes(field));
   }

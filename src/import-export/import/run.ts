@@ -42,7 +42,7 @@ export interface ImportRun {
   readonly digest: string;
   /** True if an earlier attempt has passed the check of the file, and so may have written some of its rows. */
   readonly hasBegun: boolean;
-  /** True for an import from the command line. It moves the id sequence past the file's ids, and keeps the file's update times. */
+  /** True for an import from the command line. It moves the id sequence past the file's ids, keeps its update times, and ignores `transitions`. */
   readonly isByOperator: boolean;
   /** The batches that need not be sent again. */
   readonly checkpoints?: readonly ImportCheckpoint[];

@@ -20,6 +20,8 @@ interface TrialContext {
   readonly store: Store;
   /** True if the space had no rows when the check began. */
   readonly isSpaceEmpty: boolean;
+  /** True for an import from the command line, to which `transitions` do not apply. */
+  readonly isByOperator: boolean;
 }
 
 /**
@@ -42,7 +44,9 @@ export async function tryRows(
   }
   if (!needsTrial(context)) return problems;
 
-  const refusals = await sendInParts(rowSteps, (write) => tryWrite(store, write));
+  const refusals = await sendInParts(rowSteps, (write) =>
+    tryWrite(store, { ...write, skipsTransitions: context.isByOperator }),
+  );
   for (const refusal of refusals) {
     if (wouldRealWriteFail(refusal, context)) problems.push(explainRefusal(plan, refusal));
   }
@@ -71,10 +75,10 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
   return !shardingKey.some(isMissing);
 }
 
-/** True if a trial could find anything: a conflict with a stored row, a violation of a row-level rule, or a broken reference. */
+/** True if a trial could find anything: a conflict with a stored row, a violation of a rule or a constraint, or a broken reference. */
 function needsTrial({ plan: { space }, isSpaceEmpty }: TrialContext): boolean {
   const hasReferences = space.fields.some(({ references }) => references !== null);
-  return !isSpaceEmpty || space.hasRules || hasReferences;
+  return !isSpaceEmpty || space.hasRules || space.constraints.length > 0 || hasReferences;
 }
 
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */
@@ -102,9 +106,11 @@ function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext):
     return !mistake.fields.some(refersToRowInFile);
   }
 
+  const isIncomplete =
+    row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
+  if (mistake.code === 'VIOLATED') return !isIncomplete;
+
   if (mistake.code === 'FORBIDDEN') {
-    const isIncomplete =
-      row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
     // A row-level rule that reads the imported space may depend on other rows of the file.
     const rules = [store.ruleOfStep(step, 'add'), store.ruleOfStep(step, 'update')];
     const rulesReadImportedSpace = rules

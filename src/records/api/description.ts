@@ -1,3 +1,4 @@
+import { findOwnConstraint } from '../model/constraints.js';
 import { chooseLabelFields } from '../model/label.js';
 import type { SpaceNames } from '../model/names.js';
 import type { Permissions } from '../model/permissions.js';
@@ -210,9 +211,10 @@ function describeFields(
 ): readonly FieldDescription[] {
   return space.fields.map((field) => {
     const name = field.graphqlName;
+    const isImmutable = findOwnConstraint(space, field, 'immutable') !== undefined;
     const can = {
       add: add.accepts(name),
-      update: listChangeableFields(space).includes(field) && update.accepts(name),
+      update: listChangeableFields(space).includes(field) && !isImmutable && update.accepts(name),
       expect: view.allows(`Expected${space.names.type}Input.${name}`),
     };
     return { ...describeField(space, field, view), isRequired: add.requiredFields.includes(name), can };

@@ -2,6 +2,7 @@ import { asObject } from '../../base/json.js';
 import { camelCase, listSpaceGraphqlNames, deriveSpaceNames, snakeCase } from '../model/names.js';
 import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
+import { parseConstraints } from './declared-constraints.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
 import { parseSpace } from './declared-space.js';
@@ -12,7 +13,8 @@ import { addReferrers } from './referrers.js';
 
 /*
  * Parses the declaration: the section of config.yaml that describes the spaces (Tarantool tables). The database nodes
- * read the same section (declaration/declaration.lua) and report the same problems; a test compares the two.
+ * read the same section (declaration/declaration.lua) and report the same problems; a test compares the two. Only the
+ * gateway validates row-level rules and constraints.
  */
 
 export interface ParsedDeclaration {
@@ -49,7 +51,10 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   const spaces = withReferrers.map((space) => {
     // The rules of a former space are declared under the new name.
     const entry = asObject(declaration[space.renamedTo ?? space.name]);
-    return addParsedRules(space, entry, withReferrers);
+    // A former space has the same constraints as its renamed space, whose problems are reported.
+    const reportOnce = space.renamedTo === null ? report : () => {};
+    const constraints = parseConstraints({ space, spaces: withReferrers, declaration, report: reportOnce });
+    return addParsedRules({ ...space, constraints }, entry, withReferrers);
   });
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);

@@ -24,6 +24,7 @@ import { findFieldPositions, readSpaceOutline } from './space-outline.js';
 /** The YAML keys of a space, with the types of their values. */
 const spaceKeys = {
   add: 'any',
+  checks: 'any',
   description: 'string',
   existing: 'boolean',
   fields: 'any',
@@ -124,12 +125,13 @@ export function parseSpace(
     fields,
     ...structure,
 
-    // declaration.ts fills in these five properties, which depend on the other spaces.
+    // declaration.ts fills in these six properties, which depend on the other spaces.
     renamedTo: null,
     referrers: [],
     rules: new Map(),
     hasRules: false,
     ruleMistakes: [],
+    constraints: [],
 
     renamedFrom: keys.renamed_from ?? null,
     hasMutations: !isReadOnly && keys.mutations !== false,

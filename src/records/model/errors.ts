@@ -28,14 +28,16 @@ type Conflict = {
   /** The path of the input that caused the conflict, such as `input.employees[3].id`. */
   readonly field: string;
   readonly id: string | null;
+  /** For CONSTRAINT_VIOLATED: the name of the constraint. */
+  readonly constraint?: string | undefined;
   /** All errors of the write, including this conflict. */
   readonly errors: readonly InputError[];
 };
 
-/** A write conflicts with the stored rows, with a code such as `EMPLOYEE_EXISTS`. Nothing was applied. */
+/** A write conflicts with the stored rows or a constraint, with a code such as `EMPLOYEE_EXISTS`. Nothing was applied. */
 export class RecordError extends StoreError<Conflict> {
-  constructor(message: string, { code, field, id, errors }: Conflict & { readonly code: string }) {
-    super(code, message, { field, id, errors });
+  constructor(message: string, { code, ...details }: Conflict & { readonly code: string }) {
+    super(code, message, details);
     // Custom resolvers that catch this error can read the details as its properties.
     Object.assign(this, this.details);
   }

@@ -102,6 +102,8 @@ export interface Space {
   readonly hasRules: boolean;
   /** Messages about invalid rules, each beginning with the rule's path. If there are any, access to the space is refused. */
   readonly ruleMistakes: readonly string[];
+  /** The constraints that the leader tests, apart from unique keys and references. */
+  readonly constraints: readonly Constraint[];
   /** False if writes are acknowledged before a majority of the nodes has them. */
   readonly isSync: boolean;
   readonly fields: NonEmptyFields;
@@ -135,6 +137,35 @@ export interface Referrer {
   /** The name of the list on the type that is referred to: `employees` of `Department`. */
   readonly graphqlName: string;
 }
+
+/** A filter on the fields of one row. */
+export type Check =
+  | { readonly kind: 'and' | 'or'; readonly checks: readonly Check[] }
+  | { readonly kind: 'not'; readonly check: Check }
+  | {
+      readonly kind: 'comparison';
+      readonly field: SpaceField;
+      readonly operator: string;
+      readonly operand: { readonly field: SpaceField } | { readonly values: readonly StoredValue[] };
+    };
+
+interface NamedConstraint {
+  /** The name of a check, or a field and its key, such as `status.transitions`. */
+  readonly name: string;
+  /** The fields that the constraint reads. The field that declares the constraint comes first. */
+  readonly fields: NonEmptyFields;
+}
+
+/** Says which rows and changes are valid, for every caller: see constraints.ts. */
+export type Constraint = NamedConstraint &
+  (
+    | { readonly kind: 'immutable' }
+    /** `allowed` has the values to which each value can change. */
+    | { readonly kind: 'transitions'; readonly allowed: ReadonlyMap<string, readonly string[]> }
+    /** The first field is a reference. The row that it leads to has the same values in the other fields. */
+    | { readonly kind: 'same' }
+    | { readonly kind: 'check'; readonly check: Check }
+  );
 
 /** Returns the spaces without the aliases of renamed spaces. */
 export const listDeclaredSpaces = (spaces: readonly Space[]): readonly Space[] =>

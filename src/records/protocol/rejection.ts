@@ -18,6 +18,7 @@ import type { Space } from '../model/space.js';
 import { ReadsChangedError } from '../query/read.js';
 import { isComputed, KeyUnusedError, maxSteps, TrialPassedError, type Write } from '../query/write.js';
 import { parseReplyFields } from './replies.js';
+import { createViolationError, violationCode, violationToInputError } from './violations.js';
 import {
   describeInvalidWrite,
   formatInputPath,
@@ -144,6 +145,7 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   const inputErrors = collectInputErrors(rejection, write);
   if (code === 'INVALID_WRITE')
     return new BadInputError(rowPath, describeInvalidWrite(rejection, write), inputErrors);
+  if (code === violationCode) return createViolationError(rejection, write, inputErrors);
   return problemToRecordError(rejection, write, inputErrors);
 }
 
@@ -154,7 +156,8 @@ function collectInputErrors(rejection: Rejection, write: RejectedWrite): readonl
     // A write of custom code ends at its first rejected step, so all problems are about that step. Only the first problem has
     // the index of the step.
     const place = isComputed(write.origin) ? rejection.place : problem.place;
-    const error = problemToInputError({ ...problem, place }, write);
+    const toInputError = problem.code === violationCode ? violationToInputError : problemToInputError;
+    const error = toInputError({ ...problem, place }, write);
     // The map removes duplicates. In a space of another program, a node reports the violation of a unique key twice: once for
     // the declared key, and once for the stored index.
     errorsByJson.set(JSON.stringify(error), error);

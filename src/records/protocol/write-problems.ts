@@ -28,6 +28,8 @@ export const writeProblemSchema = z.object({
   /** The field names of a reference or a unique key. A node sends no name, one name or a list. */
   field: z.preprocess((names) => [names ?? []].flat(), z.array(z.string())),
   id: z.unknown().optional(),
+  /** For CONSTRAINT_VIOLATED: the name of the constraint. For …_IN_USE: a constraint of `space` that keeps a reference from being cleared. */
+  constraint: z.string().optional(),
   /** For INVALID_WRITE: the error text with which the database has refused the row. */
   message: z.string().nullish().catch(null),
   /**
@@ -233,7 +235,14 @@ function describeLimits(problem: WriteProblem, step: WriteStep): string {
 }
 
 /** Names the space whose rows prevent a removal, but only to a caller that may read that space. */
-function describeReferrer({ space, referrer }: WriteProblem, write: RejectedWrite): string {
+function describeReferrer({ space, referrer, constraint }: WriteProblem, write: RejectedWrite): string {
+  if (constraint !== undefined) {
+    const mayNameConstraint = write.permissions.has(toReadPermission(space));
+    return mayNameConstraint
+      ? `, and the constraint ${constraint} of ${space} forbids clearing their reference`
+      : '';
+  }
+
   const isCascade = space !== '';
   const cascadeNote = isCascade ? ', or to a row that would be removed with it' : '';
   const referringSpace = isCascade ? space : referrer;

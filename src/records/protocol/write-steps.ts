@@ -122,11 +122,14 @@ const encodeStep = <Kind extends StepKind>(step: WriteStep<Kind>): EncodedOperat
   arguments: argumentEncoders[step.kind](step),
 });
 
+/** True sets a field to its value in the upserted row, and false sets it to null. A list sets it to the one value in the list. */
+type UpsertChoice = boolean | readonly [StoredValue];
+
 /** Consecutive upserts that, if they find a stored row, set the same fields and clear the same fields. */
 interface UpsertRun {
   count: number;
-  /** By field name: true sets the field to its value in the upserted row, false sets the field to null. */
-  readonly changes: Readonly<Record<string, boolean>>;
+  /** By field name. */
+  readonly changes: Readonly<Record<string, UpsertChoice>>;
 }
 
 /** Encodes the rows of upserts, and run-length encodes what they change in stored rows. */
@@ -145,18 +148,21 @@ function encodeUpserts(steps: readonly WriteStep<'upsert'>[]): object {
   };
 }
 
-function createRun({ changes }: WriteStep<'upsert'>): UpsertRun {
-  const flags = Object.keys(changes).map((name) => [name, changes[name] !== null] as const);
-  return { count: 1, changes: Object.fromEntries(flags) };
+function encodeChoice({ changes, updateOnly }: WriteStep<'upsert'>, name: string): UpsertChoice {
+  const value = changes[name] ?? null;
+  return updateOnly?.includes(name) === true ? [value] : value !== null;
 }
 
-function continuesRun({ changes }: WriteStep<'upsert'>, run: UpsertRun): boolean {
-  const names = Object.keys(changes);
+function createRun(step: WriteStep<'upsert'>): UpsertRun {
+  const choices = Object.keys(step.changes).map((name) => [name, encodeChoice(step, name)] as const);
+  return { count: 1, changes: Object.fromEntries(choices) };
+}
+
+/** A choice that is a list equals no other, so its step has a run of its own. */
+function continuesRun(step: WriteStep<'upsert'>, run: UpsertRun): boolean {
+  const names = Object.keys(step.changes);
   if (names.length !== Object.keys(run.changes).length) return false;
-  return names.every((name) => {
-    const hasValue = changes[name] !== null;
-    return run.changes[name] === hasValue;
-  });
+  return names.every((name) => run.changes[name] === encodeChoice(step, name));
 }
 
 /** Shortens a row, so that a node which does not have the newest fields yet still accepts it. */

@@ -7,7 +7,7 @@ import type { Space } from '../model/space.js';
 import { encodeBookmark } from '../query/bookmark.js';
 import type { Author } from '../query/history.js';
 import type { RowFilter } from '../query/filter.js';
-import { collectPresets, type Write, type CommittedWrite } from '../query/write.js';
+import { collectPresets, type FieldValues, type Write, type CommittedWrite } from '../query/write.js';
 import type { StoredValue } from '../values/stored-value.js';
 import { encodeRepeatedRead } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
@@ -28,6 +28,8 @@ export interface StepFinding {
   readonly bucket: number | null;
   /** The names of the reference fields whose target row does not exist. */
   readonly missing: readonly string[];
+  /** For each reference with `same`, by its name: the values of the referenced row in the fields that must be the same. */
+  readonly targets?: Readonly<Record<string, FieldValues>>;
   /** True if the step removes a row to which a row outside this write still refers. */
   readonly is_referenced: boolean;
 }
@@ -55,6 +57,8 @@ export interface WriteRequest extends EncodedWrite {
   is_probe?: true;
   /** Runs the checks of the write, but stores nothing. */
   is_trial?: true;
+  /** Set if a written space has constraints. A node that would not test them refuses this key. */
+  is_constrained?: true;
   access?: EncodedAccess;
   /** The reads that must still have the same results, for a serializable write. */
   reads?: readonly ReturnType<typeof encodeRepeatedRead>[];
@@ -63,6 +67,8 @@ export interface WriteRequest extends EncodedWrite {
   /** One finding for each step, or null if the node needs no findings. Set only with sharding. */
   readonly findings?: readonly StepFinding[] | null;
 }
+
+const hasConstraints = ({ constraints }: Space): boolean => constraints.length > 0;
 
 export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline: number): WriteRequest {
   const reads = write.reads?.map(encodeRepeatedRead);
@@ -74,6 +80,7 @@ export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline:
 
   if (write.isProbe === true) request.is_probe = true;
   if (write.isTrial === true) request.is_trial = true;
+  if (write.spaces.some(hasConstraints)) request.is_constrained = true;
   if (write.access !== undefined) request.access = encodeAccess(write.access);
   // Older nodes refuse `reads`, even an empty list.
   if (reads !== undefined && reads.length > 0) request.reads = reads;
@@ -121,6 +128,8 @@ function encodeExtras(write: Write): object {
     ...(hashesByClaim.length > 0 && { presets: Object.fromEntries(hashesByClaim) }),
     ...(write.advancesIds === true && { advances_ids: true }),
     ...(write.keepsTimes === true && { keeps_times: true }),
+    ...(write.skipsTransitions === true && { skips_transitions: true }),
+    ...(write.completesReferences === true && { completes_references: true }),
   };
 }
 

@@ -38,9 +38,13 @@ interface ArgumentsByKind {
   remove: { readonly id: Id; readonly expected: FieldValues };
   /**
    * Applies `changes` to the row that has the same values in the unique key `by`, or adds a row if no such row exists.
-   * Each change is null, or equals the value of its field in `values`.
+   * Each change is null, or equals the value of its field in `values`, unless `updateOnly` names the field.
    */
-  upsert: ArgumentsByKind['add'] & { readonly by: NonEmptyFields; readonly changes: FieldValues };
+  upsert: ArgumentsByKind['add'] & {
+    readonly by: NonEmptyFields;
+    readonly changes: FieldValues;
+    readonly updateOnly?: readonly string[];
+  };
 }
 
 export type StepKind = keyof ArgumentsByKind;
@@ -105,6 +109,10 @@ export interface Write {
   readonly advancesIds?: boolean;
   /** True if updates leave automatic update times (`on_update`) unchanged. Never set for a client's write. */
   readonly keepsTimes?: boolean;
+  /** True if `transitions` do not apply. Never set for a client's write. */
+  readonly skipsTransitions?: boolean;
+  /** True if updates may replace the placeholders that an import has stored in immutable references between its own rows. */
+  readonly completesReferences?: boolean;
   /** True to apply nothing, and only fetch the outcome of an earlier attempt. If no outcome is stored, KeyUnusedError is thrown. */
   readonly isProbe?: boolean;
   /** True to run only the checks, for a write with a `digest`. A write that passes them is rejected with TrialPassedError. */

@@ -2,6 +2,7 @@ import { GraphQLError } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
 import { BadInputError, parseEach, createRequiredInputError } from '../../base/errors.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
+import { listFieldsRevealedByUpdate } from '../model/constraints.js';
 import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
 import { flattenRule } from '../model/rule.js';
 import {
@@ -341,6 +342,9 @@ function listComparedFields(step: WriteStep): readonly SpaceField[] {
   for (const uniqueKey of listSpaceUniqueKeys(step.space)) {
     if (uniqueKey.some((field) => givenFields.includes(field))) fields.push(...uniqueKey);
   }
+
+  if ('changes' in step)
+    fields.push(...givenFields.flatMap((field) => listFieldsRevealedByUpdate(step.space, field)));
 
   // An upsert finds its row by a unique key, and an existing child row must refer to its parent.
   if (step.kind === 'upsert') fields.push(...step.by);

@@ -15,6 +15,7 @@ const order = [
   'records/schema',
   'records/sharding',
   'records/write',
+  'records/constraints',
   'records/read',
   'records/changes',
   'records/compat',

@@ -6,6 +6,7 @@ import { type ComparePlan, type Output, compare } from '../compare.js';
 import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
 import { summarize } from '../results.js';
 import { type Workload, many, mutation } from '../workloads.js';
+import { addConstrainedRows, buildConstrainedInput, constrainedSpaces } from './constrained.js';
 import { ownMutations, ownOperations, readRepetitions } from './own-mutations.js';
 
 const accountCount = 1_000;
@@ -32,6 +33,7 @@ export const writeSpaces = {
   order_items: childOf('orders'),
   carts: { fields: [key, title] },
   cart_items: childOf('carts'),
+  ...constrainedSpaces,
 };
 
 /** The request with this index, for the row with this id. */
@@ -52,6 +54,10 @@ const writes: Readonly<Record<string, Write>> = {
   ...updates,
   [`add with ${childCount} children`]: () => requestOf('addOrder', { title: 'Order', orderItems }),
   [removal]: (_, index) => requestOf('removeCart', { id: index + 1 }),
+  'update of 7 fields': (id, index) =>
+    requestOf('updateFreeBooking', buildConstrainedInput(id, index < accountCount)),
+  'the same with all constraints': (id, index) =>
+    requestOf('updateBooking', buildConstrainedInput(id, index < accountCount)),
 };
 
 const spreads = [
@@ -68,6 +74,7 @@ export async function measureWrites(
   const { cluster } = options;
   for (const space of ['accounts', 'timed_accounts'])
     await cluster.addRows(space, 2 * accountCount, `{id, id .. '@a.org', 0}`);
+  await addConstrainedRows(cluster, accountCount);
   await writeOperations(cluster.configPath, ownOperations);
   const [port = 0] = await findFreePorts(1);
   const address = `127.0.0.1:${port}`;

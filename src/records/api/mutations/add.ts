@@ -1,3 +1,4 @@
+import { describeFieldConstraints } from '../../model/constraint-texts.js';
 import { listDeclaredFieldPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import {
   canBeGenerated,
@@ -65,6 +66,7 @@ export function listNewValuePermissions(field: SpaceField): readonly string[] {
 export function printNewRowField(space: Space, field: SpaceField): string {
   const description = printDescription(
     canBeGenerated(space, field) ? describeGeneratedId(field) : describeInputLimits(field),
+    ...describeFieldConstraints(space, field),
     field.preset === null ? null : `The default is the claim \`${field.preset}\` of the token.`,
     field.defaultsToNow ? "The default is the current time, by the leader's clock." : null,
   );

@@ -1,3 +1,4 @@
+import { listConstraintPermissions } from '../../model/constraints.js';
 import { capitalize } from '../../model/names.js';
 import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import { listInputFields, getRelationName, type Space } from '../../model/space.js';
@@ -64,6 +65,7 @@ function allocateChangesType({ space, field }: ChildRelation, { names }: Feature
 const listNewChildPermissions = ({ space, field }: ChildRelation): readonly string[] => [
   ...listMutationPermissions(space, buildNewRowSpec(space)),
   ...listNewValuePermissions(field),
+  ...listConstraintPermissions(space, field, 'new'),
   ...toSomeRowsPermissions(field.writeRule),
 ];
 
@@ -88,7 +90,7 @@ function defineNewChildInput(childList: ChildRelation, api: FeatureContext): rea
   const fields = listInputFields(space).filter((field) => field !== reference);
   const definition = {
     typeDefs: `input ${input} { ${printLines(fields, (field) => printNewRowField(space, field))} }`,
-    members: buildInputMembers(input, fields, buildNewRowSpec(space)),
+    members: buildInputMembers(input, { space, fields }, buildNewRowSpec(space)),
   };
 
   const grandchildFields = listWritableChildLists(space, api).map((grandchildren) =>

@@ -2,6 +2,7 @@ import type { GraphQLResolveInfo } from 'graphql';
 import { parseBoth } from '../../../base/errors.js';
 import { asObject } from '../../../base/json.js';
 import type { RecordContext } from '../../context.js';
+import { listConstraintPermissions } from '../../model/constraints.js';
 import { avoidTakenNames, capitalize, NameRegistry } from '../../model/names.js';
 import { toSomeRowsPermissions, toWritePermission } from '../../model/permissions.js';
 import {
@@ -172,7 +173,7 @@ export function defineMutation(
   const valueFields = spec.kind === 'update' ? listChangeableFields(space) : listInputFields(space);
   const members: Record<string, SchemaMember> = {
     [`Mutation.${name}`]: { ...buildMutationField(space, spec, spaces), wantedName: spec.name },
-    ...buildInputMembers(rowInputType, valueFields, spec),
+    ...buildInputMembers(rowInputType, { space, fields: valueFields }, spec),
   };
   if (spec.bulk) {
     members[`${payloadType}.${space.names.many}`] = bulkListCost;
@@ -232,17 +233,19 @@ export function listMutationPermissions(
 /** Returns the permissions and deprecations for the fields of an input type that takes the values of a row. */
 export function buildInputMembers(
   inputType: string,
-  fields: readonly SpaceField[],
+  { space, fields }: { readonly space: Space; readonly fields: readonly SpaceField[] },
   { kind, listFieldPermissions }: Pick<MutationSpec, 'kind' | 'listFieldPermissions'>,
 ): SchemaMembers {
   if (listFieldPermissions === undefined) return {};
   return buildSchemaMembers(fields, (field) => {
     const rulePermissions = toSomeRowsPermissions(field.writeRule);
+    // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.
+    const fieldPermissions = field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions];
+    const constraintPermissions = listConstraintPermissions(space, field, kind === 'add' ? 'new' : 'stored');
     const member = {
-      // The id of a row reveals its primary key anyway, so a field of that key cannot have a permission or a rule.
-      requires: field.isKey ? [] : [...listFieldPermissions(field), ...rulePermissions],
+      requires: [...fieldPermissions, ...constraintPermissions],
       // Null overwrites nothing in a new row, but it can clear a value in a stored row.
-      nullRequires: kind === 'add' ? [] : rulePermissions,
+      nullRequires: kind === 'add' ? [] : [...rulePermissions, ...constraintPermissions],
       ...buildFieldDeprecation(field),
     };
     return [`${inputType}.${field.graphqlName}`, member];

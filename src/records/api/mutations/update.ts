@@ -1,3 +1,5 @@
+import { describeFieldConstraints } from '../../model/constraint-texts.js';
+import { listConstraintPermissions } from '../../model/constraints.js';
 import { toSomeRowsPermissions, listPermissionsToReveal } from '../../model/permissions.js';
 import {
   listChangeableFields,
@@ -63,6 +65,7 @@ input ${inputType} { ${printLines(fields, printNameAndType)} }`,
       const requires = [
         ...listPermissionsToReveal([field]),
         ...listChangePermissions(space, field),
+        ...listConstraintPermissions(space, field, 'stored'),
         ...toSomeRowsPermissions(field.writeRule),
       ];
       return [`${inputType}.${field.graphqlName}`, { requires, ...buildFieldDeprecation(field) }];
@@ -90,7 +93,7 @@ export function buildUpdateSpec(space: Space): MutationSpec {
       input: 'Must have at least one field to change.',
       rows: `The ${one} after the update.`,
     },
-    fields: `id: ID! ${printLines(listChangeableFields(space), printChangeableField)} ${printExpectedField(space, 'update')}`,
+    fields: `id: ID! ${printLines(listChangeableFields(space), (field) => printChangeableField(space, field))} ${printExpectedField(space, 'update')}`,
     listFieldPermissions: (field) => listChangePermissions(space, field),
     parse: (input) => [parseUpdate(space, input, 'input')],
   };
@@ -121,9 +124,14 @@ export const printExpectedField = (
 ): string =>
   `"For optimistic locking: the values that you last read. The ${noun} fails with ${code}_CHANGED if the ${one} no longer has these values." expected: Expected${type}Input`;
 
-function printChangeableField(field: SpaceField): string {
+function printChangeableField(space: Space, field: SpaceField): string {
   const nullNote = field.isNullable ? 'Null removes the value.' : null;
-  const description = printDescription(describeInputLimits(field), 'Unchanged if omitted.', nullNote);
+  const description = printDescription(
+    describeInputLimits(field),
+    ...describeFieldConstraints(space, field),
+    'Unchanged if omitted.',
+    nullNote,
+  );
   return `${description} ${printNameAndType(field)}`;
 }
 

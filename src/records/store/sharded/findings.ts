@@ -1,11 +1,19 @@
+import { findOwnConstraint } from '../../model/constraints.js';
 import { toCanonicalIdKey, type Id } from '../../model/ids.js';
 import { readRowId, Row } from '../../model/row.js';
-import { findSpace, type Referrer, type Space, type SpaceField } from '../../model/space.js';
+import {
+  findField,
+  findSpace,
+  type Constraint,
+  type Referrer,
+  type Space,
+  type SpaceField,
+} from '../../model/space.js';
 import type { StepFinding } from '../../protocol/writes.js';
 import { everyRow, withEqualCondition, type RowFilter } from '../../query/filter.js';
 import { leaderMode } from '../../query/read-mode.js';
 import { createFirstRowsRead, createRowRead, type RowReadable } from '../../query/read.js';
-import { getStepRowId, getNewValue, type WriteStep } from '../../query/write.js';
+import { getStepRowId, getNewValue, type FieldValues, type WriteStep } from '../../query/write.js';
 import { computeBucket, findBucketForRow, findBucketForStep, sharesBuckets } from './row-buckets.js';
 
 /*
@@ -81,15 +89,15 @@ async function readFinding(
   const checkReferrer = (referrer: Referrer) =>
     hasReferringRow(referrer, { id: getStepRowId(step), steps }, scope);
 
-  const [bucket, missing, hasReferringRows] = await Promise.all([
+  const [bucket, references, hasReferringRows] = await Promise.all([
     findStoredBucket(step, scope),
-    findMissingReferences(step, scope),
+    readReferencedRows(step, scope),
     Promise.all(referrers.map(checkReferrer)),
   ]);
 
   const blockingReferrer = referrers.find((_, index) => hasReferringRows[index]);
-  if (blockingReferrer === undefined) return { bucket, missing, is_referenced: false };
-  return { bucket, missing, is_referenced: true, referrer: blockingReferrer.space };
+  if (blockingReferrer === undefined) return { bucket, ...references, is_referenced: false };
+  return { bucket, ...references, is_referenced: true, referrer: blockingReferrer.space };
 }
 
 /**
@@ -113,27 +121,37 @@ async function findStoredBucket(
   return computeBucket(space.shardingKey, values, bucketCount);
 }
 
-/** Returns the names of the fields in which a step writes a reference to a missing or hidden row. */
-async function findMissingReferences(
+/** Reads the rows to which a step writes references, unless they are in its own bucket. A hidden row counts as missing. */
+async function readReferencedRows(
   step: WriteStep,
   { spaces, store, visible, bucketCount }: LookupScope,
-): Promise<readonly string[]> {
+): Promise<Pick<StepFinding, 'missing' | 'targets'>> {
   const stepBucket = findBucketForStep(step, bucketCount);
-  const isTargetMissing = async (field: SpaceField): Promise<boolean> => {
+  const missing: string[] = [];
+  const targets: Record<string, FieldValues> = {};
+
+  const lookUp = async (field: SpaceField): Promise<void> => {
     const id = getNewValue(step, field);
-    if (field.references === null || id === null) return false;
+    if (field.references === null || id === null) return;
 
     const target = findSpace(field.references, spaces);
     // The node checks a reference within the same bucket itself.
-    if (stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount)) return false;
+    if (stepBucket !== null && stepBucket === findBucketForRow(target, id, bucketCount)) return;
 
     const row = await store.read({ ...createRowRead(target, id, leaderMode), rule: visible[target.name] });
-    return row === null;
+    const same = findOwnConstraint(step.space, field, 'same');
+    if (row === null) missing.push(field.name);
+    else if (same !== undefined) targets[field.name] = readSharedValues(same, target, row);
   };
 
-  const { fields } = step.space;
-  const isMissing = await Promise.all(fields.map(isTargetMissing));
-  return fields.filter((_, index) => isMissing[index]).map(({ name }) => name);
+  await Promise.all(step.space.fields.map(lookUp));
+  return Object.keys(targets).length > 0 ? { missing, targets } : { missing };
+}
+
+/** Returns the values that `same` compares in a referenced row. They are immutable, so they still hold when the write runs. */
+function readSharedValues({ fields: [, ...sharedFields] }: Constraint, target: Space, row: Row): FieldValues {
+  const entries = sharedFields.map(({ name }) => [name, Row.idPart(row, findField(name, target))] as const);
+  return Object.fromEntries(entries);
 }
 
 /**

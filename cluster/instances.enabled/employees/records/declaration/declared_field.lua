@@ -12,7 +12,8 @@ local values = require('records.values.values')
 local declared_field = {}
 
 local FIELD_KEYS = {
-    collation = 'string', default = 'any', deprecated = 'any', description = 'string', index = 'boolean', inverse = 'string',
+    collation = 'string', default = 'any', deprecated = 'any', description = 'string', immutable = 'boolean', index = 'boolean',
+    inverse = 'string', same = 'list', transitions = 'any',
     is_nullable = 'boolean', max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'any',
     permission = 'string', read = 'any', references = 'string', renamed_from = 'string', trim = 'boolean', type = 'any',
     unique = 'boolean', values = 'list', write = 'any',
@@ -21,7 +22,7 @@ local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any'
 local PRIMARY_KEY_KEYS = {
     default = 'any', deprecated = 'any', description = 'string', generated = 'boolean', index = 'boolean', inverse = 'string',
     max = 'number', min = 'number', name = 'any', on_remove = 'string', references = 'string', renamed_from = 'string', type = 'any',
-    unique = 'boolean', values = 'list',
+    same = 'list', unique = 'boolean', values = 'list',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1

@@ -1,6 +1,7 @@
 -- One space of a declaration (declaration/declaration.lua): {name, singular, plural, existing, is_read_only, is_sync, fields, key,
 -- sorted_by, unique, rows, has_rules, renamed_from, removed}. `key` is a list of fields. `sorted_by` has such a list for each secondary
 -- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
+-- `entry` is the space as config.yaml has it, from which constraints/compilation.lua builds the constraints if it `has_constraints`.
 -- `search` is a list of fields, or nil.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
@@ -14,7 +15,7 @@ local values = require('records.values.values')
 local declared_space = {}
 
 local SPACE_KEYS = {
-    add = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
+    add = 'any', checks = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
     label = 'list', mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', removed = 'list',
     renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string', unique = 'list', update = 'any',
     write = 'any',
@@ -217,6 +218,16 @@ local function has_rules(given)
     return false
 end
 
+local function has_constraints(given)
+    for _, field in ipairs(given.fields) do
+        local entry = entries.table_of(field)
+        if entry.immutable == true or entry.same ~= nil or entry.transitions ~= nil then
+            return true
+        end
+    end
+    return given.checks ~= nil
+end
+
 -- `all` has the entries of all spaces. Returns nil if the space has no valid names or no valid field.
 function declared_space.parse(name, all, report, has_text_times)
     local path = 'spaces.' .. name
@@ -239,6 +250,8 @@ function declared_space.parse(name, all, report, has_text_times)
         return nil
     end
     space.has_rules, space.renamed_from, space.removed = has_rules(given), given.renamed_from, given.removed or {}
+    space.entry = given
+    space.has_constraints = has_constraints(given)
     add_indexes(space, given, path, report)
     if given.search ~= nil then
         add_search(space, given, report)

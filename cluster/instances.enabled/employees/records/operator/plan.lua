@@ -3,6 +3,7 @@
 -- `declared_name` the name in the file. src/admin/steps/step-results.ts describes the resulting plan.
 local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
+local constraint_plan = require('records.operator.constraint_plan')
 local declaration = require('records.declaration.declaration')
 local hash = require('records.declaration.hash')
 local layout = require('records.catalog.layout')
@@ -97,6 +98,7 @@ local function make_plan(given, options)
     local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
     for _, space in pairs(new_spaces) do
         add_space(plan, space, catalogs_in_use)
+        constraint_plan.add(plan, space, new_spaces)
     end
 
     -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.

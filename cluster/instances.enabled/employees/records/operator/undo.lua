@@ -9,6 +9,7 @@ local indexes = require('records.catalog.indexes')
 local log = require('records.changes.log')
 local recorder = require('records.changes.recorder')
 local rejections = require('records.write.rejections')
+local row_constraints = require('records.write.row_constraints')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
 local steps = require('records.operator.steps')
@@ -42,7 +43,8 @@ local IN_MEMTX = false
 ---@field key table The primary key.
 ---@field wanted table? The row to restore. Nil if the undo removes the row.
 ---@field expected table? The row that must be stored now. Nil if it must be absent.
----@field known table? {field -> whether the referenced row exists}, for the references that were checked before the transaction.
+---@field skips_transitions true An undo must be able to take a value back.
+---@field known table? {field -> the referenced row, true or false}, for the references that were checked before the transaction.
 ---@field is_referenced string|false The name of a space that refers to the row to remove, if found before the transaction.
 ---@field stored table? The row that the transaction has found.
 ---@field written table? The row that the transaction has written.
@@ -67,7 +69,7 @@ local function prepare_item(requested, catalog, hold_bucket)
         return {rejection = EXPIRED}
     end
 
-    local item = {space = space, wanted = first.previous, expected = last.row}
+    local item = {space = space, wanted = first.previous, expected = last.row, skips_transitions = true}
     item.key = space.key_definition:extract_key(first.previous or first.row)
     item.known = constraints.look_ahead(space, item.wanted or {})
     item.is_referenced = item.wanted == nil and constraints.is_referenced(space, item.key, IN_VINYL)
@@ -128,10 +130,12 @@ local function restore_row(space, item)
     return true
 end
 
--- Returns a rejection if the written row refers to a missing row, or if the removed row is still referenced. Otherwise returns nil.
-local function check_references(item)
+-- Returns a rejection if the written row refers to a missing row or violates a constraint, or if the removed row is still referenced.
+-- Otherwise returns nil.
+local function check_result(item)
     if item.written ~= nil then
         return constraints.check_references(item.space, item.written, item.stored, item.known)
+            or row_constraints.check(item.space, item.written, item.stored, item)
     end
 
     local was_removed = item.wanted == nil and item.stored ~= nil
@@ -164,7 +168,7 @@ local function try_transaction(items)
     -- References are checked after all writes, so that restored rows can refer to each other.
     for _, item in ipairs(items) do
         if item.rejection == nil then
-            item.rejection = check_references(item)
+            item.rejection = check_result(item)
             is_valid = is_valid and item.rejection == nil
         end
     end

@@ -7,6 +7,7 @@ local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
 local collated_fields = require('records.catalog.collated_fields')
+local compilation = require('records.constraints.compilation')
 local contradictions = require('records.schema.contradictions')
 local format_changes = require('records.schema.format_changes')
 local formats = require('records.catalog.formats')
@@ -85,6 +86,26 @@ local function is_sharded(space)
     return buckets.is_on() and space.sharding_key ~= nil
 end
 
+-- Returns the initial rows with their fields in the stored order. Raises an error if a row violates a check.
+local function build_first_rows(space)
+    local checks = compilation.compile_checks(space)
+    local rows = {}
+    for i, given in ipairs(space.rows) do
+        local row = {}
+        for number, field in ipairs(space.fields) do
+            row[number] = field.place and given[field.place]
+            row[number] = row[number] == nil and box.NULL or row[number]
+        end
+        rows[i] = stamps.complete(row, space.fields)
+        for _, check in ipairs(checks) do
+            if check.is_violated(row) then
+                error(('rows[%d] violates the check %s'):format(i - 1, check.name), 0)
+            end
+        end
+    end
+    return rows
+end
+
 -- Inserts the initial rows that belong to this shard, only once and only into an empty space.
 local function ensure_first_rows(space)
     local mark = space.name .. '_sample'
@@ -94,13 +115,7 @@ local function ensure_first_rows(space)
     box.begin()
     box.space._schema:insert({mark})
     if box.space[space.name]:len() == 0 then
-        for _, given in ipairs(space.rows) do
-            local row = {}
-            for number, field in ipairs(space.fields) do
-                row[number] = field.place and given[field.place]
-                row[number] = row[number] == nil and box.NULL or row[number]
-            end
-            row = stamps.complete(row, space.fields)
+        for _, row in ipairs(build_first_rows(space)) do
             row[1] = row[1] == nil and space.fields[1].is_serial and ids.next(space) or row[1]
             if not buckets.is_on() or buckets.readable().has[buckets.of_values(space, row)] then
                 box.space[space.name]:insert(binary.pack(buckets.complete(space, row)))

@@ -7,6 +7,7 @@ local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
 local needs = require('records.catalog.needs')
 local rejections = require('records.write.rejections')
+local row_constraints = require('records.write.row_constraints')
 local time_hints = require('records.catalog.time_hints')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
@@ -84,7 +85,7 @@ local function has_target(field, row, guard)
     return target ~= nil and (guard == nil or guard:shows(field.references, target))
 end
 
--- Before the transaction: returns {field -> whether its target exists} for the references to the other engine, or nil.
+-- Before the transaction: returns {field -> its target, or false} for the references to the other engine, or nil.
 function constraints.look_ahead(space, row)
     local known
     for _, field in ipairs(space.fields) do
@@ -92,7 +93,7 @@ function constraints.look_ahead(space, row)
         local is_given = field.references ~= nil and row[field.number] ~= nil and (buckets.is_home() or box.space[field.references] ~= nil)
         if is_given and space.catalog:find_stored(field.references).is_vinyl ~= space.is_vinyl then
             known = known or {}
-            known[field] = has_target(field, row)
+            known[field] = constraints.find_target(field, row) or false
         end
     end
     return known
@@ -137,10 +138,12 @@ function constraints.check_indexes(space, row, previous, guard)
     return rejection
 end
 
--- Makes both checks.
-function constraints.check(space, row, previous, known, guard)
-    local rejection = constraints.check_indexes(space, row, previous, guard)
-    return rejections.join(rejection, constraints.check_references(space, row, previous, known, guard))
+-- Makes both checks, and tests the declared constraints. `write` is the state of the row's write, with `known` and `guard`.
+function constraints.check(space, row, previous, write)
+    local duplicate = constraints.check_indexes(space, row, previous, write.guard)
+    local missing = constraints.check_references(space, row, previous, write.known, write.guard)
+    local violation = row_constraints.check(space, row, previous, write, missing)
+    return rejections.join(rejections.join(violation, duplicate), missing)
 end
 
 -- Up to two rows that refer to a key. Skips the rows of buckets that arrive or have left: another shard answers for them.

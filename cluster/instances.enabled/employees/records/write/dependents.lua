@@ -7,9 +7,12 @@ local binary = require('records.values.binary')
 local constraints = require('records.write.constraints')
 local ids = require('records.write.ids')
 local indexes = require('records.catalog.indexes')
+local rejections = require('records.write.rejections')
+local row_constraints = require('records.write.row_constraints')
 local spaces = require('records.catalog.spaces')
 local stamps = require('records.values.stamps')
 local values = require('records.values.values')
+local wire = require('records.values.wire')
 local yield_points = require('records.values.yield_points')
 
 local dependents = {}
@@ -94,11 +97,17 @@ local function plan_removal(space, rows, spent)
     return plan
 end
 
+-- Returns the constraint that forbids the change, or nil if the reference was cleared.
 local function clear_reference(space, planned_row, field)
     -- The row is read again, because another of its references can have been cleared since it was planned.
     local row = indexes.get(space.name, space.key_definition:extract_key(planned_row))
     local changes = stamps.advance(space, row, {[field.number] = box.NULL})
-    box.space[space.name]:replace(spaces.change(row, changes))
+    local changed = spaces.change(row, changes)
+    local obstacle = row_constraints.find_obstacle_to_clearing(space, changed, row)
+    if obstacle == nil then
+        box.space[space.name]:replace(changed)
+    end
+    return obstacle
 end
 
 local function delete_row(space, row)
@@ -148,7 +157,12 @@ function dependents.release(space, rows, progress)
     for _, change in ipairs(plan.set_null) do
         yield_points.pass()
         if not is_marked_removed(plan, change.space, change.row) then
-            clear_reference(change.space, change.row, change.field)
+            local obstacle = clear_reference(change.space, change.row, change.field)
+            if obstacle ~= nil then
+                local details = {space = change.space.declared_name, constraint = obstacle.name, place = change.place}
+                details.id = wire.id(space.key, rows[change.place + 1])
+                return nil, rejections.of_row(space, '_IN_USE', details)
+            end
         end
     end
 

@@ -200,13 +200,13 @@ function guards.solve_again(targets)
 end
 
 -- References to the other engine (memtx or vinyl) are looked up before the transaction, and `write.known` has the results, as
--- {field -> whether the referenced row exists}. This function marks such a row as missing if the caller cannot see it.
+-- {field -> the referenced row, or false}. This function marks such a row as missing if the caller cannot see it.
 local function hide_invisible_references(shared, target)
     for field, exists in pairs(target.write.known or {}) do
         local rule = shared.read_rules[field.references]
         if exists and rule ~= nil then
             local row = constraints.find_target(field, target.values)
-            target.write.known[field] = row ~= nil and rules.hold(rule, {row})
+            target.write.known[field] = row ~= nil and rules.hold(rule, {row}) and row
         end
     end
 end

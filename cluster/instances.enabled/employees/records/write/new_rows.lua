@@ -131,7 +131,7 @@ local function add_row(space, write)
     end
     local row = stamps.complete({unpack(write.row)}, space.timed_fields)
     local rejection = write.guard and write.guard:check(space, row)
-        or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write.known, write.guard))
+        or rejections.join(complete_key(space, row, write), constraints.check(space, row, nil, write))
     if rejection ~= nil then
         return nil, rejection
     elseif write.is_trial then
@@ -156,11 +156,12 @@ local function check_remaining(space, writes, rejection)
                 end
             end
             rejections.join(rejection, check_unused(space, row, write), i - 1)
-            rejections.join(rejection, constraints.check(space, row, nil, has_target, write.guard), i - 1)
+            local assumed_write = setmetatable({known = has_target}, {__index = write})
+            rejections.join(rejection, constraints.check(space, row, nil, assumed_write), i - 1)
         end
         local key = values.key_of(space.key, row)
         if key ~= nil then
-            is_listed[key] = true
+            is_listed[key] = row
         end
     end
     return rejection

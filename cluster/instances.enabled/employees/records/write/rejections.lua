@@ -48,7 +48,9 @@ function rejections.join(first, second, place)
             first = each
         elseif #(first.others or {}) < MAX_REJECTIONS - 1 then
             first.others = first.others or {}
-            table.insert(first.others, {code = each.code, field = each.field, message = each.message, place = each.place})
+            table.insert(first.others, {
+                code = each.code, field = each.field, constraint = each.constraint, message = each.message, place = each.place,
+            })
         end
     end
     return first

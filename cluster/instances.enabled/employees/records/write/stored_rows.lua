@@ -163,7 +163,7 @@ local function update_row(space, write, found)
         return nil, rejection
     end
     local changed = spaces.change(row, changes)
-    rejection = constraints.check(space, changed, row, write.known, write.guard)
+    rejection = constraints.check(space, changed, row, write)
     if rejection ~= nil then
         return nil, rejection
     elseif write.is_trial then

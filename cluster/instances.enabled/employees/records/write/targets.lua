@@ -1,9 +1,10 @@
 -- The rows of a write with sharding, as its steps (write/steps.lua) list them. A target is {space, write, values}, with the
 -- values that it stores by field number. It has either `is_new`, or the `key` of a stored row and possibly `is_removed`.
 -- `write` is the step's own table for the row, which prepare() completes. A gateway sends one finding for each target, about
--- the rows of all shards: {bucket, missing, is_referenced, referrer}, as src/records/store/sharded/findings.ts describes it.
+-- the rows of all shards: {bucket, missing, targets, is_referenced, referrer}, as src/records/store/sharded/findings.ts describes it.
 local buckets = require('records.catalog.buckets')
 local indexes = require('records.catalog.indexes')
+local row_constraints = require('records.write.row_constraints')
 local uuid = require('uuid')
 local validation = require('records.values.validation')
 
@@ -52,7 +53,8 @@ local function settle_references(target, finding, hold)
             -- A missing row whose bucket is not known can be one that the same write adds.
             local is_local = bucket == nil and is_missing[field.name] or bucket ~= nil and hold(bucket)
             if not is_local then
-                known[field] = not is_missing[field.name]
+                local target_values = finding.targets and finding.targets[field.name]
+                known[field] = not is_missing[field.name] and row_constraints.parse_target(target.space, field, target_values)
             end
         end
     end

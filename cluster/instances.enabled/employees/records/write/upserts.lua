@@ -4,13 +4,15 @@
 --   by     the names of the fields of the unique key
 --   rows   the rows to add
 --   items  a list of {count, changes}, each for the next `count` rows. `changes` names the fields that an update sets, as
---          {name of a field -> boolean}: true takes the value from the row in `rows`, and false sets the field to null
+--          {name of a field -> boolean}: true takes the value from the row in `rows`, and false sets the field to null. In place of a
+--          boolean, a list with one value gives an update another value than a new row
 local constraints = require('records.write.constraints')
 local indexes = require('records.catalog.indexes')
 local new_rows = require('records.write.new_rows')
 local rejections = require('records.write.rejections')
 local stored_rows = require('records.write.stored_rows')
 local validation = require('records.values.validation')
+local values = require('records.values.values')
 local wire = require('records.values.wire')
 
 local upsert = {arguments = validation.set({'by', 'rows', 'items'})}
@@ -36,7 +38,16 @@ local function new_row_finder(space, field_names)
     validation.refuse('an upsert of %s by %s', space.name, names)
 end
 
--- Validates the `changes` of an item. Returns them as {field number -> true to take the given value, false to set null}.
+-- Returns {the value as it is stored}, for a choice that is {a value from the gateway}.
+local function parse_own_value(field, choice)
+    local problem, stored = values.check(field, choice[1])
+    if problem ~= nil then
+        validation.refuse('this change of %s', field.name)
+    end
+    return {stored}
+end
+
+-- Validates the `changes` of an item. Returns them as {field number -> true to take the given value, false to set null, or {value}}.
 local function parse_choices(space, item)
     validation.check_keys(item, ITEM_KEYS, 'a write')
     validation.check_keys(item.changes, space.by_name, 'a write')
@@ -47,7 +58,7 @@ local function parse_choices(space, item)
         if stored_rows.is_fixed(space, field) or clears_required_field then
             validation.refuse('this change of %s', name)
         end
-        choices[field.number] = has_value
+        choices[field.number] = type(has_value) == 'table' and parse_own_value(field, has_value) or has_value
     end
     return choices
 end
@@ -60,6 +71,8 @@ local function build_changes(row, choices)
             changes[number] = row[number]
         elseif choices[number] == false then
             changes[number] = box.NULL
+        elseif choices[number] ~= nil then
+            changes[number] = choices[number][1]
         end
     end
     return changes

@@ -25,10 +25,11 @@ local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial` and those of sharding must be part of the fingerprint.
+-- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained` and those of
+-- sharding must be part of the fingerprint. `is_constrained` only makes a node without constraints refuse the write.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe', 'is_trial',
+    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -205,7 +206,7 @@ end
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
 -- `author` is {subject, operation}: an argument, because older nodes ignore those, and refuse unknown keys. So is
--- `extras`: {presets, advances_ids, keeps_times}, which src/records/query/write.ts describes.
+-- `extras`: {presets, advances_ids, keeps_times, skips_transitions, completes_references}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
     local expires_at = options ~= nil and options.expires_at
@@ -235,6 +236,8 @@ local function serve(request, options, hash, author, extras)
     local ids_of_write = given_ids.collect(targets)
     for _, target in ipairs(targets) do
         target.write.keeps_times = extras.keeps_times
+        target.write.skips_transitions = extras.skips_transitions
+        target.write.completes_references = extras.completes_references
         target.write.is_trial = request.is_trial
     end
     local write = {

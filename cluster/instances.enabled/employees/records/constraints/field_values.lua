@@ -1,0 +1,36 @@
+-- Reads and compares the values that constraints test. A row is a stored tuple, or the list of the values of a new row.
+local msgpack = require('msgpack')
+
+local field_values = {}
+
+--- Returns the value that clients see in a field: a row that is older than the field has its default. Never returns box.NULL.
+function field_values.get(row, field)
+    local value = row[field.number]
+    if value == nil then
+        return field.default
+    end
+    return value
+end
+
+--- True if two results of get() are equal. Unlike in SQL, null equals null.
+function field_values.are_equal(field, a, b)
+    if rawequal(a, b) then
+        return true
+    elseif a == nil or b == nil then
+        return false
+    elseif field.type.has(a) and field.type.has(b) then
+        return field.type.key(a) == field.type.key(b)
+    end
+    -- Another program has stored a value of another type.
+    return msgpack.encode(a) == msgpack.encode(b)
+end
+
+--- True if a write changes the value of a field. `previous` is nil for a new row.
+function field_values.has_changed(field, row, previous)
+    if previous == nil then
+        return true
+    end
+    return not field_values.are_equal(field, field_values.get(row, field), field_values.get(previous, field))
+end
+
+return field_values

@@ -1,0 +1,111 @@
+-- Plans the constraints that a new config.yaml adds to a space, for operator/plan.lua. Stored rows that contradict a new constraint
+-- can stay, so they are only a warning. `immutable` and `transitions` are about changes, so no stored row can contradict them.
+local agreement = require('records.schema.agreement')
+local buckets = require('records.catalog.buckets')
+local compilation = require('records.constraints.compilation')
+local contradictions = require('records.schema.contradictions')
+local kinds = require('records.constraints.kinds')
+local problems = require('records.declaration.problems')
+local spaces = require('records.catalog.spaces')
+
+local constraint_plan = {}
+
+local NO_WRITE = {}
+
+local function is_equal(a, b)
+    if type(a) ~= 'table' or type(b) ~= 'table' then
+        return a == b
+    end
+    for key, value in pairs(a) do
+        if not is_equal(value, b[key]) then
+            return false
+        end
+    end
+    for key in pairs(b) do
+        if a[key] == nil then
+            return false
+        end
+    end
+    return true
+end
+
+-- Returns {name -> constraint} of a bound space, which can be nil; and an error message if a constraint is invalid.
+local function compile_by_name(space, bound_spaces)
+    if space == nil or not space.has_constraints then
+        return {}
+    end
+    local is_valid, result = pcall(compilation.compile, space, bound_spaces)
+    if not is_valid then
+        return {}, tostring(result)
+    end
+    local by_name = {}
+    for _, constraint in ipairs(result) do
+        by_name[constraint.name] = constraint
+    end
+    return by_name
+end
+
+local function warn(plan, space, message)
+    table.insert(plan.warnings, problems.text(problems.new(space, nil, message)))
+end
+
+-- Warns of the stored rows that contradict a check or `same`, and of the rows that could not be tested.
+local function test_stored_rows(plan, space, constraint)
+    if box.space[space.name].engine == 'vinyl' then
+        return warn(plan, space, ('the stored rows were not tested against %s, because they are in vinyl'):format(constraint.name))
+    end
+
+    local untested_count = 0
+    local rows = contradictions.find_rows(space, function(row)
+        local reference = constraint.reference
+        if reference ~= nil and row[reference.number] ~= nil and kinds.find_local_target(space, reference, row) == nil then
+            untested_count = untested_count + 1
+            return false
+        end
+        return constraint.is_violated(row, nil, NO_WRITE)
+    end)
+
+    if rows ~= nil then
+        warn(plan, space, ('%s is violated by %s; such rows stay readable, and can be corrected or removed'):format(constraint.name, rows))
+    end
+    if untested_count > 0 then
+        local place = buckets.is_on() and 'on another shard' or 'in vinyl'
+        local text = '%s was not tested for %d of the rows, because the row that they refer to is missing or %s'
+        warn(plan, space, text:format(constraint.name, untested_count, place))
+    end
+end
+
+--- Adds a step for each constraint that is new, changed or dropped.
+---@param space BoundSpace The newly declared space.
+---@param new_spaces table<string, BoundSpace> All spaces of the new declaration.
+function constraint_plan.add(plan, space, new_spaces)
+    local wanted, problem = compile_by_name(space, new_spaces)
+    local stored_space = box.space[space.name]
+    if problem ~= nil then
+        return table.insert(plan.obstacles, ('spaces.%s has an invalid constraint: %s'):format(space.declared_name, problem))
+    elseif stored_space == nil or stored_space.index[0] == nil then
+        return
+    end
+
+    local function add_step(text)
+        local step = {subject = space.declared_name, text = text, stage = agreement.AT_ONCE, rows = stored_space:len()}
+        table.insert(plan.steps, step)
+    end
+
+    local running = compile_by_name(spaces.declared()[space.name], spaces.declared())
+    for name, constraint in pairs(wanted) do
+        if running[name] == nil or not is_equal(running[name].given, constraint.given) then
+            add_step('enforce the constraint ' .. name)
+            if constraint.is_check or constraint.reference ~= nil then
+                test_stored_rows(plan, space, constraint)
+            end
+        end
+    end
+    for name in pairs(running) do
+        if wanted[name] == nil then
+            add_step('drop the constraint ' .. name)
+        end
+    end
+end
+
+return constraint_plan

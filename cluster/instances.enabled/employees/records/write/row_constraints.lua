@@ -1,0 +1,87 @@
+-- Tests a written row against the constraints that config.yaml declares: `immutable`, `transitions`, `same` and `checks`. They hold
+-- for every caller, unlike the row-level rules of write/guards.lua.
+local compilation = require('records.constraints.compilation')
+local field_values = require('records.constraints.field_values')
+local rejections = require('records.write.rejections')
+local validation = require('records.values.validation')
+
+local row_constraints = {}
+
+local NONE = {}
+
+--- Returns the constraints of a served space. Raises a reply that refuses the write if one is invalid.
+---@return Constraint[]
+function row_constraints.list(space)
+    if not space.has_constraints then
+        return NONE
+    elseif space.constraints == nil then
+        local is_valid, result = pcall(compilation.compile, space, space.catalog.declared)
+        if not is_valid then
+            validation.explain(('spaces.%s has an invalid constraint: %s'):format(space.declared_name, result))
+        end
+        space.constraints = result
+    end
+    return space.constraints
+end
+
+local function changes_any(fields, row, previous)
+    for _, field in ipairs(fields) do
+        if field_values.has_changed(field, row, previous) then
+            return true
+        end
+    end
+    return false
+end
+
+local function reject(constraint)
+    return {status = 'rejected', code = 'CONSTRAINT_VIOLATED', constraint = constraint.name}
+end
+
+--- Returns one rejection for all constraints that a row violates, or nil.
+---@param previous table? Nil for a new row.
+---@param write ConstrainedWrite
+---@param missing_reference table? The rejection of a reference to a missing or hidden row. `same` is then not tested, because its
+--- result would tell the two apart.
+function row_constraints.check(space, row, previous, write, missing_reference)
+    local rejection
+    for _, constraint in ipairs(row_constraints.list(space)) do
+        local is_skipped = constraint.reference ~= nil and missing_reference ~= nil
+        local applies = not is_skipped and (constraint.tests_each_update or changes_any(constraint.fields, row, previous))
+        if applies and constraint.is_violated(row, previous, write) then
+            rejection = rejections.join(rejection, reject(constraint))
+        end
+    end
+    return rejection
+end
+
+--- Returns the first constraint that forbids `on_remove: set_null` to turn `previous` into `row`, or nil. A constraint on other
+--- fields is not tested: a row that is older than that constraint must not prevent the removal.
+---@return Constraint?
+function row_constraints.find_obstacle_to_clearing(space, row, previous)
+    for _, constraint in ipairs(row_constraints.list(space)) do
+        if changes_any(constraint.fields, row, previous) and constraint.is_violated(row, previous, NONE) then
+            return constraint
+        end
+    end
+    return nil
+end
+
+--- Converts what a gateway has read of a row on another shard into a row for `same`. Returns true if the gateway has sent nothing.
+---@param given table? {name of a field -> value}
+function row_constraints.parse_target(space, reference, given)
+    for _, constraint in ipairs(row_constraints.list(space)) do
+        if constraint.reference == reference and given ~= nil then
+            local row = {}
+            for _, pair in ipairs(constraint.pairs_of_fields) do
+                local value = given[pair.own.name]
+                if value ~= nil then
+                    row[pair.target.number] = pair.own.type.parse(value)
+                end
+            end
+            return row
+        end
+    end
+    return true
+end
+
+return row_constraints
