@@ -1,4 +1,5 @@
 import type { GraphQLResolveInfo } from 'graphql';
+import { parseEach } from '../base/errors.js';
 import { beginMutation, type MutationCall } from './api/mutations/mutation.js';
 import { readConnection } from './api/connection.js';
 import { parsePageRequest } from './api/page.js';
@@ -7,13 +8,28 @@ import { withPresentKeys } from './model/former-names.js';
 import { parseId } from './model/ids.js';
 import type { Row } from './model/row.js';
 import { findSpace, type Space } from './model/space.js';
-import { toStoredFieldValue } from './model/values.js';
+import { assertPattern, toStoredFieldValue } from './model/values.js';
 import { parseGivenFields, type Input } from './query/inputs.js';
 import { leaderMode } from './query/read-mode.js';
-import { maxSteps, type WriteOrigin, type WriteStep } from './query/write.js';
+import {
+  getNewValue,
+  KeyUnusedError,
+  maxSteps,
+  type Write,
+  type WriteOrigin,
+  type WriteStep,
+} from './query/write.js';
+import type { MaskedWritten } from './store/masks.js';
 
 /** The id of a row, its new values, and optionally the values that the row must still have. */
 type RowUpdate = Input & { readonly id: number | string; readonly expected?: Input };
+
+/** @throws BadInputError for all new values of a step that do not match the patterns of their fields */
+function assertPatterns(step: WriteStep): void {
+  parseEach(step.space.fields, (field) =>
+    assertPattern(getNewValue(step, field), field, `${step.path}.${field.graphqlName}`),
+  );
+}
 
 /**
  * Lets a custom resolver change rows of declared spaces (Tarantool tables), once per idempotency key. Fields have
@@ -56,8 +72,20 @@ export class CustomMutation {
     // and must get the result of the first attempt even if those updates are invalid.
     // An oversized list is cut to one update above the limit, which is enough for the database to reject the write.
     const steps = updates.slice(0, maxSteps + 1).map((update) => this.#toStep(declaredSpace, update));
-    const { rows } = await this.#call.apply({ origin: this.#origin, spaces: [declaredSpace], steps });
+    const { rows } = await this.#applyIfValid({ origin: this.#origin, spaces: [declaredSpace], steps });
     return store.revealAll(declaredSpace, rows ?? []);
+  }
+
+  /** Checks the patterns, which the database cannot do. With a violation, only the result of an earlier attempt is accepted. */
+  async #applyIfValid(write: Write): Promise<MaskedWritten> {
+    try {
+      parseEach(write.steps, assertPatterns);
+    } catch (violation) {
+      return this.#call.apply({ ...write, isProbe: true }).catch((error: unknown) => {
+        throw error instanceof KeyUnusedError ? violation : error;
+      });
+    }
+    return this.#call.apply(write);
   }
 
   #toStep(space: Space, { id, expected = {}, ...changes }: RowUpdate): WriteStep {

@@ -5,6 +5,7 @@ import { readFindings } from '../../records/store/sharded/findings.js';
 import { getFirstShard } from '../../shards/shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { UndoRejection } from '../steps/step-results.js';
+import { findFormerValueProblem } from './former-values.js';
 import { backupAdvice, type Reversal } from './undo-plan.js';
 
 /*
@@ -24,13 +25,19 @@ interface ClusterAccess {
   readonly source: FileJob;
 }
 
-/** Resolves to the reversals that the leaders have refused, with the reasons. Rejects if a call to a leader or a read fails. */
+/** Resolves to the reversals that were refused, with the reasons. Rejects if a call to a leader or a read fails. */
 export async function applyUndo(
   reversals: readonly Reversal[],
   cluster: ClusterAccess,
 ): Promise<ReadonlyMap<Reversal, string>> {
   const refused = new Map<Reversal, string>();
-  for (const batch of splitIntoBatches(reversals)) {
+  for (const reversal of reversals) {
+    const problem = findFormerValueProblem(reversal);
+    if (problem !== null) refused.set(reversal, problem);
+  }
+
+  const validReversals = reversals.filter((reversal) => !refused.has(reversal));
+  for (const batch of splitIntoBatches(validReversals)) {
     const rejections = await sendBatch(batch, cluster);
     for (const [index, reversal] of batch.entries()) {
       const rejection = rejections[index];

@@ -47,6 +47,15 @@ export const shardPlanSchema = z.object({
   current: z.unknown(),
 });
 
+/** Some of the stored values of one field. Rows without a value are left out. */
+export const valuePageSchema = z.object({
+  ids: z.array(z.string()),
+  /** For each id: the string, or the number of bytes of a varbinary. */
+  values: z.array(z.union([z.string(), z.number()])),
+  /** Where the next page begins. Absent on the last page. */
+  next: z.string().optional(),
+});
+
 /** The last write of a node: its replica id, and its log sequence number. */
 export const walPositionSchema = z.object({ id: z.number(), lsn: z.number() });
 export type WalPosition = z.output<typeof walPositionSchema>;

@@ -8,6 +8,7 @@ import {
   releaseProgressSchema,
   shardPlanSchema,
   undoRejectionSchema,
+  valuePageSchema,
   walPositionSchema,
   type WalPosition,
 } from './step-results.js';
@@ -20,6 +21,17 @@ import {
 interface BackupRequest {
   /** Identifies one run of the command `backup`. */
   readonly id: string;
+}
+
+interface ValuePageRequest {
+  /** The name of the space in Tarantool. */
+  readonly space: string;
+  /** The position of the field in a stored row, from 1. */
+  readonly position: number;
+  /** The declared type: `string` or `varbinary`. */
+  readonly type: string;
+  /** `next` of the previous page. */
+  readonly after: string | undefined;
 }
 
 interface ErasureRequest {
@@ -54,6 +66,8 @@ const success = z.literal(true);
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
+  /** Returns a page of the stored values of one field. Nodes of version 0.5.0 lack this step. */
+  'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
   /** Returns the hash of the declaration that the node has read, or null if it has none. */
   'release.reload': { arguments: takesNothing, result: z.string().nullable() },
   'release.progress': { arguments: takesNothing, result: releaseProgressSchema },

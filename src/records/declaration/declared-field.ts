@@ -1,11 +1,12 @@
 import { asObject } from '../../base/json.js';
 import { avoidTakenNames, camelCase } from '../model/names.js';
 import type { SpaceField } from '../model/space.js';
-import { normalizeFieldValue } from '../model/values.js';
+import { findPatternMismatch, normalizeFieldValue } from '../model/values.js';
 import { findEnumValueProblem } from '../values/enum-type.js';
 import { noLimits } from '../values/field-type.js';
 import { fieldTypes, isTypeName, getStoredFieldType, typeNames } from '../values/field-types.js';
 import { idLimits } from '../values/number-types.js';
+import { findPatternProblem } from '../values/patterns.js';
 import { isStoredValue, type FieldLimits, type StoredValue } from '../values/stored-value.js';
 import {
   identifierRule,
@@ -110,6 +111,8 @@ function buildBaseField(
     isUnique: isWholeKey || keys.unique === true,
     isMultiline: keys.multiline === true,
     keepsEnds: keys.trim === false,
+    isLowercase: keys.lowercase === true && type === 'string',
+    pattern: parsePattern(keys),
     ...noLimits,
     references,
     inverse: isIdentifier(keys.inverse) ? keys.inverse : null,
@@ -123,6 +126,12 @@ function buildBaseField(
     isUpdateTime: keys.on_update !== undefined,
     onRemove: onRemove === 'cascade' || onRemove === 'set_null' ? onRemove : 'restrict',
   };
+}
+
+/** Returns the declared `pattern`, or null if it is absent or invalid. */
+function parsePattern({ pattern, type }: DeclaredFieldKeys): string | null {
+  if (pattern === undefined || type !== 'string') return null;
+  return findPatternProblem(pattern) === null ? pattern : null;
 }
 
 function parseDeprecationReason({ deprecated }: DeclaredFieldKeys): string | null {
@@ -194,7 +203,7 @@ function parseLimits(
   const holdsIds = field.isSerial || field.references !== null;
   if (typeLimits === undefined || holdsIds) {
     if (declaredLimits.length > 0)
-      report(path, 'min and max are for strings and numbers only, not for references');
+      report(path, 'min and max are for strings, bytes and numbers only, not for references');
     return field.isSerial ? idLimits : noLimits;
   }
 
@@ -235,7 +244,7 @@ export function findDeclaredValueProblem(value: unknown, field: SpaceField): str
   }
   if (field.values !== null) return findEnumValueProblem(value, field.values);
 
-  const problem = type.check?.(value, field) ?? null;
+  const problem = type.check?.(value, field) ?? findPatternMismatch(value, field);
   const isNumeric = type.limits?.of === 'value';
   return problem !== null && isNumeric ? 'is outside its limits' : problem;
 }

@@ -10,7 +10,7 @@ import { toEnumMemberName } from '../values/enum-type.js';
 /** The most values of one enum: enough for all countries or currencies. */
 const maxValues = 500;
 /** The keys of a field that apply only to free text. */
-const freeTextKeys = ['collation', 'max', 'min', 'multiline', 'trim'];
+const freeTextKeys = ['collation', 'lowercase', 'max', 'min', 'multiline', 'pattern', 'trim'];
 /** Matches 1 to 60 characters that begin and end with a letter or digit. */
 const valuePattern = /^[a-z\d]([\w ./:-]{0,58}[a-z\d])?$/i;
 

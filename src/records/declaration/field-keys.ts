@@ -1,4 +1,5 @@
 import type { SpaceField } from '../model/space.js';
+import { findPatternProblem } from '../values/patterns.js';
 import {
   checkDeclaredKeys,
   identifierRule,
@@ -20,12 +21,14 @@ const fieldKeys = {
   index: 'boolean',
   inverse: 'string',
   is_nullable: 'boolean',
+  lowercase: 'boolean',
   max: 'number',
   min: 'number',
   multiline: 'boolean',
   name: 'any',
   on_remove: 'string',
   on_update: 'any',
+  pattern: 'string',
   permission: 'string',
   read: 'any',
   references: 'string',
@@ -59,10 +62,12 @@ const primaryKeyKeys = {
   generated: 'boolean',
   index: 'boolean',
   inverse: 'string',
+  lowercase: 'boolean',
   max: 'number',
   min: 'number',
   name: 'any',
   on_remove: 'string',
+  pattern: 'string',
   references: 'string',
   renamed_from: 'string',
   same: 'list',
@@ -108,6 +113,19 @@ type KeyCheck = (field: SpaceField, keys: DeclaredFieldKeys, space: SpaceOutline
 const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
   multiline: ({ isMultiline, type }) => (isMultiline && type !== 'string' ? 'is for strings only' : null),
   trim: ({ type }) => (type === 'string' ? null : 'is for strings only'),
+  lowercase({ type, references, isKey, isExisting }, { lowercase }) {
+    if (lowercase !== true) return null;
+    if (type !== 'string') return 'is for strings only';
+    if (isKey || references !== null)
+      return 'is not for a key or a reference: ids are stored exactly as given';
+    if (isExisting) return 'is not for an existing space: its owner can store upper case; use a pattern';
+    return null;
+  },
+  pattern({ type, references }, { pattern = '' }) {
+    if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+    // Only the gateway can parse a pattern, so the nodes do not report its mistakes.
+    return pattern === '' ? 'must not be empty' : findPatternProblem(pattern);
+  },
   collation({ type, references, collation }) {
     if (type !== 'string' || references !== null) return 'is for strings only, not for references';
     return collation === null ? 'must be unicode_ci' : null;

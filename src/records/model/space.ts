@@ -43,6 +43,8 @@ export interface SpaceField extends Required<FieldLimits> {
   readonly onRemove: 'restrict' | 'cascade' | 'set_null';
   /** If set, strings are compared without case and accents. */
   readonly collation: 'unicode_ci' | null;
+  /** The regular expression that strings must match when they are written (values/patterns.ts). */
+  readonly pattern: string | null;
   /** The allowed strings of an enum field, as they are stored. */
   readonly values: readonly string[] | null;
   /** The GraphQL type of a field with `values`. */

@@ -2,13 +2,15 @@ import { BadInputError, createRequiredInputError } from '../../base/errors.js';
 import { createSpellingUnifier } from '../values/collation.js';
 import { getFieldType, fieldTypes, getStoredFieldType, type TypeName } from '../values/field-types.js';
 import { jsonScalar } from '../values/json.js';
+import { toLowercase } from '../values/lowercase.js';
+import { matchesPattern } from '../values/patterns.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import type { SpaceField } from './space.js';
 
 /*
  * Validates input values by the types of their fields, and converts them for the Tarantool nodes. The nodes check the
  * same limits to protect the data; the gateway checks them first, so that the client learns the field and the reason.
- * `path` names the input in errors, such as `input.salary`.
+ * Only the gateway checks patterns. `path` names the input in errors, such as `input.salary`.
  */
 
 const checkType = (value: StoredValue, { type }: SpaceField): string | null =>
@@ -26,13 +28,44 @@ export function parseValueToStore(given: unknown, field: SpaceField, path: strin
 
   const { check = checkType, write } = getFieldType(field);
   const problem = check(value, field);
-  if (problem === null) return write?.(value) ?? value;
+  if (problem === null) {
+    assertPattern(value, field, path);
+    return write?.(value) ?? value;
+  }
 
   // An HTML <select> without a choice sends '' for a foreign key. The form then shows "must not be blank", which helps its user
   // more than `problem`, a message about the range of ids.
   if (value === '' && field.references !== null)
     throw new BadInputError(path, problem, [{ field: path, code: 'INVALID', reason: 'must not be blank' }]);
   throw new BadInputError(path, problem + suggestNullForBlank(value, field));
+}
+
+/** Returns why a value does not match the pattern of its field, or null. The pattern applies to the stored form. */
+export function findPatternMismatch(value: StoredValue, field: SpaceField): string | null {
+  if (field.pattern === null || value === null) return null;
+  const text = String(normalizeFieldValue(value, field));
+  return matchesPattern(text, field) ? null : `must match the pattern ${field.pattern}`;
+}
+
+/** @throws BadInputError if a value does not match the pattern of its field */
+export function assertPattern(value: StoredValue, field: SpaceField, path: string): void {
+  const mismatch = findPatternMismatch(value, field);
+  if (mismatch === null) return;
+
+  // A regular expression helps the developer who reads the message, but not the user of a form.
+  const reason = 'does not have the required format';
+  const constraint = `${field.name}.pattern`;
+  throw new BadInputError(path, mismatch, [{ field: path, code: 'VIOLATED', constraint, reason }]);
+}
+
+/** Describes which values can be written to a field, for the GraphQL schema. Null if there is nothing to say. */
+export function describeValidValues(field: SpaceField): string | null {
+  const sentences = [
+    getFieldType(field).limits?.describe?.(field) ?? null,
+    field.isLowercase ? 'Stored in lower case.' : null,
+    field.pattern === null ? null : `Must match the pattern \`${field.pattern}\`.`,
+  ].filter((sentence) => sentence !== null);
+  return sentences.length === 0 ? null : sentences.join(' ');
 }
 
 /**
@@ -52,6 +85,7 @@ export function parseOperand(given: unknown, field: SpaceField, path: string): S
   const { checkOperand = checkType, write } = getFieldType(field);
   const problem = checkOperand(value, field);
   if (problem !== null) throw new BadInputError(path, problem);
+  if (field.isLowercase) return toLowercase(String(value));
   return write?.(value) ?? value;
 }
 
@@ -74,6 +108,10 @@ export const hasType = (value: unknown, type: TypeName): value is StoredValue =>
 /** Returns a value in the form in which the nodes store it, such as a trimmed string. */
 export const normalizeFieldValue = (value: StoredValue, field: SpaceField): StoredValue =>
   value === null ? null : (getStoredFieldType(field).normalize?.(value) ?? value);
+
+/** True if a field stores a string exactly as it is given, or changes only its case. */
+export const isNormalizedApartFromCase = (text: string, field: SpaceField): boolean =>
+  normalizeFieldValue(text, field.isLowercase ? { ...field, isLowercase: false } : field) === text;
 
 /**
  * Returns a string that is identical for equal values of a field, such as the decimals `1.5` and `1.50`. Ignores

@@ -86,13 +86,13 @@ export interface DeclarableType extends FieldType {
 
 /** How a type treats the `min` and `max` of a field. */
 interface LimitRules {
-  /** What the limits apply to: the length of a string, or the value of a number. */
+  /** What the limits apply to: the length of a string or of bytes, or the value of a number. */
   readonly of: 'length' | 'value';
   readonly defaults: FieldLimits;
   /** Returns why a declared limit is invalid, or null. */
   readonly check?: (limit: number) => string | null;
-  /** Describes the limits for the GraphQL schema. */
-  readonly describe?: (limits: FieldLimits) => string;
+  /** Describes the limits for the GraphQL schema. Returns null if there is nothing to say. */
+  readonly describe?: (limits: FieldLimits) => string | null;
 }
 
 export const noLimits: FieldLimits = { min: null, max: null };

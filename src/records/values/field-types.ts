@@ -1,6 +1,7 @@
 import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
 import { parseJson } from '../../base/json.js';
+import { bytesType } from './bytes-type.js';
 import { compareTimes, dateTimeScalar, isNodeTime } from './date-time.js';
 import { dateScalar, isDate } from './date.js';
 import { getEnumFieldType, type EnumField } from './enum-type.js';
@@ -15,7 +16,7 @@ import {
   serialIdType,
   unsignedType,
 } from './number-types.js';
-import { base64Scalar, isAcceptedBy, isBase64 } from './scalars.js';
+import { isAcceptedBy } from './scalars.js';
 import type { FieldLimits } from './stored-value.js';
 import { textType, getStringFieldType, verbatimTextType } from './text-type.js';
 
@@ -107,15 +108,7 @@ export const fieldTypes = defineTypes({
     accepts: isDate,
     periods: ['month', 'year'],
   },
-  varbinary: {
-    scalar: base64Scalar,
-    operators: ['equality', 'list'],
-    compare: compareUnordered,
-    input: 'code',
-    example: 'aGk=',
-    accepts: isBase64,
-    isBinary: true,
-  },
+  varbinary: { ...bytesType, isBinary: true },
   map: createJsonType('an object', '{}', (value) => typeof value === 'object' && !Array.isArray(value)),
   array: createJsonType('a list', '[]', Array.isArray),
   any: createJsonType('JSON', '{}', () => true),
@@ -200,7 +193,7 @@ export function getIdFieldType({ type, isSerial }: TypedField): FieldType {
   return idTypes[type];
 }
 
-/** Returns the declared type of a field. For a string, that is the variant with the field's trimming and collation. */
+/** Returns the declared type of a field. For a string, that is the variant for the options of the field. */
 export const getStoredFieldType = (field: TypedField): FieldType =>
   field.type === 'string' ? getStringFieldType(field) : fieldTypes[field.type];
 

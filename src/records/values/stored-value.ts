@@ -8,8 +8,8 @@ export const isStoredValue = (value: unknown): value is StoredValue =>
   value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
 
 /**
- * The declared constraints of a field. `min` and `max` bound a number, or the length of a string. Null means that only
- * the type sets a bound.
+ * The declared constraints of a field. `min` and `max` bound a number, or the length of a string or of bytes. Null means
+ * that only the type sets a bound.
  */
 export interface FieldLimits {
   readonly min: number | null;
@@ -18,6 +18,8 @@ export interface FieldLimits {
   readonly isMultiline?: boolean;
   /** True if strings are not trimmed: they keep leading and trailing spaces and line breaks. */
   readonly keepsEnds?: boolean;
+  /** True if strings are stored in lower case. */
+  readonly isLowercase?: boolean;
 }
 
 /** A way to search strings. Each function takes the substring to find, and returns a predicate for the searched text. */

@@ -1,6 +1,7 @@
 import { GraphQLString } from 'graphql';
 import { compareBytes, compareCollated, isEqualCollated } from './collation.js';
 import { checkNatural, type FieldType } from './field-type.js';
+import { toLowercase } from './lowercase.js';
 import type { FieldLimits } from './stored-value.js';
 import {
   listSubstringForms,
@@ -71,9 +72,27 @@ const withCollation = (type: FieldType): FieldType => ({
   isCollated: true,
 });
 
-const collatedText = withCollation(textType);
-const collatedUntrimmed = withCollation(untrimmedTextType);
-const collatedVerbatimText = withCollation(verbatimTextType);
+/** Returns a copy of a type whose strings are stored in lower case. */
+const withLowercase = (type: FieldType): FieldType => ({
+  ...type,
+  check: (value, limits) => findTextProblem(toLowercase(String(value)), limits),
+  normalize: (value) => toLowercase(String(type.normalize?.(value) ?? value)),
+  forms: (value) => {
+    const spellings = new Set([String(value), toLowercase(String(value))]);
+    return [...spellings].flatMap((spelling) => type.forms?.(spelling) ?? spelling);
+  },
+});
+
+/** A variant that compares bytes, and the same variant with a collation. */
+const withBothComparisons = (exact: FieldType) => ({ exact, collated: withCollation(exact) });
+
+const variants = {
+  verbatim: withBothComparisons(verbatimTextType),
+  trimmed: withBothComparisons(textType),
+  untrimmed: withBothComparisons(untrimmedTextType),
+  lowercaseTrimmed: withBothComparisons(withLowercase(textType)),
+  lowercaseUntrimmed: withBothComparisons(withLowercase(untrimmedTextType)),
+};
 
 /** The properties of a declared string field that determine its variant. */
 export interface TextField {
@@ -85,19 +104,19 @@ export interface TextField {
   readonly isExisting: boolean;
   /** True if strings are not trimmed. */
   readonly keepsEnds?: boolean;
+  readonly isLowercase?: boolean;
   readonly collation: 'unicode_ci' | null;
 }
 
-/** Chooses the variant for a field. Keys, foreign keys and the data of other programs are never normalized. */
-export function getStringFieldType({
-  isKey,
-  isExisting,
-  references,
-  collation,
-  keepsEnds,
-}: TextField): FieldType {
-  if (isKey || isExisting || references !== null)
-    return collation === null ? verbatimTextType : collatedVerbatimText;
-  if (keepsEnds) return collation === null ? untrimmedTextType : collatedUntrimmed;
-  return collation === null ? textType : collatedText;
+/** Keys, foreign keys and the data of other programs are never normalized. */
+function chooseNormalization(field: TextField): keyof typeof variants {
+  if (field.isKey || field.isExisting || field.references !== null) return 'verbatim';
+  if (field.isLowercase) return field.keepsEnds ? 'lowercaseUntrimmed' : 'lowercaseTrimmed';
+  return field.keepsEnds ? 'untrimmed' : 'trimmed';
+}
+
+/** Chooses the variant for a field. */
+export function getStringFieldType(field: TextField): FieldType {
+  const { exact, collated } = variants[chooseNormalization(field)];
+  return field.collation === null ? exact : collated;
 }

@@ -89,6 +89,8 @@ describe.each(versions)('a node of the %s version', (version) => {
     expect(await run('release.progress')).toMatchObject({ hash, obstacles: [] });
     await run('release.announce', { id: 'first', hash });
     if (isCurrent) await run('release.erasures');
+    const firstPage = { space: 'books', position: 2, type: 'string', after: undefined };
+    if (isCurrent) expect(await run('release.read_values', firstPage)).toEqual({ ids: [], values: [] });
 
     expect(await run('members.list')).toMatchObject([{ name: node }]);
     await run('members.expel', '00000000-0000-4000-a000-000000000001');
@@ -113,7 +115,7 @@ describe.each(versions)('a node of the %s version', (version) => {
     expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
 
     const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
-    expect(uncalledSteps).toEqual(isCurrent ? [] : ['release.erasures']);
+    expect(uncalledSteps).toEqual(isCurrent ? [] : ['release.erasures', 'release.read_values']);
   });
 
   test('refuses a second backup with FAILED', async () => {

@@ -55,6 +55,39 @@ const declarations: readonly Story[] = [
     ['as', 'bs'].map((name) => `spaces.${name}.label: must be a list of different fields of the space`),
   ],
   [
+    'lowercase, patterns and limits of bytes where they do not fit',
+    `
+  as:
+    fields:
+      - {name: code, type: string, lowercase: true, pattern: '^a'}
+      - {name: size, type: unsigned, lowercase: true, pattern: '^1'}
+      - {name: a_id, type: string, references: as, lowercase: true, pattern: '^a'}
+      - {name: state, type: string, values: [A], lowercase: true}
+      - {name: kind, type: string, values: [A], pattern: '^A'}
+      - {name: note, type: string, pattern: ''}
+      - {name: photo, type: varbinary, min: 0.5}
+      - {name: icon, type: varbinary, max: 2, default: aGV5}
+  bs: {existing: true, fields: [${id}, {name: email, type: string, lowercase: true, pattern: '@'}]}
+  cs:
+    fields: [${id}, {name: email, type: string, lowercase: true, unique: true}]
+    rows: [[1, Ann], [2, aNN]]
+  `,
+    [
+      'spaces.as.fields[0].lowercase: is not for a key or a reference: ids are stored exactly as given',
+      'spaces.as.fields[1].lowercase: is for strings only',
+      'spaces.as.fields[1].pattern: is for strings only, not for references',
+      'spaces.as.fields[2].lowercase: is not for a key or a reference: ids are stored exactly as given',
+      'spaces.as.fields[2].pattern: is for strings only, not for references',
+      'spaces.as.fields[3].values: cannot be combined with lowercase',
+      'spaces.as.fields[4].values: cannot be combined with pattern',
+      'spaces.as.fields[5].pattern: must not be empty',
+      'spaces.as.fields[6]: min and max must be whole numbers from 0 on',
+      'spaces.as.fields[7].default: must have at most 2 bytes',
+      'spaces.bs.fields[1].lowercase: is not for an existing space: its owner can store upper case; use a pattern',
+      'spaces.cs.rows[1][1]: rows[0] has this value already',
+    ],
+  ],
+  [
     'a search in what is no text',
     `
   as: {search: [id], fields: [${id}]}
@@ -146,7 +179,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, description, existing, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, checks, description, existing, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',
@@ -170,7 +203,7 @@ const declarations: readonly Story[] = [
       'spaces.desks.indexes[0]: must be a list of 2 or more different fields of the space',
       'spaces.desks.unique[0]: a field of type array cannot be in a key or an index',
       'spaces.logs.rows: is not for an existing space',
-      'spaces.logs.fields[0].permission: is unknown; use default, deprecated, description, generated, index, inverse, max, min, name, on_remove, references, renamed_from, type, unique, values',
+      'spaces.logs.fields[0].permission: is unknown; use default, deprecated, description, generated, index, inverse, lowercase, max, min, name, on_remove, pattern, references, renamed_from, same, type, unique, values',
       'spaces.maps.fields[0]: a field of type map cannot be in a key or an index',
       'spaces.maps.fields[1].type: must be string, as the primary key that it refers to',
       'spaces.uses.fields[1].references: the key of pairs must be a single field',
@@ -275,7 +308,7 @@ const declarations: readonly Story[] = [
       `spaces.rooms.fields[2].type: must be one of ${type}`,
       'spaces.rooms.fields[3].index: must be true or false, in lower case',
       'spaces.rooms.fields[3].min: must be a number',
-      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, index, inverse, is_nullable, max, min, multiline, name, on_remove, on_update, permission, read, references, renamed_from, trim, type, unique, values, write',
+      'spaces.rooms.fields[3].nullable: is unknown; use collation, default, deprecated, description, immutable, index, inverse, is_nullable, lowercase, max, min, multiline, name, on_remove, on_update, pattern, permission, read, references, renamed_from, same, transitions, trim, type, unique, values, write',
       'spaces.rooms.fields[4].permission: must have the form salaries:read',
     ],
   ],
@@ -360,7 +393,7 @@ const declarations: readonly Story[] = [
     [
       'spaces.rooms.fields[1]: min is greater than max',
       'spaces.rooms.fields[2]: min is greater than max',
-      'spaces.rooms.fields[3]: min and max are for strings and numbers only, not for references',
+      'spaces.rooms.fields[3]: min and max are for strings, bytes and numbers only, not for references',
       'spaces.rooms.fields[4].default: is outside its limits',
       'spaces.rooms.fields[5].default: must be of type unsigned',
       'spaces.rooms.fields[6].default: is not for a nullable or unique field',
@@ -524,7 +557,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.desks.fields[2].type: must be unsigned, as the primary key that it refers to',
-      'spaces.desks.fields[4]: min and max are for strings and numbers only, not for references',
+      'spaces.desks.fields[4]: min and max are for strings, bytes and numbers only, not for references',
       'spaces.desks.fields[1].references: there is no space room',
       'spaces.desks.fields[3].name: must end in _id: it refers to a space',
     ],

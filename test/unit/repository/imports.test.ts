@@ -52,6 +52,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^commander$/, ['src/cli']],
   [/^jiti$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],
+  [/^re2js$/, ['src/records/values']],
   [/^type-graphql$/, ['src/records/model', 'src/leadership', 'src/graphql']],
   [/^(pino|prom-client|@opentelemetry\/.*)$/, ['src/observability', 'src/gateway.ts']],
   [/^(vite|rolldown)$/, ['web/console/vite.config.ts']],

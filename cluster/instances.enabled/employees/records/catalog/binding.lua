@@ -8,6 +8,7 @@ local conversions = require('records.values.conversions')
 local declared_space = require('records.declaration.declared_space')
 local formats = require('records.catalog.formats')
 local fun = require('fun')
+local lowercase = require('records.values.lowercase')
 local ownership = require('records.catalog.ownership')
 local types = require('records.values.types')
 
@@ -29,6 +30,7 @@ local binding = {}
 ---@field checked_as string? The real type of a field that is stored as `any`. Reading by catalog/formats.lua removes this key.
 ---@field references string? The stored name of the space that the field refers to.
 ---@field has_unchecked_rows boolean? True until the rows that are older than the reference have been checked.
+---@field lowercase 'converting'|'enforced'|'complete'|nil Set for `lowercase: true` (schema/lowercase_alterations.lua).
 ---@field compared_by string? The collation of the field.
 ---@field sharding table? The sharding rule. Only the field with the bucket id has this key (catalog/bucket_field.lua).
 
@@ -169,6 +171,19 @@ local function adapt_type(field, entry)
     end
 end
 
+-- Lets a gateway whose declaration lacks `lowercase: true` work with a field that is stored in lower case.
+local function follow_stored_lowercase(field, entry)
+    -- Only the types of normalized strings have `forms`.
+    if entry.lowercase == nil or field.is_lowercase or not field.type.forms then
+        return
+    end
+    if entry.lowercase == 'converting' then
+        field.type = lowercase.matching_type(field.type)
+    else
+        field.type = lowercase.storing_type(field.type)
+    end
+end
+
 -- Gives a field its stored position, and returns the field. `entry` is nil if the field is not stored yet.
 local function bind_field(field, number, entry)
     field.number = number
@@ -176,6 +191,7 @@ local function bind_field(field, number, entry)
     field.stored_name = entry and entry.name or field.name
     if entry ~= nil then
         adapt_type(field, entry)
+        follow_stored_lowercase(field, entry)
     end
     return field
 end

@@ -10,7 +10,7 @@ function layout.entry_of(field)
     return {
         name = field.name, type = indexes.stored_type(field), holds = field.type.stored_as and field.type_name,
         is_nullable = field.is_nullable or field.has_default or nil, compared_by = field.collation, implied = field.given_default,
-        names = field.renamed_from and {field.renamed_from},
+        names = field.renamed_from and {field.renamed_from}, lowercase = field.is_lowercase and 'complete' or nil,
     }
 end
 

@@ -1,10 +1,11 @@
 -- One field of a declaration (declaration/declaration.lua): {name, number, type_name, type, is_key, is_serial, is_nullable,
--- is_indexed, is_unique, is_multiline, min, max, collation, values, references, inverse, on_remove, default, defaults_to_now,
--- has_default, given_default, is_update_time, renamed_from}. `type` is an entry of values/types.lua.
+-- is_indexed, is_unique, is_multiline, is_lowercase, min, max, collation, values, references, inverse, on_remove, default,
+-- defaults_to_now, has_default, given_default, is_update_time, renamed_from}. `type` is an entry of values/types.lua.
 -- A serial field has the ids of write/ids.lua. `has_value` is the set of `values`.
 -- `is_indexed` and `is_unique` ask for more than the primary index.
 local declared_values = require('records.declaration.declared_values')
 local entries = require('records.declaration.entries')
+local lowercase = require('records.values.lowercase')
 local types = require('records.values.types')
 local validation = require('records.values.validation')
 local values = require('records.values.values')
@@ -16,13 +17,13 @@ local FIELD_KEYS = {
     inverse = 'string', same = 'list', transitions = 'any',
     is_nullable = 'boolean', max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'any',
     permission = 'string', read = 'any', references = 'string', renamed_from = 'string', trim = 'boolean', type = 'any',
-    unique = 'boolean', values = 'list', write = 'any',
+    unique = 'boolean', values = 'list', write = 'any', lowercase = 'boolean', pattern = 'string',
 }
 local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {
     default = 'any', deprecated = 'any', description = 'string', generated = 'boolean', index = 'boolean', inverse = 'string',
     max = 'number', min = 'number', name = 'any', on_remove = 'string', references = 'string', renamed_from = 'string', type = 'any',
-    same = 'list', unique = 'boolean', values = 'list',
+    same = 'list', unique = 'boolean', values = 'list', lowercase = 'boolean', pattern = 'string',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
@@ -51,7 +52,7 @@ end
 local function parse_limits(given, field, place, report)
     local limits, path = field.type.limits, place.path
     if limits == nil or field.is_serial or field.references ~= nil then
-        report(path, (given.min or given.max) and 'min and max are for strings and numbers only, not for references')
+        report(path, (given.min or given.max) and 'min and max are for strings, bytes and numbers only, not for references')
         if field.is_serial or (field.references ~= nil and place.outline_of(field.references).is_serial) then
             return 1, MAX_ID
         end
@@ -73,6 +74,25 @@ local function problem_with_collation(field)
         return 'is for strings only, not for references'
     end
     return field.collation ~= 'unicode_ci' and 'must be unicode_ci'
+end
+
+local function problem_with_lowercase(field, space)
+    if field.type_name ~= 'string' then
+        return 'is for strings only'
+    elseif field.is_key or field.references ~= nil then
+        return 'is not for a key or a reference: ids are stored exactly as given'
+    elseif space.is_existing then
+        return 'is not for an existing space: its owner can store upper case; use a pattern'
+    end
+    return nil
+end
+
+-- Only the gateway parses and evaluates a pattern.
+local function problem_with_pattern(field, pattern)
+    if field.type_name ~= 'string' or field.references ~= nil then
+        return 'is for strings only, not for references'
+    end
+    return pattern == '' and 'must not be empty'
 end
 
 local function problem_with_inverse(field)
@@ -177,11 +197,17 @@ function declared_field.parse(given, place, report)
         return nil
     end
     local field = field_of(given, place)
+    field.is_lowercase = given.lowercase == true and problem_with_lowercase(field, space) == nil
+    if field.is_lowercase then
+        field.type = lowercase.storing_type(field.type)
+    end
     field.min, field.max = parse_limits(given, field, place, report)
     field.values = given.values and declared_values.parse(given, field.is_key and #space.key == 1, path .. '.values', report)
     field.has_value = field.values and validation.set(field.values)
     report(path .. '.multiline', given.multiline and given.type ~= 'string' and 'is for strings only')
     report(path .. '.trim', given.trim ~= nil and given.type ~= 'string' and 'is for strings only')
+    report(path .. '.lowercase', given.lowercase and problem_with_lowercase(field, space))
+    report(path .. '.pattern', given.pattern and problem_with_pattern(field, given.pattern))
     report(path .. '.collation', field.collation and problem_with_collation(field))
     report(path .. '.inverse', given.inverse and problem_with_inverse(field))
     report(path .. '.on_remove', given.on_remove and problem_with_on_remove(field, space))
@@ -194,6 +220,9 @@ function declared_field.parse(given, place, report)
     field.has_default = field.default ~= nil or field.defaults_to_now
     if field.default ~= nil then
         field.given_default = given.default
+        if field.is_lowercase then
+            field.given_default = lowercase.convert(given.default)
+        end
     end
     return entries.is_name(given.name) and field or nil
 end

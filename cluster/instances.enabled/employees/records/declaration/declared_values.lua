@@ -5,7 +5,7 @@ local declared_values = {}
 
 -- Enough for all countries or currencies.
 local MAX_VALUES = 500
-local TEXT_KEYS = {'collation', 'max', 'min', 'multiline', 'trim'}
+local TEXT_KEYS = {'collation', 'lowercase', 'max', 'min', 'multiline', 'pattern', 'trim'}
 local GRAPHQL_WORDS = {['true'] = true, ['false'] = true, null = true}
 
 local function graphql_name_of(value)

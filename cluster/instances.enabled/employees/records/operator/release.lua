@@ -14,6 +14,7 @@ local schema = require('records.schema.schema')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.operator.steps')
 local stored = require('records.releases.stored')
+local value_pages = require('records.storage.value_pages')
 local word_backlog = require('records.storage.word_backlog')
 
 local TIMEOUT_SECONDS = 20
@@ -21,6 +22,7 @@ local TIMEOUT_SECONDS = 20
 local release = {}
 
 release.plan = steps.on_leader(make_plan)
+release.read_values = steps.on_leader(value_pages.read)
 
 -- Reads config.yaml again. Returns the hash of its declaration.
 function release.reload()

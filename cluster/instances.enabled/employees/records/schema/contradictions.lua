@@ -61,6 +61,35 @@ function contradictions.find_rows(space, is_wrong)
     return count > 0 and name_rows(space, wrong, count) or nil
 end
 
+-- Reads all rows of a space, unless `keys` is empty. For each of the keys that key_of(row) returns for several rows, returns a text
+-- that names these rows.
+function contradictions.find_groups(space, keys, key_of)
+    if #keys == 0 then
+        return {}
+    end
+    local groups = {}
+    for _, key in ipairs(keys) do
+        groups[key] = {rows = {}, count = 0}
+    end
+    local yield_if_due = garbage.pacer()
+    for _, row in box.space[space.name].index[0]:pairs() do
+        local group = groups[key_of(row)]
+        if group ~= nil then
+            group.count = group.count + 1
+            group.rows[math.min(group.count, problems.MAX_IDS + 1)] = row
+        end
+        yield_if_due()
+    end
+
+    local texts = {}
+    for _, key in ipairs(keys) do
+        if groups[key].count > 1 then
+            table.insert(texts, name_rows(space, groups[key].rows, groups[key].count))
+        end
+    end
+    return texts
+end
+
 -- Like find_by_index(), with an index if there is one that can serve. Never scans vinyl, which is on disk.
 local function find_values(space, field, is_wrong)
     local existing = box.space[space.name]

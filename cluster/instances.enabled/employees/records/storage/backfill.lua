@@ -104,7 +104,8 @@ function backfill.store_implied_default(space, field)
 end
 
 -- Replaces each value at a position with change(value). A result of nil keeps the value, and box.NULL clears it.
-function backfill.rewrite(space, number, change)
+-- Subscribers are told of the changes only with the optional `options.is_recorded`.
+function backfill.rewrite(space, number, change, options)
     local function compute_value(row)
         if row[number] == nil then
             return nil
@@ -115,7 +116,8 @@ function backfill.rewrite(space, number, change)
         -- Only type() tells nil from box.NULL.
         return type(new) ~= 'nil' and new ~= stored
     end
-    run_job(space, {number = number, compute_value = compute_value, should_write = is_changed, is_hidden = true})
+    local is_hidden = options == nil or not options.is_recorded
+    run_job(space, {number = number, compute_value = compute_value, should_write = is_changed, is_hidden = is_hidden})
 end
 
 -- Stores the bucket id in each row of a space that becomes sharded. Raises an error if a row has another value at that position.

@@ -23,6 +23,8 @@ local function read_ranges(ranges, add)
     end
 end
 
+texts.read_ranges = read_ranges
+
 local function read_pairs(lines, add)
     for line in lines:gmatch('[^\n]+') do
         local mark, rest = line:match('^(' .. ANY .. ')(.*)$')
@@ -151,6 +153,12 @@ local function compose(chars)
         end
     end
     return table.concat(result)
+end
+
+-- Returns the text in NFC. Unlike texts.normal(), keeps all spaces and line breaks.
+function texts.compose(text)
+    local has_unstable_char = #text:gsub(NOT_ASCII, unstable) ~= #text
+    return has_unstable_char and compose(texts.decompose(text)) or text
 end
 
 -- True if normalization cannot change the text. The fast path for most texts: LuaJIT compiles this loop.

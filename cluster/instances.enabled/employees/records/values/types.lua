@@ -34,6 +34,7 @@
 --
 -- The gateway sends integers beyond 2^53 as text. Lua has integers beyond 10^14 as cdata, which is exact.
 local binary = require('records.values.binary')
+local byte_limits = require('records.values.byte_limits')
 local decimal = require('decimal')
 local ffi = require('ffi')
 local json_types = require('records.values.json_types')
@@ -358,6 +359,8 @@ types.varbinary = {
     less = types.uuid.less,
     key = binary.to_base64,
     text = binary.to_base64,
+    check = byte_limits.check,
+    limits = {check = check_natural},
     example = 'aGk=',
 }
 

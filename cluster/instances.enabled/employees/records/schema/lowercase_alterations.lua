@@ -1,0 +1,192 @@
+-- Plans the steps (schema/alterations.lua) that convert the stored strings of a field to lower case, while older gateways still read
+-- and write the field. The progress is recorded as `lowercase` in the stored format, so the next leader can continue. It also tells all
+-- nodes how to treat the gateways whose declaration lacks `lowercase: true` (catalog/binding.lua):
+--
+--   converting   A string is looked up both as given and in lower case. It is still stored as given: otherwise an upsert of "Ann"
+--                would miss a stored "Ann" that is not converted yet, and add "ann" beside it.
+--   enforced     Strings are also stored in lower case.
+--   complete     The same, after the last older gateway has gone and all rows were checked again.
+local agreement = require('records.schema.agreement')
+local backfill = require('records.storage.backfill')
+local contradictions = require('records.schema.contradictions')
+local digest_set = require('records.values.digest_set')
+local field_edits = require('records.schema.field_edits')
+local fun = require('fun')
+local garbage = require('records.storage.garbage')
+local indexes = require('records.catalog.indexes')
+local lowercase = require('records.values.lowercase')
+local utf8 = require('utf8')
+local values = require('records.values.values')
+
+local lowercase_alterations = {}
+
+-- The most groups of colliding rows that one message names.
+local MAX_GROUPS = 5
+
+--- Returns the unique keys that contain a field, each as a list of fields. A stored unique index counts even if it is no longer
+--- declared, because it is dropped only after the conversion.
+---@param space BoundSpace
+---@param field BoundField
+---@return BoundField[][]
+local function list_unique_keys(space, field)
+    local keys = table.copy(space.unique)
+    for _, handle in ipairs(indexes.handles(box.space[space.name])) do
+        local fields = {}
+        for _, part in ipairs(handle.parts) do
+            fields[#fields + 1] = space.fields[part.fieldno]
+        end
+        -- An index that has the whole primary key cannot have duplicates.
+        local has_primary_key = fun.all(function(key_field) return fun.index(key_field, fields) ~= nil end, space.key)
+        if handle.unique and not has_primary_key then
+            table.insert(keys, fields)
+        end
+    end
+
+    local found = {}
+    local is_listed = {}
+    for _, fields in ipairs(keys) do
+        local names = indexes.names_of(fields, ' ')
+        if fun.index(field, fields) ~= nil and not is_listed[names] then
+            is_listed[names] = true
+            table.insert(found, fields)
+        end
+    end
+    return found
+end
+
+-- Returns a string that is the same for rows that are equal in these fields after the conversion, or nil if a value is null.
+local function encode_values(fields, row)
+    local compared = {}
+    for _, field in ipairs(fields) do
+        local value = row[field.number]
+        if value == nil then
+            value = field.default
+        elseif field.collation ~= nil and type(value) == 'string' then
+            value = utf8.lower(value)
+        end
+        compared[field.number] = value
+    end
+    -- The type of a field with `lowercase: true` has the same key for all spellings.
+    return values.key_of(fields, compared)
+end
+
+-- Returns a message that names the first groups of rows which would violate a unique key after the conversion, or nil.
+local function find_collisions_in_key(space, fields)
+    -- With room for the rows that arrive during the scan.
+    local add_to_seen = digest_set.new(math.ceil(1.1 * box.space[space.name]:len()) + 1000)
+    local repeated_values = {}
+    local repetition_count = 0
+    contradictions.find_rows(space, function(row)
+        local encoded = encode_values(fields, row)
+        if encoded ~= nil and add_to_seen(encoded) then
+            repetition_count = repetition_count + 1
+            if #repeated_values < MAX_GROUPS and fun.index(encoded, repeated_values) == nil then
+                table.insert(repeated_values, encoded)
+            end
+        end
+        return false
+    end)
+
+    local groups = contradictions.find_groups(space, repeated_values, function(row) return encode_values(fields, row) end)
+    if #groups == 0 then
+        return nil
+    end
+    local message = '%s is unique, but not in lower case. First change or remove %d of the rows that would be equal, such as %s'
+    return message:format(indexes.names_of(fields, ' with '), repetition_count, table.concat(groups, '; '))
+end
+
+local function has_unconverted_row(space, field)
+    local yield_if_due = garbage.pacer()
+    for _, row in box.space[space.name].index[0]:pairs() do
+        local value = row[field.number]
+        if value ~= nil and lowercase.convert(value) ~= value then
+            return true
+        end
+        yield_if_due()
+    end
+    return false
+end
+
+local function find_collisions(space, field)
+    local unique_keys = list_unique_keys(space, field)
+    if #unique_keys == 0 or not has_unconverted_row(space, field) then
+        return nil
+    end
+    for _, fields in ipairs(unique_keys) do
+        local message = find_collisions_in_key(space, fields)
+        if message ~= nil then
+            return message
+        end
+    end
+    return nil
+end
+
+local function record_progress(space, field, progress)
+    field_edits.edit_entry(space, field.number, function(entry) entry.lowercase = progress end)
+end
+
+-- Clients can see the difference, so subscribers and the history get these changes like any other update.
+local function convert_rows(space, field)
+    backfill.rewrite(space, field.number, lowercase.convert, {is_recorded = true})
+end
+
+local SECOND_PASS_TEXT = 'convert values written by older gateways to lower case'
+
+local function plan_first_pass(space, field, add_step)
+    add_step({
+        stage = agreement.NODES_AGREE,
+        number = field.number,
+        work = 'rewrite',
+        text = 'convert its values to lower case',
+        next_text = SECOND_PASS_TEXT,
+        find_obstacle = function() return find_collisions(space, field) end,
+        run = function()
+            if field.entry.lowercase == nil then
+                record_progress(space, field, 'converting')
+            end
+            convert_rows(space, field)
+            record_progress(space, field, 'enforced')
+            -- The new gateways start after this step, and would not find the strings that were written behind the first scan.
+            convert_rows(space, field)
+        end,
+    })
+end
+
+-- Covers what can escape the first pass: its end after a failover, writes in flight, and the defaults of older gateways.
+local function plan_second_pass(space, field, add_step)
+    add_step({
+        stage = agreement.ALL_AGREE,
+        number = field.number,
+        work = 'scan',
+        text = SECOND_PASS_TEXT,
+        find_obstacle = function() return find_collisions(space, field) end,
+        run = function()
+            convert_rows(space, field)
+            record_progress(space, field, 'complete')
+        end,
+    })
+end
+
+--- Plans the next step for a stored field that has gained or lost `lowercase: true`.
+---@param space BoundSpace
+---@param field BoundField
+---@param add_step fun(step: AlterationStep)
+function lowercase_alterations.plan(space, field, add_step)
+    local progress = field.entry.lowercase
+    if not field.is_lowercase then
+        if progress ~= nil then
+            add_step({
+                stage = agreement.NODES_AGREE,
+                number = field.number,
+                text = ('allow upper case in %s'):format(field.name),
+                run = function() record_progress(space, field, nil) end,
+            })
+        end
+    elseif progress == 'enforced' then
+        plan_second_pass(space, field, add_step)
+    elseif progress ~= 'complete' then
+        plan_first_pass(space, field, add_step)
+    end
+end
+
+return lowercase_alterations

@@ -1,0 +1,48 @@
+import type { Rule } from '../model/rule.js';
+import { listDeclaredSpaces, lookUpSpace, type Space, type SpaceField } from '../model/space.js';
+import type { ReportProblem } from './declared-entries.js';
+
+/*
+ * The claim `sub` of a token is case-sensitive: `aB3` and `ab3` are two users. In a field with `lowercase: true`, these
+ * users would own each other's rows. Only the gateway makes this check, because the database nodes read no rules.
+ */
+
+const subjectClaim = 'sub';
+
+/** Yields the fields that a rule of `space` compares with the subject, also those of related spaces. */
+function* findComparedFields(rule: Rule, space: Space, spaces: readonly Space[]): Iterable<SpaceField> {
+  if (typeof rule === 'boolean') return;
+
+  if (rule.kind === 'claim' && rule.claim === subjectClaim) {
+    yield* space.fields.filter(({ name }) => name === rule.field);
+  } else if (rule.kind === 'relation') {
+    const relatedSpace = lookUpSpace(rule.space, spaces);
+    if (relatedSpace !== undefined) yield* findComparedFields(rule.rule, relatedSpace, spaces);
+  } else if (rule.kind === 'not') {
+    yield* findComparedFields(rule.rule, space, spaces);
+  } else if ('rules' in rule) {
+    for (const part of rule.rules) yield* findComparedFields(part, space, spaces);
+  }
+}
+
+/** Reports each field with `lowercase: true` that a rule compares with `sub`, or that has `sub` as its default. */
+export function checkLowercaseClaims(allSpaces: readonly Space[], report: ReportProblem): void {
+  const spaces = listDeclaredSpaces(allSpaces);
+  const comparedFields = new Set<SpaceField>();
+  for (const space of spaces) {
+    for (const rule of space.rules.values()) {
+      for (const field of findComparedFields(rule, space, spaces)) comparedFields.add(field);
+    }
+  }
+
+  for (const space of spaces) {
+    for (const field of space.fields) {
+      const holdsSubject = field.preset === subjectClaim || comparedFields.has(field);
+      if (field.isLowercase && holdsSubject)
+        report(
+          `spaces.${space.name}.fields[${field.index}].lowercase`,
+          'is not for a field that holds the claim sub: the ids of two users can differ only in case',
+        );
+    }
+  }
+}
