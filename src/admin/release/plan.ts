@@ -7,6 +7,7 @@ import type { NodeSteps } from '../node-steps.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
+import { warnOfStoredValues } from './stored-values.js';
 
 /**
  * When a change to the stored spaces may run: at once, when all nodes have the new config.yaml, or when all gateways have it too.
@@ -46,14 +47,18 @@ export async function planRelease(
   const currentSpaces = parseDeclaration(plans[0]?.current).spaces;
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
+  const matches = matchSpaces(currentSpaces, spaces, layouts);
+  // A leader that reports an obstacle can be too old to know the constraints, or to send its values.
+  const hasObstacles = plans.some(({ obstacles }) => obstacles.length > 0);
+  const valueWarnings = hasObstacles ? [] : await warnOfStoredValues(nodes, matches, layouts);
 
   return {
     steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
     obstacles: sortDistinct(plans.flatMap(({ obstacles }) => obstacles)),
-    warnings: sortDistinct(plans.flatMap(({ warnings }) => warnings)),
+    warnings: sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
     layouts,
     currentSpaces,
-    widenings: findWidenings(matchSpaces(currentSpaces, spaces, layouts)),
+    widenings: findWidenings(matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }

@@ -9,6 +9,7 @@ import { parseSpace } from './declared-space.js';
 import { nameEnums } from './declared-values.js';
 import { checkFirstRows } from './first-rows.js';
 import { addFormerSpaces, checkFormerNames } from './former-names.js';
+import { checkLowercaseClaims } from './lowercase-claims.js';
 import { addReferrers } from './referrers.js';
 
 /*
@@ -59,6 +60,7 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
   checkFormerNames(parsedSpaces, declaration, report);
+  checkLowercaseClaims(spaces, report);
   return { spaces, problems, warnings };
 }
 

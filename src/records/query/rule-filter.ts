@@ -2,7 +2,7 @@ import { GraphQLError, GraphQLInt } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
 import { decideRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
-import { parseOperand, normalizeFieldValue } from '../model/values.js';
+import { isNormalizedApartFromCase, parseOperand } from '../model/values.js';
 import { isIntegerType, getFieldType } from '../values/field-types.js';
 import { sameSymbolsOperator } from '../values/filter-operators.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
@@ -112,10 +112,13 @@ export function readClaimInputs(claims: Claims, name: string, field: SpaceField)
   return usableValues.flatMap((value) => tryParseInput(value, field) ?? []);
 }
 
-/** A string field needs a non-empty string that it stores unchanged. Trimming would make " ann" and "ann" one user. */
+/**
+ * A string field needs a non-empty string that it stores unchanged, apart from `lowercase`. Trimming would make " ann"
+ * and "ann" one user, and normalizing would turn the Kelvin sign into a K.
+ */
 function isUnambiguous(value: unknown, field: SpaceField): boolean {
   if (field.type !== 'string') return true;
-  return typeof value === 'string' && value !== '' && normalizeFieldValue(value, field) === value;
+  return typeof value === 'string' && value !== '' && isNormalizedApartFromCase(value, field);
 }
 
 /**

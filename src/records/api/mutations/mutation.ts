@@ -12,6 +12,7 @@ import {
   type Space,
   type SpaceField,
 } from '../../model/space.js';
+import { describeValidValues } from '../../model/values.js';
 import { parseInputTree, collectInputTree, type UnparsedRow } from '../../query/children.js';
 import { parseIdempotencyKey } from '../../query/idempotency-keys.js';
 import { parseItems, type Input, type ParseStep } from '../../query/inputs.js';
@@ -24,7 +25,6 @@ import {
   type Write,
 } from '../../query/write.js';
 import type { MaskedWritten } from '../../store/masks.js';
-import { getFieldType } from '../../values/field-types.js';
 import {
   callCost,
   createFixedListSize,
@@ -62,8 +62,7 @@ const asynchronousNote =
 const oneShardNote = 'Fails with SEVERAL_SHARDS unless all rows are on the same shard.';
 
 /** Returns a sentence about the limits of a field, for its description, or null if there is nothing to say. */
-export const describeInputLimits = (field: SpaceField): string | null =>
-  getFieldType(field).limits?.describe?.(field) ?? null;
+export const describeInputLimits = (field: SpaceField): string | null => describeValidValues(field);
 
 /** One call of a mutation. */
 export interface MutationCall {
