@@ -32,12 +32,15 @@ function withLimitsOfInt(field: Field): Field {
   return { min: field.type === 'integer' ? -(2 ** 31) : 0, max: 2 ** 31 - 1, ...field };
 }
 
+/** An existing space refuses this key. */
+const withoutLowercase = (field: Field): Field => ({ ...field, lowercase: undefined });
+
 const existing = (space: Space): Space => ({
   ...space,
   existing: true,
   is_sync: false,
   rows: undefined,
-  fields: space.fields.map(withLimitsOfInt),
+  fields: space.fields.map(withLimitsOfInt).map(withoutLowercase),
 });
 
 const withBucketField = (space: Space): Space =>

@@ -1,8 +1,12 @@
+import type { GraphQLResolveInfo } from 'graphql';
 import { pino } from 'pino';
+import { Arg, Authorized, Ctx, Info, Mutation, Resolver } from 'type-graphql';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { RaiseSalaries } from '../../../examples/operations/raise-salaries.js';
 import { systemClock } from '../../../src/base/clock.js';
 import { createHttpServer, type HttpServer } from '../../../src/http/server.js';
+import type { RecordContext } from '../../../src/records/context.js';
+import { CustomMutation } from '../../../src/records/custom-mutation.js';
 import type { OpenReplicaSet } from '../../../src/replicaset/open-replica-set.js';
 import { useCluster } from '../../support/cluster.js';
 import { unsharded } from '../../support/fakes/fake-replica-set.js';
@@ -14,6 +18,13 @@ const cluster = useCluster({
   adjust: (config) => {
     const { employees } = Object(config['roles_cfg'])['roles.records'].spaces;
     employees.fields.push({ name: 'email', type: 'string', is_nullable: true, permission: 'emails:read' });
+    employees.fields.push({
+      name: 'badge',
+      type: 'string',
+      is_nullable: true,
+      lowercase: true,
+      pattern: '^b',
+    });
     employees.read = { not: { position: { claim: 'unseen' } } };
   },
 });
@@ -22,6 +33,24 @@ let server: HttpServer;
 let url: string;
 
 const permissions = 'employees:read,employees:write,salaries:read';
+
+/** What the next call of `assignBadge` computes. */
+let nextBadge = '';
+
+@Resolver()
+class AssignBadge {
+  @Authorized('employees:write')
+  @Mutation(() => Boolean, { nullable: true })
+  async assignBadge(
+    @Arg('idempotencyKey', () => String) idempotencyKey: string,
+    @Ctx() context: RecordContext,
+    @Info() info: GraphQLResolveInfo,
+  ): Promise<boolean> {
+    const mutation = new CustomMutation({ idempotencyKey }, context, info);
+    await mutation.updateAll('employees', [{ id: 1, badge: nextBadge }]);
+    return true;
+  }
+}
 
 beforeAll(async () => {
   replicaSet = openTestReplicaSet(cluster(), { maxWaitingRequests: 100 });
@@ -32,7 +61,7 @@ beforeAll(async () => {
     clock: systemClock,
     logger: pino({ level: 'silent' }),
     settings: { host: '127.0.0.1', port: 0, requestTimeoutMs: 10_000 },
-    resolvers: [RaiseSalaries],
+    resolvers: [RaiseSalaries, AssignBadge],
     authenticator: {
       identify: ({ authorization }) => ({
         subject: authorization ?? '',
@@ -112,4 +141,17 @@ test('more than 100 employees, or an impossible salary, change nothing', async (
 test('a class finds only the rows that the rules show to its caller', async () => {
   expect(await ask(raise('Manager', 0, 'hidden'), 'junior')).toEqual({ raiseSalaries: [] });
   expect(await ask(raise('Manager', 0, 'shown'))).toMatchObject({ raiseSalaries: [{ name: 'John Doe' }] });
+});
+
+test('a resolver class cannot write past a pattern, but its repetition still gets the first result', async () => {
+  const assignBadge = (badge: string) => {
+    nextBadge = badge;
+    return ask('mutation { assignBadge(idempotencyKey: "badge") }');
+  };
+  expect(await assignBadge('A1')).toEqual([
+    ['BAD_USER_INPUT', 'assignBadge.badge must match the pattern ^b'],
+  ]);
+  expect(await assignBadge('B1')).toEqual({ assignBadge: true });
+  expect(await assignBadge('A1')).toEqual({ assignBadge: true });
+  expect(await ask('{ employee(id: 1) { badge } }')).toEqual({ employee: { badge: 'b1' } });
 });
