@@ -4,6 +4,7 @@ import { listFieldOperators } from '../query/filter.js';
 import { filterLimits } from '../query/parse-filter.js';
 import { getStoredFieldType, isIntegerType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
+import { toLowercase } from '../values/lowercase.js';
 import { isStoredValue, type StoredValue } from '../values/stored-value.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 
@@ -115,6 +116,8 @@ function parseOtherField(
     return refuse(context, `cannot compare the type ${field.type} with ${other.name}, of type ${other.type}`);
   if (field.collation !== null || other.collation !== null)
     return refuse(context, 'cannot compare two fields if one has a collation');
+  if (field.isLowercase !== other.isLowercase)
+    return refuse(context, 'cannot compare two fields if only one has lowercase: true');
   return { field: other };
 }
 
@@ -129,6 +132,8 @@ function parseConstants(
   const isList = operator.operand === 'list';
   const items: readonly unknown[] = isList && Array.isArray(given) ? given : [given];
   const values = items.filter((item) => isValueOf(field, item));
+  if (field.isLowercase && values.some((value) => toLowercase(String(value)) !== value))
+    return refuse(context, `must be in lower case, as ${field.name} is`);
   if (values.length === items.length && items.length >= 1 && items.length <= maxListLength) return { values };
 
   const expected = field.values === null ? `of type ${field.type}` : `of ${field.values.join(', ')}`;

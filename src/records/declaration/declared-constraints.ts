@@ -151,6 +151,7 @@ function findTargetProblem(field: SpaceField, target: Space, declaration: Declar
   const subject = `${target.name}.${field.name}`;
   if (counterpart === undefined) return `needs a field ${field.name} in ${target.name} too`;
   if (counterpart.type !== field.type) return `needs the type ${field.type} for ${subject} too`;
+  if (counterpart.isLowercase !== field.isLowercase) return `needs the same lowercase for ${subject}`;
   if (fieldTypes[field.type].isUnordered) return `cannot compare fields of type ${field.type}`;
   if (canBeHidden(counterpart)) return `would reveal ${subject}, which not every caller may read`;
 

@@ -99,6 +99,10 @@ describe('a mistake is reported at its path', () => {
       withCheck({ guest: { contains: { field: 'guest' } } }),
       'checks.valid.guest.contains: cannot compare two',
     ],
+    [
+      withCheck({ guest: { starts_with: 'Dr' } }, { guest: { lowercase: true } }),
+      'checks.valid.guest.starts_with: must be in lower case',
+    ],
     [withCheck({ or: [] }), 'checks.valid.or: must be a list of at least one filter'],
     [
       withCheck(

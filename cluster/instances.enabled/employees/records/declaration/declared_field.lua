@@ -14,16 +14,16 @@ local declared_field = {}
 
 local FIELD_KEYS = {
     collation = 'string', default = 'any', deprecated = 'any', description = 'string', immutable = 'boolean', index = 'boolean',
-    inverse = 'string', same = 'list', transitions = 'any',
-    is_nullable = 'boolean', max = 'number', min = 'number', multiline = 'boolean', name = 'any', on_remove = 'string', on_update = 'any',
-    permission = 'string', read = 'any', references = 'string', renamed_from = 'string', trim = 'boolean', type = 'any',
-    unique = 'boolean', values = 'list', write = 'any', lowercase = 'boolean', pattern = 'string',
+    inverse = 'string', is_nullable = 'boolean', lowercase = 'boolean', max = 'number', min = 'number', multiline = 'boolean',
+    name = 'any', on_remove = 'string', on_update = 'any', pattern = 'string', permission = 'string', read = 'any',
+    references = 'string', renamed_from = 'string', same = 'list', transitions = 'any', trim = 'boolean', type = 'any',
+    unique = 'boolean', values = 'list', write = 'any',
 }
 local SERIAL_KEYS = {description = 'string', generated = 'boolean', name = 'any', renamed_from = 'string', type = 'any'}
 local PRIMARY_KEY_KEYS = {
     default = 'any', deprecated = 'any', description = 'string', generated = 'boolean', index = 'boolean', inverse = 'string',
-    max = 'number', min = 'number', name = 'any', on_remove = 'string', references = 'string', renamed_from = 'string', type = 'any',
-    same = 'list', unique = 'boolean', values = 'list', lowercase = 'boolean', pattern = 'string',
+    lowercase = 'boolean', max = 'number', min = 'number', name = 'any', on_remove = 'string', pattern = 'string',
+    references = 'string', renamed_from = 'string', same = 'list', type = 'any', unique = 'boolean', values = 'list',
 }
 -- The gateway has serial ids as doubles, which are exact up to here.
 local MAX_ID = 2 ^ 53 - 1
