@@ -1,7 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
-import { packageRoot } from '../base/package-root.js';
+import { packageRoot, readPackageVersion } from '../base/package-root.js';
 import type { CommandArguments } from './command-arguments.js';
 import { CommandParser } from './command-parser.js';
 import type { CommandDefinition } from './command.js';
@@ -72,7 +70,7 @@ function normalizeWords(words: readonly string[]): readonly string[] {
 }
 
 function createProgram({ onOutput, onInvocation }: ParserListeners): Command {
-  const version = readVersion();
+  const version = readPackageVersion();
   const program = new Command('employee-gateway')
     .usage('<command> [options]')
     .description(`employee-gateway ${version}: a GraphQL gateway for a Tarantool replica set`)
@@ -98,9 +96,4 @@ function createProgram({ onOutput, onInvocation }: ParserListeners): Command {
     }
   }
   return program;
-}
-
-function readVersion(): string {
-  const manifest: { version: string } = JSON.parse(readFileSync(join(packageRoot, 'package.json'), 'utf8'));
-  return manifest.version;
 }

@@ -1,3 +1,4 @@
+import { readPackageVersion } from '../../base/package-root.js';
 import { snakeCase } from '../model/names.js';
 import { listDeclaredSpaces, type Space, type SpaceField } from '../model/space.js';
 
@@ -21,8 +22,8 @@ export function buildCallArguments(
 }
 
 /**
- * Builds the arguments of a status poll, which carry the hash of the declaration. A node that does not know the hash asks
- * for an outline (`needsOutline`): the names and references of the declared spaces and fields.
+ * Builds the arguments of a status poll, which carry the hash of the declaration and the version of the package. A node
+ * that does not know the hash asks for an outline (`needsOutline`): the names and references of the declared spaces and fields.
  */
 export function buildPollArguments(
   spaces: readonly Space[],
@@ -31,10 +32,11 @@ export function buildPollArguments(
   // All spaces of a declaration have the same hash.
   const hash = spaces[0]?.declarationHash;
   if (hash === undefined) return [];
-  if (!needsOutline) return [{ hash }];
+  const version = readPackageVersion();
+  if (!needsOutline) return [{ hash, version }];
 
   const outline = listDeclaredSpaces(spaces).map(outlineSpace);
-  return [{ hash, outline }];
+  return [{ hash, version, outline }];
 }
 
 const outlineSpace = (space: Space) => ({
