@@ -1,11 +1,14 @@
 import type { Logger } from 'pino';
 import type { Address } from './base/address.js';
+import type { AccessSource } from './auth/access-policy.js';
 import { combineAuthenticators } from './auth/combine-authenticators.js';
 import { createAuthenticator } from './auth/create-authenticator.js';
 import { DevelopmentTokens } from './auth/development-tokens.js';
 import { systemClock } from './base/clock.js';
 import {
+  allowsLocalVisitors,
   checkAccessMode,
+  closedToVisitorsWarning,
   decideAccessMode,
   decideWebFeatures,
   decideMaxConnections,
@@ -15,6 +18,7 @@ import {
 import type { ClusterDefinition } from './config/cluster-config.js';
 import { ConfigWatcher } from './config/config-watcher.js';
 import type { Configuration } from './config/configuration.js';
+import { warnOfPermissionSettings } from './config/permission-settings.js';
 import { readProjectName } from './config/project-name.js';
 import { resolveTracesUrl } from './config/settings.js';
 import { DisposeStack } from './base/dispose-stack.js';
@@ -85,14 +89,21 @@ export async function createGateway(
   const { loadExtensions, importedFiles, operationWarnings } = createExtensionLoader();
   const extensions = await loadExtensions(cluster);
 
-  // A function, because a reload replaces the spaces. It is not called before `server`, which is created below, exists.
-  const getServedSpaces = (): ClusterDefinition['spaces'] => server.api.current.spaces;
+  // A function, because a reload replaces the spaces and `access`. It is not called before `server`, which is created below, exists.
+  const getServedProject = (): AccessSource => server.api.current;
 
   const tokenAuthenticator = await createAuthenticator(settings, { clock, log: logger });
   const allowsDevelopmentTokens = runsLocalNodes && servesOnlyThisMachine(settings);
   const developmentTokens = allowsDevelopmentTokens
-    ? new DevelopmentTokens({ settings, spaces: getServedSpaces, clock })
+    ? new DevelopmentTokens({ settings, project: getServedProject, clock })
     : null;
+  const isLocal = allowsDevelopmentTokens || allowsLocalVisitors(settings);
+  const localVisitors = isLocal ? { areDeclared: () => getServedProject().access?.visitors != null } : null;
+
+  function warnOfUnservedVisitors({ access }: ClusterDefinition): readonly string[] {
+    const isClosed = !isLocal && settings.anonymousPermissions === null;
+    return isClosed && access?.visitors != null ? [closedToVisitorsWarning] : [];
+  }
 
   const shards = new OpenShards({
     ...settings,
@@ -100,7 +111,7 @@ export async function createGateway(
     cluster,
     createNodeOpener: () => createNodeOpener(cluster),
     // Each status poll tells the node which spaces this gateway serves.
-    pollArguments: (node) => buildPollArguments(getServedSpaces(), node),
+    pollArguments: (node) => buildPollArguments(getServedProject().spaces, node),
     clock,
     log: logger,
   });
@@ -112,6 +123,7 @@ export async function createGateway(
 
   const server = createHttpServer({
     spaces: cluster.spaces,
+    access: cluster.access,
     ...extensions,
     shards,
     clock,
@@ -121,6 +133,7 @@ export async function createGateway(
     authenticator: combineAuthenticators(
       { tokens: tokenAuthenticator, development: developmentTokens },
       settings,
+      localVisitors,
     ),
     observers: observers.filter((observer) => observer !== undefined),
     settings: await buildHttpSettings(configuration),
@@ -143,14 +156,16 @@ export async function createGateway(
 
   async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
     const nextExtensions = await loadExtensions(next);
-    await server.api.replace({ spaces: next.spaces, ...nextExtensions }, reloadNodes);
+    await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, reloadNodes);
     metrics?.operations.addErrorCodes(next.spaces.flatMap(listRecordErrorCodes));
   }
 
   /** Serves a new version of the project without reloading the nodes, and logs its warnings. */
   async function reloadGatewayOnly(next: ClusterDefinition): Promise<void> {
     await reload(next, async () => {});
-    for (const warning of [...next.warnings, ...operationWarnings]) logger.warn(warning);
+    const permissionWarnings = [...warnOfPermissionSettings(settings, next), ...warnOfUnservedVisitors(next)];
+    for (const warning of [...next.warnings, ...permissionWarnings, ...operationWarnings])
+      logger.warn(warning);
   }
 
   function watchForChanges(): void {
@@ -175,7 +190,8 @@ export async function createGateway(
   }
 
   async function start(): Promise<{ readonly url: string }> {
-    for (const warning of [...accessWarnings, ...operationWarnings]) logger.warn(warning);
+    const warnings = [...accessWarnings, ...warnOfUnservedVisitors(cluster), ...operationWarnings];
+    for (const warning of warnings) logger.warn(warning);
 
     // Cleanups run in reverse order, so the server finishes its requests before the connections to the nodes close.
     if (tracing !== null) cleanups.push(() => tracing.stop());

@@ -111,7 +111,8 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
       <Checkboxes name="roles" legend="Roles" values={choices.roles} user={user} />
       <Checkboxes name="permissions" legend="Permissions" values={choices.permissions} user={user} />
       <p class="hint">
-        <code>default</code> reads and writes all spaces. It applies if nothing is checked.
+        <code>default</code> reads and writes all spaces. It applies if nothing is checked, unless config.yaml
+        has <code>access</code>.
       </p>
       <label class="field">
         Claims, one per line
@@ -122,7 +123,7 @@ function ViewerForm({ viewer, hasVisitors, onChoose }: ViewerFormProps) {
           placeholder={claimExamples}
         />
       </label>
-      {!hasVisitors && <p class="hint">A visitor has no permission until ANONYMOUS_PERMISSIONS is set.</p>}
+      {!hasVisitors && <p class="hint">A visitor has no permission until config.yaml has access.visitors.</p>}
       <ProblemAlert problem={problem} />
       <div class="buttons">
         <CancelButton />

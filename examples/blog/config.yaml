@@ -2,6 +2,20 @@ roles: [roles.records, roles.failover]
 roles_cfg:
   roles.records:
     isolation: serializable
+    # Only the custom operations use `accounts`, so it has no permission here.
+    access:
+      visitors:
+        ['users:read', 'articles:read', 'tags:read', 'comments:read', 'favorites:read', 'follows:read']
+      roles:
+        user:
+          [
+            'users:write',
+            'articles:write',
+            'tags:write',
+            'comments:write',
+            'favorites:write',
+            'follows:write',
+          ]
     # The claim `sub` of a token is the id of its user.
     spaces:
       users:

@@ -1,6 +1,11 @@
 import { type DevelopmentTokens, isDevelopmentToken } from './development-tokens.js';
 import { InvalidTokenError } from './errors.js';
-import { allowAll, type Authenticator, type Credentials, type Identity } from './identity.js';
+import {
+  createUnrestrictedIdentity,
+  type Authenticator,
+  type Credentials,
+  type Identity,
+} from './identity.js';
 import { isLocalRequest } from './loopback.js';
 import { createAddressFinder } from './proxies.js';
 import { checkNotVisitor, createVisitorIdentity } from './visitors.js';
@@ -19,13 +24,19 @@ interface VisitorSettings {
   readonly trustedProxies: readonly string[];
 }
 
+/** Present only on a gateway that no other machine can reach. There, `access.visitors` of config.yaml is enough to serve visitors. */
+interface LocalVisitors {
+  /** True if the config.yaml that is served now has `access.visitors`. */
+  readonly areDeclared: () => boolean;
+}
+
 /**
  * Builds the authenticator of a gateway. A client without a token is either unrestricted (it has all permissions), a
- * visitor (it has ANONYMOUS_PERMISSIONS), or refused.
+ * visitor, or refused. Visitors are served if ANONYMOUS_PERMISSIONS is set, or if `localVisitors` are declared.
  *
  * A development token is always verified or refused, never ignored. For all other requests, the settings decide:
  *
- * | JWT settings | ANONYMOUS_PERMISSIONS | without `Authorization` | with it                |
+ * | JWT settings | visitors are served   | without `Authorization` | with it                |
  * | ------------ | --------------------- | ----------------------- | ---------------------- |
  * | no           | no                    | unrestricted            | unrestricted: not read |
  * | no           | yes                   | visitor                 | refused                |
@@ -35,9 +46,24 @@ interface VisitorSettings {
 export function combineAuthenticators(
   { tokens, development }: TokenVerifiers,
   { anonymousPermissions, trustedProxies }: VisitorSettings,
+  localVisitors: LocalVisitors | null = null,
 ): Authenticator {
   const findClientAddress = createAddressFinder(trustedProxies);
-  const visitorPermissions = anonymousPermissions === null ? null : new Set(anonymousPermissions);
+  const visitorPermissions = new Set(anonymousPermissions);
+  const servesVisitors = (): boolean =>
+    anonymousPermissions !== null || localVisitors?.areDeclared() === true;
+
+  /** True if the request is refused without a token. A proxy on this machine must not open a gateway that requires tokens. */
+  function needsToken(credentials: Credentials): boolean {
+    if (anonymousPermissions !== null) return false;
+    return !servesVisitors() || !isLocalRequest(credentials);
+  }
+
+  function identifyUnrestricted(credentials: Credentials): Identity {
+    const identity = createUnrestrictedIdentity(findClientAddress(credentials));
+    if (localVisitors === null) return identity;
+    return { ...identity, grantee: { kind: 'unrestricted-without-visitors' } };
+  }
 
   function identifyDeveloper(authorization: string, credentials: Credentials): Promise<Identity> {
     if (development === null || !isLocalRequest(credentials)) {
@@ -52,10 +78,8 @@ export function combineAuthenticators(
     const authorization = credentials.authorization?.trim() ?? '';
     if (isDevelopmentToken(authorization)) return identifyDeveloper(authorization, credentials);
 
-    if (visitorPermissions === null) {
-      if (tokens !== null) return tokens.identify(credentials);
-      return allowAll.identify({ authorization, address: findClientAddress(credentials) });
-    }
+    if (tokens !== null && needsToken(credentials)) return tokens.identify(credentials);
+    if (!servesVisitors()) return identifyUnrestricted(credentials);
 
     if (authorization === '')
       return createVisitorIdentity(findClientAddress(credentials), visitorPermissions);
@@ -68,7 +92,10 @@ export function combineAuthenticators(
     return identity instanceof Promise ? identity.then(checkNotVisitor) : checkNotVisitor(identity);
   }
 
-  if (visitorPermissions !== null) return { withoutToken: 'visitor', identify };
-  const { withoutToken } = tokens ?? allowAll;
-  return { withoutToken, identify };
+  return {
+    get withoutToken() {
+      return servesVisitors() ? 'visitor' : tokens?.withoutToken;
+    },
+    identify,
+  };
 }

@@ -5,10 +5,10 @@ import { SignJWT, type JWTPayload } from 'jose';
 import type { Clock } from '../base/clock.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
 import { toReadPermission, toWritePermission } from '../records/model/permissions.js';
-import type { Space } from '../records/model/space.js';
+import type { AccessSource } from './access-policy.js';
 import { InvalidTokenError } from './errors.js';
-import { listAllPermissions } from './field-permissions.js';
 import { allowAll, type Identity } from './identity.js';
+import { listProjectPermissions } from './permission-names.js';
 import { collectRolePermissions, readRolesClaim, type RolePermissions } from './roles.js';
 import { parseBearerToken } from './token-authenticator.js';
 import { maxTokenLength, verifySignature } from './verify-token.js';
@@ -23,8 +23,8 @@ interface DevelopmentOptions {
     readonly jwtRolePermissions: RolePermissions;
     readonly anonymousPermissions: readonly string[] | null;
   };
-  /** Returns the spaces (tables) that are declared now; a reload can change them. */
-  readonly spaces: () => readonly Space[];
+  /** Returns the spaces (tables) and the `access` that are declared now; a reload can change them. */
+  readonly project: () => AccessSource;
   readonly clock: Clock;
 }
 
@@ -59,10 +59,11 @@ export class DevelopmentTokens {
 
   /** The roles and permissions that a developer can give to a user. */
   get choices(): ViewerChoices {
-    const { settings, spaces } = this.#options;
+    const { settings, project } = this.#options;
+    const declaredRoles = project().access?.roles.keys() ?? [];
     return {
-      roles: [...settings.jwtRolePermissions.keys()],
-      permissions: [defaultPermission, ...listAllPermissions(spaces())],
+      roles: [...new Set([...declaredRoles, ...settings.jwtRolePermissions.keys()])],
+      permissions: [defaultPermission, ...listProjectPermissions(project())],
     };
   }
 
@@ -88,8 +89,9 @@ export class DevelopmentTokens {
     const expiresAt = Number(claims.exp) * 1_000;
 
     if (viewer.kind === 'user') {
-      const permissions = this.#resolvePermissions(viewer, claims);
-      return { subject: viewer.sub, permissions, claims, expiresAt };
+      const roles = readRolesClaim(claims, this.#options.settings.jwtRolesClaim);
+      const permissions = this.#resolvePermissions(viewer, roles);
+      return { subject: viewer.sub, permissions, grantee: { kind: 'user', roles }, claims, expiresAt };
     }
     if (viewer.kind === 'visitor') {
       const permissions = new Set(this.#options.settings.anonymousPermissions);
@@ -118,24 +120,24 @@ export class DevelopmentTokens {
     return { ...parseClaims(user.claims), ...rolesClaim, sub: user.sub };
   }
 
-  /** Returns the permissions of a user and of its roles. A user who has no permission that way gets `defaultPermission`. */
-  #resolvePermissions(
-    user: DevelopmentUser,
-    claims: Readonly<Record<string, unknown>>,
-  ): Identity['permissions'] {
-    const { settings, spaces } = this.#options;
-    const roles = readRolesClaim(claims, settings.jwtRolesClaim);
+  /**
+   * Returns the permissions of a user, and those that the settings give to its roles. A user who has no permission that way gets
+   * `defaultPermission`, unless the project declares `access`: the token then has what a real token would have.
+   */
+  #resolvePermissions(user: DevelopmentUser, roles: readonly string[]): Identity['permissions'] {
+    const { settings, project } = this.#options;
     const rolePermissions = collectRolePermissions(roles, settings.jwtRolePermissions);
     const granted = new Set([...user.permissions, ...rolePermissions]);
 
-    const hasDefaultPermission = granted.size === 0 || granted.has(defaultPermission);
-    if (!hasDefaultPermission) return granted;
-
-    const isSpacePermission = (permission: string): boolean =>
-      spaces().some(
+    const isGrantedByDefault = (permission: string): boolean => {
+      const { spaces, access = null } = project();
+      const hasDefaultPermission = granted.has(defaultPermission) || (granted.size === 0 && access === null);
+      if (!hasDefaultPermission) return false;
+      return spaces.some(
         ({ name }) => permission === toReadPermission(name) || permission === toWritePermission(name),
       );
-    return { has: (permission) => granted.has(permission) || isSpacePermission(permission) };
+    };
+    return { has: (permission) => granted.has(permission) || isGrantedByDefault(permission) };
   }
 }
 

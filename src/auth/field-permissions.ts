@@ -25,11 +25,16 @@ export const buildClusterFieldPermissions = (spaces: readonly Space[]): Required
 /** Allows reading the schema through `_service` of Apollo Federation while introspection is off. */
 export const subgraphPermission = 'subgraph:compose';
 
-/** Lists every permission of a gateway that serves these spaces. Settings map the roles in a token to permissions. */
-export const listAllPermissions = (spaces: readonly Space[]): readonly string[] => [
-  ...listSpacePermissions(spaces),
+/** The permissions that belong to no space. */
+export const gatewayPermissions: readonly string[] = [
   'cluster:read',
   'cluster:manage',
   subgraphPermission,
   historyPermission,
+];
+
+/** Lists the permissions that the gateway and these spaces define. permission-names.ts adds those of custom operations. */
+export const listAllPermissions = (spaces: readonly Space[]): readonly string[] => [
+  ...listSpacePermissions(spaces),
+  ...gatewayPermissions,
 ];

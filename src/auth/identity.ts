@@ -2,12 +2,24 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../base/clock.js';
 import { getClientNetwork } from './client-network.js';
 
+/** The client as `access` of config.yaml sees it. */
+export type Grantee =
+  | { readonly kind: 'visitor' }
+  | { readonly kind: 'user'; readonly roles: readonly string[] }
+  // A local client without a token. Its open connections become those of a visitor when `access` gets the key `visitors`.
+  | { readonly kind: 'unrestricted-without-visitors' };
+
 /** The result of authentication: which client has sent a request, and what it may do. */
 export interface Identity {
   /** The subject (`sub`) of the token, or a name derived from the client's address. Limits count per subject. */
   readonly subject: string;
-  /** The granted permissions, such as `employees:read`. field-permissions.ts lists all permissions. */
+  /**
+   * The granted permissions, such as `employees:read`. An authenticator grants only those of the settings, because a
+   * cached identity outlives a release. AccessPolicy adds those of config.yaml.
+   */
   readonly permissions: { has(permission: string): boolean };
+  /** Absent if `access` of config.yaml does not apply to the client. */
+  readonly grantee?: Grantee;
   /**
    * The claims of the token, which row-level rules compare with rows. Empty for a visitor (a client without a token).
    * Null for an unrestricted client, to which no row-level rules apply.
@@ -37,11 +49,11 @@ export function readForwardedHeader(
   return value.split(',').map((entry) => entry.trim());
 }
 
-/** How a request without a token is treated: it has all permissions, has ANONYMOUS_PERMISSIONS, or is refused. */
+/** How a request without a token is treated: it has all permissions, is a visitor, or is refused. */
 export type TokenlessAccess = 'unrestricted' | 'visitor' | 'refused';
 
 export interface Authenticator {
-  /** How a request without a token is treated. Undefined means `unrestricted`. */
+  /** How a request without a token is treated now; a reload can change it. Undefined means `unrestricted`. */
   readonly withoutToken?: TokenlessAccess | undefined;
   /** Returns the client's identity. Rejects, or throws, with UnauthenticatedError or AuthenticationUnavailableError. */
   identify(credentials: Credentials): Identity | Promise<Identity>;
@@ -55,15 +67,16 @@ export const unauthenticatedIdentity: Identity = {
   expiresAt: null,
 };
 
+/** Returns the identity of a client that has all permissions, and to which no row-level rule applies. */
+export const createUnrestrictedIdentity = (address: string): Identity => ({
+  subject: getClientNetwork(address),
+  permissions: { has: () => true },
+  claims: null,
+  expiresAt: null,
+});
+
 /** Gives all permissions to every client, if no authentication is configured. */
-export const allowAll: Authenticator = {
-  identify: ({ address }) => ({
-    subject: getClientNetwork(address),
-    permissions: { has: () => true },
-    claims: null,
-    expiresAt: null,
-  }),
-};
+export const allowAll: Authenticator = { identify: ({ address }) => createUnrestrictedIdentity(address) };
 
 /** A long wait is split into timers of this length. A timer cannot exceed 2^31 ms, and would not notice a changed system clock. */
 const maxTimerMs = 10 * 60_000;

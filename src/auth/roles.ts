@@ -43,23 +43,6 @@ function splitAndTrim(text: string, separator: string): string[] {
   return text.split(separator).map((part) => part.trim());
 }
 
-/** Returns a message for each permission of a role that is not in `known`. */
-export function findUnknownPermissions(map: RolePermissions, known: readonly string[]): readonly string[] {
-  return [...map].flatMap(([role, permissions]) => {
-    const problems = describeUnknownPermissions(permissions, known);
-    return problems.map((problem) => `role ${JSON.stringify(role)}: ${problem}`);
-  });
-}
-
-/** Returns a message for each permission in `names` that is not in `known`. */
-export function describeUnknownPermissions(
-  names: readonly string[],
-  known: readonly string[],
-): readonly string[] {
-  const unknownNames = names.filter((name) => !known.includes(name));
-  return unknownNames.map((name) => `unknown permission ${JSON.stringify(name)}; use ${known.join(', ')}`);
-}
-
 /** Returns the roles in a token. The claim may be an array or a space-separated string; other values give no roles. */
 export function readRolesClaim(claims: Claims, claimName: string): readonly string[] {
   const value = findClaim(claims, claimName);

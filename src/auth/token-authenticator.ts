@@ -50,7 +50,7 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
     const { subject, expiresAt, claims } = await verifyToken(token, { keys, rules, now: clock.date() });
     const roles = readRolesClaim(claims, rolesClaim);
     const permissions = collectRolePermissions(roles, rolePermissions);
-    const identity: Identity = { subject, permissions, claims, expiresAt };
+    const identity: Identity = { subject, permissions, grantee: { kind: 'user', roles }, claims, expiresAt };
 
     // The version is null if the keys were fetched only during this verification. The token is then cached at its next use.
     if (version !== null) cache.set(tokenHash, { identity, expiresAt, version });

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { OperatorError } from '../base/errors.js';
 import { parseJson } from '../base/json.js';
+import { describeUnknownPermission } from './permission-names.js';
 import { maxSubjectLength } from './verify-token.js';
 import { isVisitorSubject } from './visitors.js';
 
@@ -53,14 +54,15 @@ export function checkUser({ sub, roles, permissions }: DevelopmentUser, choices:
   }
 
   // A project that defines no roles accepts any role, because row-level rules can still read roles as a claim.
-  if (choices.roles.length > 0) checkNamesAreKnown('role', roles, choices.roles);
-  checkNamesAreKnown('permission', permissions, choices.permissions);
-}
+  const unknownRole = roles.find((role) => !choices.roles.includes(role));
+  if (choices.roles.length > 0 && unknownRole !== undefined)
+    throw new InvalidViewerError(
+      `unknown role ${JSON.stringify(unknownRole)}: use ${choices.roles.join(', ')}`,
+    );
 
-function checkNamesAreKnown(kind: string, names: readonly string[], known: readonly string[]): void {
-  const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw new InvalidViewerError(`unknown ${kind} ${JSON.stringify(unknown)}: use ${known.join(', ')}`);
+  const unknownPermission = permissions.find((permission) => !choices.permissions.includes(permission));
+  if (unknownPermission !== undefined)
+    throw new InvalidViewerError(describeUnknownPermission(unknownPermission, choices.permissions));
 }
 
 /**

@@ -13,6 +13,7 @@ const noClaims = Object.freeze({});
 export const createVisitorIdentity = (address: string, permissions: Identity['permissions']): Identity => ({
   subject: subjectPrefix + getClientNetwork(address),
   permissions,
+  grantee: { kind: 'visitor' },
   claims: noClaims,
   expiresAt: null,
 });

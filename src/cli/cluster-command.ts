@@ -79,7 +79,9 @@ export function runAsOperator(
 
 /** Rejects with OperatorError if the nodes do not run the gateway's Lua role, or if another project has started them. */
 async function readCheckedConfiguration(args: CommandArguments): Promise<Configuration> {
-  const configuration = await readCommandConfiguration(args.environmentFile);
+  const configuration = await readCommandConfiguration(args.environmentFile, {
+    toleratesPermissionMistakes: true,
+  });
   const { cluster } = configuration;
   if (cluster.isSelectOnly)
     throw new OperatorError('The nodes lack the role roles.records', [

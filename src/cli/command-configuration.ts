@@ -1,4 +1,4 @@
-import { type Configuration, readConfiguration } from '../config/configuration.js';
+import { type Configuration, readConfiguration, type ReadingOptions } from '../config/configuration.js';
 import { warnOfDotEnv } from '../config/dot-env.js';
 import { findOtherProjectWarnings } from '../local/locks.js';
 import { readEnvironment } from './environment-file.js';
@@ -7,11 +7,14 @@ import { readEnvironment } from './environment-file.js';
  * Reads the settings and config.yaml for a command that starts no nodes. The settings come from `environmentFile`, or else from
  * the environment of this process. Rejects with ConfigError.
  */
-export async function readCommandConfiguration(environmentFile?: string): Promise<Configuration> {
+export async function readCommandConfiguration(
+  environmentFile?: string,
+  options: ReadingOptions = {},
+): Promise<Configuration> {
   const environment = await readEnvironment(environmentFile);
   // The project's custom operations read their variables from process.env.
   Object.assign(process.env, environment);
-  const configuration = await readConfiguration(environment);
+  const configuration = await readConfiguration(environment, options);
 
   const unreadDotEnvWarnings = environmentFile === undefined ? await warnOfDotEnv(process.env) : [];
   const otherProjectWarnings = await findOtherProjectWarnings(configuration.cluster);

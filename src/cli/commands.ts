@@ -54,11 +54,14 @@ const developmentCommands: CommandDefinitions = {
     details: 'The token is valid only with the start command in this project, never with serve.',
     options: {
       '--sub': { placeholder: 'subject', description: 'The user, such as ann' },
-      '--role': { placeholder: 'role', description: 'A role of JWT_ROLE_PERMISSIONS. Repeatable' },
+      '--role': {
+        placeholder: 'role',
+        description: 'A role of the project. Repeatable',
+      },
       '--permission': {
         placeholder: 'permission',
         description:
-          'A permission. Repeatable. If omitted, the token has the permission default, which reads and writes all spaces',
+          'A permission. Repeatable. In a project without access, a token without permissions gets default, which reads and writes all spaces',
       },
       '--claim': {
         placeholder: 'name=value',

@@ -7,6 +7,7 @@ import { renderLayouts, renderPlan } from '../admin/release/plan-text.js';
 import { planRelease, type ReleasePlan } from '../admin/release/plan.js';
 import { Release } from '../admin/release/release.js';
 import { OperatorError } from '../base/errors.js';
+import { closedToVisitorsWarning } from '../config/access-mode.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
 import { loadProject } from '../extensions/load.js';
@@ -130,6 +131,10 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   checkPlugins(plugins, settings);
   // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
   buildGatewaySchema(cluster.spaces, undefined, operations);
+
+  // This command can run without the settings of the gateways, so it warns even if its own settings are local.
+  const mayBeClosed = cluster.access?.visitors != null && settings.anonymousPermissions === null;
+  if (mayBeClosed) warnings.push(closedToVisitorsWarning);
 
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   return { warnings, hasOperations: operations.length > 0 };

@@ -32,7 +32,7 @@ async function signToken(viewer: DevelopmentViewer): Promise<string> {
     ]);
   }
 
-  const tokens = new DevelopmentTokens({ settings, spaces: () => cluster.spaces, clock: systemClock });
+  const tokens = new DevelopmentTokens({ settings, project: () => cluster, clock: systemClock });
   return tokens.sign(viewer);
 }
 

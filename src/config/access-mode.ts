@@ -17,7 +17,8 @@ import type { Settings } from './settings.js';
  * | `public-forbidden` | no           | yes, and that setting is missing: the start is refused |
  *
  * If `ANONYMOUS_PERMISSIONS` is set, the first three modes accept a client without a token as a visitor, who has
- * only these permissions. Limits apply per subject: the user of a token, or the address of a client without one.
+ * only these permissions and those of `access.visitors`. Limits apply per subject: the user of a token, or the address
+ * of a client without one.
  */
 type AccessMode =
   'token-required' | 'visitors-only' | 'loopback-only' | 'public-allowed' | 'public-forbidden';
@@ -35,6 +36,22 @@ export function decideAccessMode(settings: Settings): AccessMode {
  */
 export const servesOnlyThisMachine = ({ host, trustedProxies }: Settings): boolean =>
   isLoopbackHost(host) && trustedProxies.length === 0;
+
+/**
+ * True if `access.visitors` of config.yaml is enough to serve visitors, without ANONYMOUS_PERMISSIONS. A gateway with JWT
+ * settings does not qualify: on a loopback address too, it normally serves other machines through a proxy.
+ */
+export const allowsLocalVisitors = (settings: Settings): boolean =>
+  decideAccessMode(settings) === 'loopback-only' && servesOnlyThisMachine(settings);
+
+/** True if the command `serve` treats a request without a token as a visitor. */
+export function servesVisitors(settings: Settings, { access }: Pick<ClusterDefinition, 'access'>): boolean {
+  if (settings.anonymousPermissions !== null) return true;
+  return access?.visitors != null && allowsLocalVisitors(settings);
+}
+
+export const closedToVisitorsWarning =
+  'access.visitors has no effect on requests without a token where other machines can connect, unless the gateway has ANONYMOUS_PERMISSIONS: set it to none to serve visitors';
 
 /** Returns what is served beside the API: by default everything in mode `loopback-only`, and nothing in the others. */
 export function decideWebFeatures(settings: Settings): {

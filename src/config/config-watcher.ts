@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { asError, ConfigError } from '../base/errors.js';
 import type { Log } from '../observability/log.js';
 import {
@@ -174,7 +175,9 @@ export class ConfigWatcher {
 
     if (!reloadsSpaces && next.declaration.hash !== last.declaration.hash) {
       const fix = next.isSelectOnly ? 'restart the gateway' : 'run employee-gateway release';
-      log.warn({}, `The declared spaces have changed; ${fix} to use them`);
+      const hasSameSpaces = isDeepStrictEqual(next.declaration.given, last.declaration.given);
+      const subject = hasSameSpaces ? 'The permissions under access have' : 'The declared spaces have';
+      log.warn({}, `${subject} changed; ${fix} to use them`);
     }
 
     if (next.isSelectOnly !== last.isSelectOnly)

@@ -1,12 +1,11 @@
 import { resolve } from 'node:path';
 import type { TrustedManifest } from '../graphql/trusted-documents.js';
-import { listAllPermissions } from '../auth/field-permissions.js';
-import { describeUnknownPermissions, findUnknownPermissions } from '../auth/roles.js';
 import { ConfigError } from '../base/errors.js';
 import { packageRoot } from '../base/package-root.js';
 import { type ClusterDefinition, type Login, readClusterConfig } from './cluster-config.js';
 import { cleanVariableValue } from './environment.js';
 import { readLogin } from './login.js';
+import { inspectPermissionSettings, warnOfPermissionSettings } from './permission-settings.js';
 import { type ProjectSearchResult, findNearestProject } from './project-config.js';
 import { readTrustedManifest } from './setting-files.js';
 import { type Settings, warnOfSettingNames, parseSettings } from './settings.js';
@@ -35,11 +34,22 @@ export async function readSettings(environment: NodeJS.ProcessEnv) {
   return { cwd, project, settings };
 }
 
+export interface ReadingOptions {
+  /**
+   * True for a command that works on a running cluster, such as `release`. Mistakes in the settings of permissions are then only
+   * warnings: such a command grants no permission, and must be able to roll back to a file that lacks one.
+   */
+  readonly toleratesPermissionMistakes?: boolean;
+}
+
 /**
  * Reads the environment and the files that it names. Rejects with ConfigError, also when settings and files
  * conflict.
  */
-export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise<Configuration> {
+export async function readConfiguration(
+  environment: NodeJS.ProcessEnv,
+  { toleratesPermissionMistakes = false }: ReadingOptions = {},
+): Promise<Configuration> {
   const { cwd, project, settings } = await readSettings(environment);
   const cluster = await readClusterConfig(settings.clusterConfig);
 
@@ -48,6 +58,7 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
     { ...settings, tarantoolUser },
     { cluster, environment },
   );
+  if (!toleratesPermissionMistakes) assertValidPermissions(settings, cluster);
   validateConfiguration(settings, cluster);
   const trustedManifest = await readTrustedManifest(settings);
 
@@ -57,6 +68,7 @@ export async function readConfiguration(environment: NodeJS.ProcessEnv): Promise
     ...projectWarnings,
     ...warnOfSettingNames(environment),
     ...loginWarnings,
+    ...warnOfPermissionSettings(settings, cluster),
     ...warnOfShortTimeout(settings, cluster),
     ...cluster.warnings,
   ];
@@ -85,19 +97,12 @@ function explainProjectProblem(project: ProjectSearchResult, cwd: string): strin
 
 /** @throws ConfigError if the settings do not fit config.yaml */
 export function validateConfiguration(settings: Settings, cluster: ClusterDefinition): void {
-  assertKnownPermissions(settings, cluster);
   assertResultsOutliveRetries(settings, cluster);
 }
 
-function assertKnownPermissions(settings: Settings, { spaces }: ClusterDefinition): void {
-  const knownPermissions = listAllPermissions(spaces);
-  const roleProblems = findUnknownPermissions(settings.jwtRolePermissions, knownPermissions);
-  const anonymousProblems = describeUnknownPermissions(settings.anonymousPermissions ?? [], knownPermissions);
-  const problems = [
-    ...roleProblems.map((problem) => `JWT_ROLE_PERMISSIONS: ${problem}`),
-    ...anonymousProblems.map((problem) => `ANONYMOUS_PERMISSIONS: ${problem}`),
-  ];
-  if (problems.length > 0) throw new ConfigError('Invalid settings', problems);
+function assertValidPermissions(settings: Settings, cluster: ClusterDefinition): void {
+  const { mistakes } = inspectPermissionSettings(settings, cluster);
+  if (mistakes.length > 0) throw new ConfigError('Invalid settings', mistakes);
 }
 
 /**

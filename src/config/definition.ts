@@ -1,9 +1,11 @@
 /*
  * Turns a parsed Tarantool config.yaml into what the gateway needs: nodes, users, timeouts and spaces. "The role" is
  * `roles.records`, our Lua code on the nodes. "The declaration" is its setting `spaces`, which describes the spaces
- * (tables) that the gateway serves.
+ * (tables) that the gateway serves, together with its setting `access`.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { AccessPolicy } from '../auth/access-policy.js';
+import { type DeclaredAccess, parseAccess } from '../auth/declared-access.js';
 import type { Isolation } from '../extensions/declaration.js';
 import { parseDeclaration } from '../records/declaration/declaration.js';
 import { hashDeclaration } from '../records/declaration/hash.js';
@@ -40,8 +42,10 @@ export interface ClusterContent {
   readonly timing: ClusterTiming;
   /** The declared spaces. */
   readonly spaces: readonly Space[];
-  /** The declaration as it is written in config.yaml, and its hash. */
-  readonly declaration: { readonly given: unknown; readonly hash: string };
+  /** The permissions of visitors, users and roles; null if config.yaml has no `access`. */
+  readonly access: DeclaredAccess | null;
+  /** The keys `spaces` (`given`) and `access` as they are written in config.yaml, and the hash of both. */
+  readonly declaration: { readonly given: unknown; readonly givenAccess: unknown; readonly hash: string };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
   /** True if the nodes lack the role: the gateway only reads, with SELECT requests. */
@@ -124,16 +128,18 @@ function checkTypes(instance: Instance): readonly string[] {
   return [`the instance ${instance.name} must be a map: {} if it has no options`, ...optionProblems];
 }
 
-const getDeclaration = ({ options }: Instance): unknown => getRecordsRoleSettings(options)['spaces'];
+const getSetting = ({ options }: Instance, key: string): unknown => getRecordsRoleSettings(options)[key];
 
 /** Parses the declaration and the other settings of the role. The result is valid only if nothing was reported. */
 function interpretRoleSettings(
   instances: readonly Instance[],
   report: ReportProblem,
-): Pick<ClusterContent, 'spaces' | 'declaration' | 'warnings' | 'isSelectOnly' | 'isolation'> {
+): Pick<ClusterContent, 'spaces' | 'access' | 'declaration' | 'warnings' | 'isSelectOnly' | 'isolation'> {
   // The declaration of the first instance is used for all instances. An instance with another declaration is reported below.
-  const [declaration] = instances.map(getDeclaration);
+  const [declaration] = instances.map((instance) => getSetting(instance, 'spaces'));
+  const [givenAccess] = instances.map((instance) => getSetting(instance, 'access'));
   const parsed = parseDeclaration(declaration);
+  const { access, problems: accessProblems } = parseAccess(givenAccess);
 
   const usesElections = instances.every(
     ({ options }) => valueAt(options, 'replication', 'failover') === 'election',
@@ -148,7 +154,8 @@ function interpretRoleSettings(
   if (!isKeyMisspelled) {
     for (const problem of parsed.problems) report(`roles_cfg["roles.records"].${problem}`);
   }
-  reportDifferentDeclarations(instances, report);
+  for (const problem of accessProblems) report(`roles_cfg["roles.records"].${problem}`);
+  for (const key of ['spaces', 'access']) reportDifferentSetting(instances, key, report);
 
   // Nodes can run the role as a dependency of another role, although `roles` does not name it. The gateway assumes
   // so if the nodes use elections and a declared space is not marked `existing`: only the role can create such a space.
@@ -156,14 +163,16 @@ function interpretRoleSettings(
   const isSelectOnly = !namesRole && !impliesRole;
   // In select-only mode no node reads the declaration, so `{{ }}` in its strings does no harm.
   const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
+  const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();
 
-  const hash = hashDeclaration(declaration);
+  const hash = hashDeclaration(declaration, givenAccess);
   const spaces = parsed.spaces.map((space) => ({ ...space, declarationHash: hash }));
   const isolations = instances.map(({ options }) => getConfiguredIsolation(options));
   return {
     spaces,
-    declaration: { given: declaration, hash },
-    warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings],
+    access,
+    declaration: { given: declaration, givenAccess, hash },
+    warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
   };
@@ -176,15 +185,15 @@ function explainMissingElections(spaces: readonly Space[]): string {
   return `${problem}: a restart with it can lose writes, so follow docs/existing-data.md; or remove roles.records from roles to only read`;
 }
 
-function reportDifferentDeclarations(instances: readonly Instance[], report: ReportProblem): void {
+function reportDifferentSetting(instances: readonly Instance[], key: string, report: ReportProblem): void {
   const [first] = instances;
   if (first === undefined) return;
   const other = instances.find(
-    (instance) => !isDeepStrictEqual(getDeclaration(instance), getDeclaration(first)),
+    (instance) => !isDeepStrictEqual(getSetting(instance, key), getSetting(first, key)),
   );
   if (other === undefined) return;
   report(
-    `roles_cfg["roles.records"].spaces must be the same for every instance, but ${first.name} and ${other.name} differ: declare them once, at the top level`,
+    `roles_cfg["roles.records"].${key} must be the same for every instance, but ${first.name} and ${other.name} differ: declare ${key === 'spaces' ? 'them' : 'it'} once, at the top level`,
   );
 }
 

@@ -34,6 +34,4 @@ export function validateJwtSettings(given: Environment): readonly string[] {
 const requiredSettings: Readonly<Record<string, string>> = {
   JWT_ISSUER: 'without it, tokens of any issuer would be accepted',
   JWT_AUDIENCE: 'without it, tokens for other services would be accepted',
-  JWT_ROLE_PERMISSIONS:
-    'without it, no client has a permission; example: operator=cluster:read,cluster:manage',
 };

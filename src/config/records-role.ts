@@ -59,7 +59,14 @@ export function getRecordsRoleSettings(options: ConfigMap): ConfigMap {
 }
 
 /** The settings that roles/records.lua accepts. */
-const settingNames = ['changes', 'idempotency_max_records', 'idempotency_ttl', 'isolation', 'spaces'];
+const settingNames = [
+  'access',
+  'changes',
+  'idempotency_max_records',
+  'idempotency_ttl',
+  'isolation',
+  'spaces',
+];
 /** The settings that roles/employees.lua accepts. */
 const formerSettingNames = [
   'idempotency_max_records',

@@ -7,6 +7,9 @@
 /** The declared spaces by name. The generated file operations/spaces.d.ts adds them. */
 export interface Spaces {}
 
+/** The custom permissions that `access` of config.yaml grants, as keys. The generated file operations/spaces.d.ts adds them. */
+export interface CustomPermissions {}
+
 type SpaceName = keyof Spaces;
 
 /** Looks up one of the types that spaces.d.ts has for a space, such as its `row`, `newRow` or `filter`. */
@@ -184,6 +187,7 @@ export type Database<Written extends SpaceName = never> = { readonly [Name in Sp
 
 type Permission =
   | Extract<SpaceType<SpaceName, 'permission'>, string>
+  | keyof CustomPermissions
   | 'cluster:read'
   | 'cluster:manage'
   | 'subgraph:compose'

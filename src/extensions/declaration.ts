@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { listAllPermissions } from '../auth/field-permissions.js';
+import { isPermission } from '../records/declaration/declared-entries.js';
 import { isNameOfSpace, listSpaceNames } from '../records/model/former-names.js';
 import { listDeclaredFieldPermissions } from '../records/model/permissions.js';
 import { findSpace, type Space } from '../records/model/space.js';
@@ -136,7 +136,8 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
       (shapes) => !(isMutation && 'idempotencyKey' in shapes),
       'every mutation has idempotencyKey already',
     );
-  const permissionList = z.array(buildChoiceSchema(listAllPermissions(spaces)));
+  // custom-permissions.ts checks that these permissions exist.
+  const permissionList = z.array(z.custom<string>(isPermission, 'must have the form salaries:read'));
   const permissionOrList = z.preprocess((given) => [given].flat(), permissionList);
   const isolation = isMutation ? buildChoiceSchema(isolationLevels) : z.never('is for mutations only');
   const writableSpace = buildSpaceSchema(spaces).refine(

@@ -1,9 +1,10 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import type { AccessSource } from '../auth/access-policy.js';
 import { runWithTimeout } from '../base/clock.js';
 import { asError, OperatorError } from '../base/errors.js';
-import type { Space } from '../records/model/space.js';
 import type { Operation } from './api.js';
+import { checkCustomPermissions } from './custom-permissions.js';
 import {
   copyFieldsToRenamedTypes,
   parseCustomOperation,
@@ -23,11 +24,9 @@ import { findNameConflicts } from './type-defs.js';
  * operations in the folder operations/, and Apollo Server plugins in plugins.ts.
  */
 
-export interface ProjectConfig {
+export interface ProjectConfig extends AccessSource {
   /** The absolute path of config.yaml. */
   readonly path: string;
-  /** The spaces (tables) that config.yaml declares. */
-  readonly spaces: readonly Space[];
   /** The default for mutations that declare no isolation. */
   readonly isolation?: Isolation | undefined;
 }
@@ -84,12 +83,16 @@ export async function loadProject(
   // Only the first plugin file counts: a plugins.js can be the compiled form of plugins.ts.
   const [pluginFile] = findPluginFiles(folder, imported);
   const hasPlugins = pluginFile !== undefined;
-  if (sources.size === 0 && !hasPlugins) return { operations: [], plugins: [] };
+  if (sources.size === 0 && !hasPlugins) {
+    checkCustomPermissions([], project);
+    return { operations: [], plugins: [] };
+  }
 
   // Plugins can import their own copy of the package graphql. `shareGraphQL` makes that copy accept the gateway's schema.
   if (hasPlugins) shareGraphQL();
   const context = { importer: new ProjectImporter(folder, sources, imported), warn };
   const operations = await loadOperations([...sources.keys()], project, context);
+  checkCustomPermissions(operations, project);
   const plugins = hasPlugins ? await loadPlugins(pluginFile, context) : [];
   return { operations, plugins };
 }

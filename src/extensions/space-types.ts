@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { listCustomPermissions } from '../auth/permission-names.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
 import { isIdentifier } from '../records/declaration/declared-entries.js';
 import { getFormerNameMap, listSpaceNames } from '../records/model/former-names.js';
@@ -40,7 +41,7 @@ export async function writeSpaceTypes(project: ProjectConfig): Promise<void> {
   if (!existsSync(folder)) return;
 
   const typesPath = join(folder, 'spaces.d.ts');
-  const types = printSpaceTypes(project.spaces);
+  const types = printSpaceTypes(project.spaces, listCustomPermissions(project));
   try {
     const savedTypes = await readFile(typesPath, 'utf8').catch(() => null);
     if (savedTypes !== types) await writeFile(typesPath, types);
@@ -59,7 +60,7 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
   const savedTypes = await readFile(path, 'utf8').catch(() => null);
   if (savedTypes === null) return [];
 
-  const currentTypes = printSpaceTypes(project.spaces);
+  const currentTypes = printSpaceTypes(project.spaces, listCustomPermissions(project));
   if (stripFormatting(savedTypes) === stripFormatting(currentTypes)) return [];
   return [
     `${path} does not match config.yaml, so tsc checks the operations against other fields: run employee-gateway types`,
@@ -70,7 +71,7 @@ export async function findStaleTypesWarnings(project: ProjectConfig): Promise<re
 const stripFormatting = (types: string): string => types.replace(/^\W*Generated .*|[\s'"();|]/g, '');
 
 /** Returns the content of spaces.d.ts. */
-export function printSpaceTypes(spaces: readonly Space[]): string {
+export function printSpaceTypes(spaces: readonly Space[], customPermissions: readonly string[] = []): string {
   const rowInterfaces = spaces.flatMap((space) => ['', ...printRowInterface(space)]);
   const spaceEntries = spaces.flatMap((space) => printSpaceEntry(space, spaces));
   return [
@@ -81,9 +82,18 @@ export function printSpaceTypes(spaces: readonly Space[]): string {
     // type of the same name. The name `_Spaces` cannot clash, because no row type begins with an underscore.
     ...printBlock('interface _Spaces', spaceEntries),
     '',
-    ...printBlock("declare module 'employee-gateway'", ['interface Spaces extends _Spaces {}']),
+    ...printBlock("declare module 'employee-gateway'", [
+      'interface Spaces extends _Spaces {}',
+      ...printCustomPermissions(customPermissions),
+    ]),
     '',
   ].join('\n');
+}
+
+function printCustomPermissions(permissions: readonly string[]): string[] {
+  if (permissions.length === 0) return [];
+  const properties = permissions.toSorted().map((permission) => `'${permission}': true;`);
+  return printBlock('interface CustomPermissions', properties);
 }
 
 /** Returns the lines of `head { … }`, with the body indented. */

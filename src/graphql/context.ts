@@ -1,12 +1,12 @@
-import { listAllPermissions } from '../auth/field-permissions.js';
+import { AccessPolicy, type AccessSource } from '../auth/access-policy.js';
 import type { Identity } from '../auth/identity.js';
+import { listProjectPermissions } from '../auth/permission-names.js';
 import type { Clock } from '../base/clock.js';
 import { createLeadershipFeed } from '../leadership/feed.js';
 import type { LeadershipContext } from '../leadership/leadership.resolver.js';
 import type { OperationObserver, TraceContext } from '../observability/operation-observer.js';
 import type { CustomOperationContext } from '../extensions/call.js';
 import { createFormerPermissions, createRulePermissions } from '../records/model/permissions.js';
-import type { Space } from '../records/model/space.js';
 import { IdempotencyKeys } from '../records/query/idempotency-keys.js';
 import { GroupBudget } from '../records/store/group-budget.js';
 import { createStores } from '../records/store/store.js';
@@ -42,9 +42,7 @@ export interface OperationSource extends TransportInfo {
   readonly tracker?: OperationTracker;
 }
 
-export interface ContextOptions {
-  /** The declared spaces. */
-  readonly spaces: readonly Space[];
+export interface ContextOptions extends AccessSource {
   readonly shards: Shards;
   readonly clock: Clock;
   readonly requestTimeoutMs: number;
@@ -53,13 +51,18 @@ export interface ContextOptions {
 
 /**
  * Creates a function that adds derived permissions to an identity. For the same identity, it returns the same object.
+ * - `access` of config.yaml grants permissions to visitors, users and roles.
  * - A permission for a renamed space also counts under the other name of that space.
  * - An identity with token claims gets a pseudo-permission for each row-level rule that can match rows for it.
  */
-export function createIdentityExtender(spaces: readonly Space[]): (identity: Identity) => Identity {
-  const hasNothingToAdd = spaces.every(({ rules, renamedFrom }) => rules.size === 0 && renamedFrom === null);
-  if (hasNothingToAdd) return (identity) => identity;
+export function createIdentityExtender({
+  spaces,
+  access = null,
+}: AccessSource): (identity: Identity) => Identity {
+  const areSpacesPlain = spaces.every(({ rules, renamedFrom }) => rules.size === 0 && renamedFrom === null);
+  if (areSpacesPlain && access === null) return (identity) => identity;
 
+  const policy = new AccessPolicy({ spaces, access });
   const addRulePermissions = createRulePermissions(spaces);
   const addFormerNamePermissions = createFormerPermissions(spaces);
   const cache = new WeakMap<Identity, Identity>();
@@ -68,10 +71,11 @@ export function createIdentityExtender(spaces: readonly Space[]): (identity: Ide
     const cached = cache.get(identity);
     if (cached !== undefined) return cached;
 
-    let permissions = addFormerNamePermissions(identity.permissions);
-    if (identity.claims !== null) permissions = addRulePermissions(permissions);
+    const withAccess = policy.apply(identity);
+    let permissions = addFormerNamePermissions(withAccess.permissions);
+    if (withAccess.claims !== null) permissions = addRulePermissions(permissions);
 
-    const extended = { ...identity, permissions };
+    const extended = { ...withAccess, permissions };
     cache.set(identity, extended);
     return extended;
   };
@@ -91,10 +95,10 @@ export function createContextFactory(
   const home = router?.home ?? getFirstShard(shards).replicaSet;
   const openStore = createStores(
     { spaces, router, clock, isSelectOnly: shards.isSelectOnly, home },
-    { permissions: listAllPermissions(spaces), isReplaced },
+    { permissions: listProjectPermissions(options), isReplaced },
   );
   const leadership = createLeadershipFeed(shards, clock);
-  const extendIdentity = createIdentityExtender(spaces);
+  const extendIdentity = createIdentityExtender(options);
 
   // This function runs for every operation, so it avoids object spreads, which V8 does not optimize.
   return (source) => {

@@ -20,6 +20,7 @@ import {
 import { buildGatewaySchema, type SchemaOptions } from './build-schema.js';
 import {
   createContextFactory,
+  createIdentityExtender,
   type ContextOptions,
   type GatewayContext,
   type OperationSource,
@@ -76,6 +77,8 @@ export class Pipeline {
   readonly permissions: FieldPermissions;
   /** Must be called before the body of a request is read. */
   readonly authenticator: Authenticator;
+  /** Adds the permissions that config.yaml grants, for a route that runs no operation. `createContext` does this itself. */
+  readonly extendIdentity: (identity: Identity) => Identity;
   /** Must be called when the operation is received: its deadline counts from here. */
   readonly createContext: (source: OperationSource) => GatewayContext;
   readonly prepare: PrepareOperation;
@@ -102,6 +105,7 @@ export class Pipeline {
     this.schema = schema;
     this.permissions = permissions;
     this.authenticator = options.authenticator;
+    this.extendIdentity = createIdentityExtender(options);
 
     const isReplaced = async () => (await served()) !== this;
     this.createContext = createContextFactory(options, isReplaced);

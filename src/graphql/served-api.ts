@@ -13,13 +13,14 @@ interface ApiOptions
 }
 
 /** What the files of a project declare, and from which an API is built. */
-export type ApiSource = Pick<ApiOptions, 'spaces' | 'operations' | 'plugins'>;
+export type ApiSource = Pick<ApiOptions, 'spaces' | 'access' | 'operations' | 'plugins'>;
 
 /** The schema that is built from one `ApiSource`, with everything that executes its operations. */
 interface Api {
   /** A random id, by which open web pages notice that the API was replaced. */
   readonly id: string;
   readonly spaces: ApiSource['spaces'];
+  readonly access: ApiSource['access'];
   readonly pipeline: Pipeline;
   /** Null if operations are executed without Apollo Server. */
   readonly apollo: Apollo | null;
@@ -55,7 +56,7 @@ export class ServedApi {
 
   /** Builds a new API, waits for `beforeServing`, and serves the new API. If a step fails, the current API stays. */
   async replace(source: ApiSource, beforeServing: () => Promise<void>): Promise<void> {
-    const newApi = createApi({ ...this.#options, ...source });
+    const newApi = createApi({ ...this.#options, access: null, ...source });
     await newApi.apollo?.start();
 
     // The API that ends up unused is stopped: the old API after a switch, or the new API after a failure.
@@ -99,6 +100,7 @@ function createApi(options: ApiOptions): Api {
   return {
     id: randomUUID(),
     spaces: options.spaces,
+    access: options.access,
     pipeline,
     apollo: options.directExecution ? null : new Apollo(pipeline, { ...options, plugins }),
     printSchema,

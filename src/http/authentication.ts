@@ -8,21 +8,34 @@ import {
 import { asError } from '../base/errors.js';
 import { AuthenticationUnavailableError, UnauthenticatedError } from '../auth/errors.js';
 import { createRateLimitError, type RateLimiter } from '../graphql/limits/rate-limiter.js';
+import type { ServedApi } from '../graphql/served-api.js';
 
 declare module 'fastify' {
   interface FastifyRequest {
     /** The client's identity. On a path that needs no authentication, it is a placeholder without permissions. */
     identity: Identity;
+    /** All permissions of the client: those of `identity`, and those that the served config.yaml grants. */
+    readonly permissions: Identity['permissions'];
   }
+}
+
+interface AuthenticationOptions {
+  readonly authenticator: Authenticator;
+  readonly api: Pick<ServedApi, 'current'>;
 }
 
 /** Authenticates requests to these paths before the body is read. Unauthenticated requests get 401. */
 export function addAuthentication(
   app: FastifyInstance,
-  { paths, authenticator }: { readonly paths: readonly string[]; readonly authenticator: Authenticator },
+  { paths, authenticator, api }: AuthenticationOptions & { readonly paths: readonly string[] },
 ): void {
   const protectedPaths = new Set<string | undefined>(paths);
   app.decorateRequest('identity');
+  app.decorateRequest('permissions', {
+    getter() {
+      return api.current.pipeline.extendIdentity(this.identity).permissions;
+    },
+  });
   app.addHook('onRequest', (request, _reply, proceed) => {
     request.identity = unauthenticatedIdentity;
     if (!protectedPaths.has(request.routeOptions.url)) return proceed();
@@ -70,11 +83,11 @@ export function addRateLimit(
 export async function hasPermission(
   request: FastifyRequest,
   permission: string,
-  authenticator: Authenticator,
+  { authenticator, api }: AuthenticationOptions,
 ): Promise<boolean> {
   try {
     const identity = await authenticator.identify(readCredentials(request));
-    return identity.permissions.has(permission);
+    return api.current.pipeline.extendIdentity(identity).permissions.has(permission);
   } catch (error) {
     if (error instanceof UnauthenticatedError || error instanceof AuthenticationUnavailableError)
       return false;

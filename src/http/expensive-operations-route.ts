@@ -11,12 +11,13 @@ export const operationsPath = '/operations.json';
  */
 const requiredPermission = 'cluster:manage';
 
-export const canListOperations = ({ permissions }: Identity): boolean => permissions.has(requiredPermission);
+export const canListOperations = (permissions: Identity['permissions']): boolean =>
+  permissions.has(requiredPermission);
 
 /** Adds the route that lists the most expensive GraphQL operations of this gateway. See docs/slow-requests.md. */
 export function addOperationsRoute(app: FastifyInstance, operations: ExpensiveOperations): void {
-  app.get(operationsPath, async ({ identity }, reply) => {
-    if (!canListOperations(identity))
+  app.get(operationsPath, async ({ permissions }, reply) => {
+    if (!canListOperations(permissions))
       throw new ForbiddenError(`The list of operations needs the permission ${requiredPermission}`);
     return reply.header('cache-control', 'no-store').send({ operations: operations.list() });
   });

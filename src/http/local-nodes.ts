@@ -65,7 +65,7 @@ async function sendNodes(reply: FastifyReply, control: LocalNodeControl): Promis
 
 const missingPermissionMessage = 'Controlling local nodes needs the permission cluster:manage';
 
-const canManage = ({ identity }: FastifyRequest): boolean => identity.permissions.has('cluster:manage');
+const canManage = ({ permissions }: FastifyRequest): boolean => permissions.has('cluster:manage');
 
 const sendProblem = (reply: FastifyReply, status: number, problem: string): FastifyReply =>
   reply.code(status).header('cache-control', 'no-store').send({ problem });

@@ -66,19 +66,19 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   limitHttpConnections(app, { unreadTimeoutMs, limiter });
   addHealthRoutes(app, {
     ...options,
-    seesCluster: (request) => hasPermission(request, 'cluster:read', authenticator),
+    seesCluster: (request) => hasPermission(request, 'cluster:read', { authenticator, api }),
   });
 
   addSecurityHeaders(app);
   if (options.hostNames === 'loopback') addHostCheck(app);
   // CORS comes before the authentication, so that pages of other origins can read a 401.
   addCors(app, origins);
-  addAuthentication(app, { paths: authenticatedPaths, authenticator });
+  addAuthentication(app, { paths: authenticatedPaths, authenticator, api });
   if (rateLimiter !== null) addRateLimit(app, { paths: [graphqlPath, streamPath], rateLimiter });
 
   addPages(app, {
     ...options,
-    withoutToken: authenticator.withoutToken ?? 'unrestricted',
+    getTokenlessAccess: () => authenticator.withoutToken ?? 'unrestricted',
     directory: options.pagesDirectory,
     // A gateway that runs local nodes reloads its schema whenever a file of the project is saved.
     isReloadable: localNodes !== null,

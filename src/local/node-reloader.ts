@@ -126,12 +126,13 @@ export class NodeReloader {
   }
 }
 
-/** Returns the warnings of a plan, and a line for each change that widens access or erases data. */
+/** Returns the warnings of a plan, and a line for each change that widens access, changes permissions, or erases data. */
 function listWarnings(plan: ReleasePlan): string[] {
   const accessWarnings = plan.widenings.map((line) => `More access: ${line}`);
+  const grantLines = plan.grantChanges.map((line) => `Permissions: ${line}`);
   const erasingSteps = plan.steps.filter((step) => step.work === 'erase');
   const erasureWarnings = erasingSteps.map((step) => `ERASES values: ${step.subject}: ${step.text}`);
-  return [...plan.warnings, ...accessWarnings, ...erasureWarnings];
+  return [...plan.warnings, ...accessWarnings, ...grantLines, ...erasureWarnings];
 }
 
 /** @throws OperatorError if a shard has no leader */

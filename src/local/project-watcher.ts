@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClusterDefinition, parseClusterConfig, readConfigText } from '../config/cluster-config.js';
 import { type Configuration, validateConfiguration } from '../config/configuration.js';
+import { warnOfPermissionSettings } from '../config/permission-settings.js';
 import { getErrorMessage } from '../base/errors.js';
 import type { Gateway } from '../gateway.js';
 import { asObject } from '../base/json.js';
@@ -52,7 +53,7 @@ export class ProjectWatcher {
     this.#options = options;
     this.#nodeReloader = new NodeReloader({ shards, signal, dataDir: configuration.settings.dataDir });
     // The launcher has already printed these warnings.
-    this.#printedWarnings = configuration.cluster.warnings;
+    this.#printedWarnings = configuration.warnings;
   }
 
   /** Watches until the process shuts down. */
@@ -154,7 +155,9 @@ export class ProjectWatcher {
   }
 
   #printNewWarnings(cluster: ClusterDefinition): void {
-    const warnings = [...cluster.warnings, ...this.#options.gateway.operationWarnings];
+    const { configuration, gateway } = this.#options;
+    const permissionWarnings = warnOfPermissionSettings(configuration.settings, cluster);
+    const warnings = [...cluster.warnings, ...permissionWarnings, ...gateway.operationWarnings];
     const newWarnings = warnings.filter((warning) => !this.#printedWarnings.includes(warning));
     for (const warning of newWarnings) this.#print('yellow', warning);
     this.#printedWarnings = warnings;

@@ -92,6 +92,8 @@ export interface DeclarationStatus {
   readonly ofGateways: readonly string[];
   /** True if a gateway has the same declaration as the node. Nodes before version 0.6 do not report it. */
   readonly hasGateways?: boolean | undefined;
+  /** The hosts from which gateways of version 0.5.0 have recently polled the node. Absent if there are none, and from older nodes. */
+  readonly olderGatewayHosts?: readonly string[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: { readonly id: string; readonly hash: string } | null;
   /** True if the node does not know the declaration of the gateway that polls it, and asks for a summary (the outline). */
@@ -214,14 +216,16 @@ const declarationSchema = z
     age: z.number(),
     of_gateways: z.array(text).max(100).default([]),
     has_gateways: z.boolean().optional(),
+    older_gateways: z.array(text).max(100).optional(),
     release: orNull(z.object({ id: text, hash: text })),
     needs_outline: z.boolean().default(false),
   })
-  .transform(({ age, of_gateways, has_gateways, needs_outline, ...otherFields }) => ({
+  .transform(({ age, of_gateways, has_gateways, older_gateways, needs_outline, ...otherFields }) => ({
     ...otherFields,
     ageSeconds: age,
     ofGateways: of_gateways,
     hasGateways: has_gateways,
+    olderGatewayHosts: older_gateways,
     needsOutline: needs_outline,
   }));
 

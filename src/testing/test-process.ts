@@ -10,7 +10,7 @@ import { DevelopmentTokens } from '../auth/development-tokens.js';
 import { type DevelopmentViewer, viewerSchema } from '../auth/viewer.js';
 import { waitForFirstResponse } from '../cli/first-response.js';
 import { systemClock, createTimeoutSignal } from '../base/clock.js';
-import { decideAccessMode } from '../config/access-mode.js';
+import { decideAccessMode, servesVisitors } from '../config/access-mode.js';
 import type { Configuration } from '../config/configuration.js';
 import { DisposeStack } from '../base/dispose-stack.js';
 import { getErrorMessage } from '../base/errors.js';
@@ -117,11 +117,11 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
 
 /** Creates a function that returns the token for a test user, or an empty string if the user needs no token. */
 function createTokenSigner({ settings, cluster }: Configuration) {
-  const tokens = new DevelopmentTokens({ settings, spaces: () => cluster.spaces, clock: systemClock });
+  const tokens = new DevelopmentTokens({ settings, project: () => cluster, clock: systemClock });
   // A visitor is an anonymous client, and normally sends no token. But if the gateway gives anonymous requests full access, the visitor
   // needs a token that restricts it.
   const restrictsAnonymousRequests =
-    settings.anonymousPermissions !== null || decideAccessMode(settings) === 'token-required';
+    servesVisitors(settings, cluster) || decideAccessMode(settings) === 'token-required';
 
   return (viewer: DevelopmentViewer) => {
     if (viewer.kind === 'visitor' && restrictsAnonymousRequests) return '';

@@ -22,11 +22,11 @@ export function formatField(fieldEntry: object): string {
   return `- ${stringify(fieldEntry, { ...yamlOptions, collectionStyle: 'flow' }).trim()}`;
 }
 
-/** Formats the key `spaces` of a config.yaml, given its value as JSON. */
-export function formatDeclaration(json: string): string {
+/** Formats the keys `spaces` and `access` of a config.yaml. The value of `spaces` is given as JSON; `access` can be undefined. */
+export function formatDeclaration(json: string, access?: unknown): string {
   // Unlike JSON.parse, the YAML parser keeps large integers exact.
   const spaces: unknown = parse(json, { intAsBigInt: true });
-  const document = new Document({ spaces }, yamlOptions);
+  const document = new Document({ access, spaces }, yamlOptions);
 
   // Each map in a list, such as a field, is printed on one line.
   visit(document, {

@@ -12,8 +12,11 @@ import {
 import { type BackupManifest, measureFile, readManifest } from './manifest.js';
 import { describeComparison, describeNextIds, explainLoss } from './restore-text.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
+import { parseAccess } from '../../auth/declared-access.js';
+import { describeGrantChanges } from '../release/access/grant-changes.js';
 import { matchSpaces } from '../release/access/matches.js';
 import { findWidenings } from '../release/access/widenings.js';
+import type { ReleasePlan } from '../release/plan.js';
 import type { Terminal } from '../../base/terminal.js';
 import { readSnapshotVersion } from '../../node-setup/data-directory.js';
 import { getNodeDirectory } from '../../node-setup/node-command.js';
@@ -113,8 +116,7 @@ async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly 
   const shards = await terminal.showProgress('Loading the backup', prepareShards(job, scratch));
 
   const comparison = mergeComparisons(shards.flatMap((shard) => shard.comparison ?? []));
-  const widenings = listWidenings(shards, cluster);
-  terminal.say(describeComparison({ ...comparison, widenings }, cluster.path));
+  terminal.say(describeComparison({ ...comparison, ...compareAccess(shards, cluster) }, cluster.path));
   checkConsent(comparison, job);
 
   const copies = shards.flatMap((shard) => shard.copies);
@@ -166,16 +168,25 @@ async function writeNodeFiles(
 }
 
 /**
- * Lists the widenings: the spaces and fields that config.yaml opens to more users than when the backup was made. Empty if the former
- * access is unknown, because data from before version 0.5.0 does not record its declared spaces.
+ * Lists the spaces and fields that config.yaml opens to more users than when the backup was made, and the changed permissions. Both
+ * lists are empty if the former access is unknown, because data from before version 0.5.0 does not record its declared spaces.
  */
-function listWidenings(shards: readonly PreparedShard[], { spaces }: ClusterDefinition): readonly string[] {
+function compareAccess(
+  shards: readonly PreparedShard[],
+  cluster: ClusterDefinition,
+): Pick<ReleasePlan, 'widenings' | 'grantChanges'> {
   const declaration = shards[0]?.declaration;
-  if (declaration === undefined || shards.some((shard) => shard.layouts === undefined)) return [];
+  if (declaration === undefined || shards.some((shard) => shard.layouts === undefined))
+    return { widenings: [], grantChanges: [] };
 
   const layouts = shards.flatMap((shard) => shard.layouts ?? []);
-  const backupSpaces = parseDeclaration(JSON.parse(declaration)).spaces;
-  return findWidenings(matchSpaces(backupSpaces, spaces, layouts));
+  const { spaces } = parseDeclaration(JSON.parse(declaration));
+  const { access } = parseAccess(shards[0]?.access);
+  const matches = matchSpaces(spaces, cluster.spaces, layouts);
+  return {
+    widenings: findWidenings(matches),
+    grantChanges: describeGrantChanges({ before: { spaces, access }, after: cluster }, matches),
+  };
 }
 
 /**

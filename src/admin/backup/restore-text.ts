@@ -1,5 +1,6 @@
 import { alignColumns } from '../../base/terminal.js';
 import { type BackupComparison, nameLoss, type RestoreLoss } from './comparison.js';
+import type { ReleasePlan } from '../release/plan.js';
 import { formatField } from './declaration-text.js';
 
 /* The messages of `employee-gateway restore`. A loss is a space or field of the backup that the new config.yaml would hide or erase. */
@@ -30,15 +31,16 @@ function renderLosses(losses: readonly RestoreLoss[], kind: RestoreLoss['kind'])
  * that does not fit that file, and `widenings` are changes that let more users read or write.
  */
 export function describeComparison(
-  plan: BackupComparison & { readonly widenings: readonly string[] },
+  plan: BackupComparison & Pick<ReleasePlan, 'widenings' | 'grantChanges'>,
   path: string,
 ): string {
-  const { steps, obstacles, warnings, losses, widenings } = plan;
+  const { steps, obstacles, warnings, losses, widenings, grantChanges } = plan;
   const stepTable = steps.map(({ subject, text }) => [subject, text]);
   const stepLines = steps.length > 0 ? alignColumns(stepTable) : ['Nothing that is stored changes.'];
   return [
     ...renderSection(`Plan from the backup to ${path}`, stepLines),
     ...renderSection('More users can read or write', widenings),
+    ...renderSection('Permissions', grantChanges),
     ...renderSection('Warnings', warnings),
     ...renderSection('In the way', obstacles),
     ...renderSection('Hides', renderLosses(losses, 'hide')),

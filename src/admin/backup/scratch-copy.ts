@@ -53,6 +53,8 @@ const openedShardSchema = z.object({
   files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
   /** The key `spaces` of config.yaml as JSON; absent from the data of versions before 0.5.0. */
   declaration: z.string().optional(),
+  /** The key `access` of that config.yaml; absent if the file had none. */
+  access: z.unknown().optional(),
   comparison: backupComparisonSchema.optional(),
   layouts: z.array(spaceLayoutSchema).optional(),
   nextIds: z.array(z.object({ space: z.string(), id: z.string().optional() })).default([]),

@@ -21,7 +21,9 @@ export interface RestoreTarget {
   readonly sharding: { readonly bucketCount: number; readonly index: unknown } | undefined;
   /** The key `spaces` of config.yaml, not parsed. */
   readonly spaces: unknown;
-  /** The hash of `spaces`. */
+  /** The key `access` of config.yaml, not parsed. */
+  readonly access: unknown;
+  /** The hash of `spaces` and `access`. */
   readonly declarationHash: string;
   /** The number of generated ids to skip. */
   readonly idGap: number;
@@ -123,6 +125,7 @@ function buildTarget(
     shards: newShardNames,
     sharding: bucketCount === null ? undefined : { bucketCount, index: shardIndex },
     spaces: declaration.given,
+    access: declaration.givenAccess,
     declarationHash: declaration.hash,
     idGap,
   };

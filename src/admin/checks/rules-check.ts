@@ -1,5 +1,5 @@
 import { joinItemNames } from '../../config/instances.js';
-import { decideAccessMode } from '../../config/access-mode.js';
+import { decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { flattenRule, type Rule } from '../../records/model/rule.js';
 import {
@@ -18,7 +18,8 @@ import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './f
  */
 export const rulesCheck: DeploymentCheck<Configuration> = {
   rule: 'Row-level rules have no mistakes, apply to every client, and guard hidden fields and presets.',
-  run: ({ settings, cluster: { spaces } }) => {
+  run: ({ settings, cluster }) => {
+    const { spaces } = cluster;
     const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
     if (mistakes.length > 0)
       return mistakes.map((text) =>
@@ -28,7 +29,7 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
     const warnings = [...spaces.flatMap(warnOfUnguardedFields), ...warnOfCollatedClaims(spaces)];
     const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
     const allowsUnrestrictedClients =
-      decideAccessMode(settings) !== 'token-required' && settings.anonymousPermissions === null;
+      decideAccessMode(settings) !== 'token-required' && !servesVisitors(settings, cluster);
     if (protectedSpaceNames !== '' && allowsUnrestrictedClients) {
       const text = `the rules of ${protectedSpaceNames} do not apply to clients without a token`;
       warnings.push(warning(text, 'set JWT_JWKS_URL or JWT_KEY_FILE, or ANONYMOUS_PERMISSIONS'));

@@ -1,7 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { type Algorithm, isSymmetric } from '../../auth/algorithms.js';
 import { readKeyFile } from '../../auth/create-authenticator.js';
-import { listAllPermissions } from '../../auth/field-permissions.js';
 import { isLoopbackHost } from '../../auth/loopback.js';
 import {
   decideAccessMode,
@@ -10,12 +9,13 @@ import {
   decideRateLimit,
   findUsersWithDefaultPassword,
   decideWebFeatures,
+  servesVisitors,
 } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
-import { listDeclaredFieldPermissions, toReadPermission } from '../../records/model/permissions.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { rolesCheck, visitorsCheck } from './permission-checks.js';
 import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
 import { rulesCheck } from './rules-check.js';
 import { writeOnlyCheck } from './write-only-check.js';
@@ -89,15 +89,15 @@ const isLocalOnly = (settings: Settings): boolean => decideAccessMode(settings) 
  * The checks of the command `check` about settings that are risky, but not so bad that the gateway refuses to start
  * (access-mode.ts and settings.ts refuse those). A setting that an unauthenticated client can exploit is an error.
  *
- * A visitor is a client without a token, which has the ANONYMOUS_PERMISSIONS. A subject is the user of a token, or
+ * A visitor is a client without a token. A subject is the user of a token, or
  * the address of a client without a token.
  */
 export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFacts>>> = {
   authentication: {
     rule: 'Clients need a token or are visitors, or only this machine can connect.',
-    run: ({ settings }) => {
+    run: ({ settings, cluster }) => {
       const mode = decideAccessMode(settings);
-      if (settings.anonymousPermissions !== null)
+      if (servesVisitors(settings, cluster))
         return ok(
           mode === 'token-required' ? 'clients without a token are visitors' : 'all clients are visitors',
         );
@@ -110,23 +110,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
           );
     },
   },
-  visitors: {
-    rule: 'Visitors can only read spaces, or only this machine can connect.',
-    run: ({ settings, cluster: { spaces } }) => {
-      const granted = settings.anonymousPermissions;
-      if (granted === null) return ok('off');
-
-      const readPermissions: readonly string[] = spaces.map(({ name }) => toReadPermission(name));
-      const riskyPermissions = granted.filter((permission) => !readPermissions.includes(permission));
-      if (riskyPermissions.length === 0 || isLocalOnly(settings))
-        return ok(granted.join(', ') || 'no permissions');
-
-      const text = `every client has ${riskyPermissions.join(', ')} without a token`;
-      return riskyPermissions.includes('cluster:manage')
-        ? error(text, 'remove cluster:manage from ANONYMOUS_PERMISSIONS')
-        : warning(text, 'shorten ANONYMOUS_PERMISSIONS, unless this is intended');
-    },
-  },
+  visitors: visitorsCheck,
   proxies: {
     rule: 'If visitors connect from other machines, the proxy in front is trusted to report their addresses.',
     run: ({ settings }) => {
@@ -231,10 +215,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
           );
     },
   },
-  roles: {
-    rule: 'No role can both read private fields and manage the cluster.',
-    run: checkRoleSeparation,
-  },
+  roles: rolesCheck,
   'trusted-documents': {
     rule: 'If there is a manifest of trusted documents, other documents are rejected.',
     run: ({ trustedManifest, settings: { trustedDocumentsManifest } }) => {
@@ -291,28 +272,6 @@ function checkFileMode({ setting, path, isSecret, mode }: SettingFile): readonly
   if (isSecret && (mode & worldReadableBit) !== 0)
     return [error(`every user can read ${setting} ${path}`, `chmod o-r ${path}`)];
   return [];
-}
-
-/** Warns of roles that can both manage the cluster and read a private field: a field with its own permission. */
-function checkRoleSeparation({ settings, cluster }: SettingsFacts): CheckVerdict {
-  const roles = [...settings.jwtRolePermissions];
-  if (roles.length === 0) return ok('no roles');
-
-  const findRolesWith = (permission: string) =>
-    roles.filter(([, granted]) => granted.includes(permission)).map(([role]) => role);
-  const overview = listAllPermissions(cluster.spaces)
-    .map((permission) => `${permission}: ${findRolesWith(permission).join(', ') || 'no role'}`)
-    .join('; ');
-
-  const managers = findRolesWith('cluster:manage');
-  const fieldPermissions = cluster.spaces.flatMap(({ fields }) => listDeclaredFieldPermissions(fields));
-  const privateReaders = new Set(fieldPermissions.flatMap(findRolesWith));
-  const rolesWithBoth = [...privateReaders].filter((role) => managers.includes(role));
-  if (rolesWithBoth.length === 0) return ok(overview);
-  return warning(
-    `${rolesWithBoth.join(', ')} can read private fields and manage the cluster (${overview})`,
-    'use two roles in JWT_ROLE_PERMISSIONS',
-  );
 }
 
 interface SubjectLimit {

@@ -1,3 +1,4 @@
+import { AccessPolicy } from '../../auth/access-policy.js';
 import type { Configuration } from '../../config/configuration.js';
 import {
   createFormerPermissions,
@@ -14,6 +15,7 @@ import {
   type Space,
 } from '../../records/model/space.js';
 import { type DeploymentCheck, type CheckVerdict, ok, warning } from './findings.js';
+import { listVisitorPermissions, mapRolesToPermissions } from './permission-checks.js';
 
 /**
  * Warns of roles, and of visitors (clients without a token), that may write a space but not read it. An update or a
@@ -21,13 +23,14 @@ import { type DeploymentCheck, type CheckVerdict, ok, warning } from './findings
  */
 export const writeOnlyCheck: DeploymentCheck<Configuration> = {
   rule: 'Roles and visitors that can update or remove the rows of a space can also read it.',
-  run: ({ settings, cluster }) => {
-    const callers = [...settings.jwtRolePermissions].map(([role, granted]) => ({
+  run: (configuration) => {
+    const { cluster } = configuration;
+    const callers = [...mapRolesToPermissions(configuration)].map(([role, granted]) => ({
       name: `the role ${role}`,
       granted,
     }));
-    if (settings.anonymousPermissions !== null)
-      callers.push({ name: 'every visitor', granted: settings.anonymousPermissions });
+    callers.push({ name: 'a user without a role', granted: [...new AccessPolicy(cluster).ofUsers] });
+    callers.push({ name: 'every visitor', granted: listVisitorPermissions(configuration) ?? [] });
 
     const spaces = listDeclaredSpaces(cluster.spaces);
     // A permission for a renamed space counts under both its old and its new name.

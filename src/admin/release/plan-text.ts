@@ -93,6 +93,7 @@ export function renderPlan(
     ...renderSection(paint('red', 'In the way'), plan.obstacles),
     ...renderSteps(plan.steps, paint),
     ...renderSection(paint('yellow', 'More users can read or write'), plan.widenings),
+    ...renderSection(paint('yellow', 'Permissions'), plan.grantChanges),
     ...renderSection(paint('yellow', 'Order'), describeOrder(plan)),
     ...renderSection(paint('yellow', 'Breaks in the GraphQL schema'), breaks),
     ...renderSection(paint('yellow', 'Warnings'), plan.warnings),

@@ -1,3 +1,4 @@
+import { parseAccess } from '../../auth/declared-access.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
 import { parseDeclaration } from '../../records/declaration/declaration.js';
@@ -5,8 +6,10 @@ import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import type { NodeSteps } from '../node-steps.js';
 import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
+import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
+import { checkVersionsKnowKeys, type ObservedNode } from './newer-keys.js';
 import { warnOfStoredValues } from './stored-values.js';
 
 /**
@@ -30,17 +33,25 @@ export interface ReleasePlan {
   readonly spacesWithFirstRule: readonly string[];
   /** A message for each space or field that more users can read or write after the release. */
   readonly widenings: readonly string[];
+  /** The permissions of `access` that visitors, users and roles gain or lose, as lines of text. */
+  readonly grantChanges: readonly string[];
 }
 
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
-  { declaration, spaces }: ClusterDefinition,
+  { declaration, spaces, access }: ClusterDefinition,
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
+  const versionWarnings = checkVersionsKnowKeys(declaration, listObservedNodes(nodes));
 
   const replies = await Promise.all(
-    nodes.shards.all.map((shard) => nodes.runOnLeader(shard, 'release.plan', declaration.given)),
+    nodes.shards.all.map((shard) => {
+      // A leader of version 0.5.0 has only this step.
+      if (access === null) return nodes.runOnLeader(shard, 'release.plan', declaration.given);
+      const file = { spaces: declaration.given, access: declaration.givenAccess };
+      return nodes.runOnLeader(shard, 'release.plan_with_access', file);
+    }),
   );
   const plans = replies.map(({ result }) => result);
   // Each leader returns the spaces of its whole config.yaml, so the first shard stands for all shards.
@@ -51,17 +62,29 @@ export async function planRelease(
   // A leader that reports an obstacle can be too old to know the constraints, or to send its values.
   const hasObstacles = plans.some(({ obstacles }) => obstacles.length > 0);
   const valueWarnings = hasObstacles ? [] : await warnOfStoredValues(nodes, matches, layouts);
+  const before = { spaces: currentSpaces, access: parseAccess(plans[0]?.current_access).access };
 
   return {
     steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
     obstacles: sortDistinct(plans.flatMap(({ obstacles }) => obstacles)),
-    warnings: sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
+    warnings: [
+      ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
+      ...versionWarnings,
+    ],
     layouts,
     currentSpaces,
     widenings: findWidenings(matches),
+    grantChanges: describeGrantChanges({ before, after: { spaces, access } }, matches),
     spacesWithFirstRule: newlyRuledSpaces.map(({ name }) => name),
   };
 }
+
+/** Drops the last known status of each unreachable node, which can have been upgraded since. */
+const listObservedNodes = (nodes: NodeSteps): readonly ObservedNode[] =>
+  listAllNodes(nodes.shards).map(({ name, status }) => ({
+    name,
+    status: nodes.isReachable(name) ? status : null,
+  }));
 
 /** Refuses nodes before version 0.5, whose status has no `declaration`. */
 function assertNodesSupportReleases(nodes: NodeSteps): void {

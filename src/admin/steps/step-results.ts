@@ -45,6 +45,8 @@ export const shardPlanSchema = z.object({
   layouts: z.array(spaceLayoutSchema),
   /** The key `spaces` of the config.yaml that the leader has now, not yet parsed. */
   current: z.unknown(),
+  /** The key `access` of that file; absent if the file has none. */
+  current_access: z.unknown().optional(),
 });
 
 /** Some of the stored values of one field. Rows without a value are left out. */

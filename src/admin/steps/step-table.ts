@@ -66,6 +66,11 @@ const success = z.literal(true);
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
+  /** Like `release.plan`, for a config.yaml with `access`. Nodes of version 0.5.0 lack this step. */
+  'release.plan_with_access': {
+    arguments: takes<{ spaces: unknown; access: unknown }>(),
+    result: shardPlanSchema,
+  },
   /** Returns a page of the stored values of one field. Nodes of version 0.5.0 lack this step. */
   'release.read_values': { arguments: takes<ValuePageRequest>(), result: valuePageSchema },
   /** Returns the hash of the declaration that the node has read, or null if it has none. */

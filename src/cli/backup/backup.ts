@@ -42,7 +42,7 @@ async function printDeclaration(workspace: BackupWorkspace): Promise<number> {
       'nodes store it since version 0.5.0. Take the config.yaml of that time from version control',
     ]);
 
-  workspace.terminal.say(formatDeclaration(contents.declaration));
+  workspace.terminal.say(formatDeclaration(contents.declaration, contents.access));
   return exitCodes.success;
 }
 

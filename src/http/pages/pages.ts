@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { TokenlessAccess } from '../../auth/identity.js';
-import { createIdentityExtender } from '../../graphql/context.js';
 import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { buildPageSecurityHeaders, type CspPolicy } from '../security-headers.js';
@@ -27,7 +26,7 @@ interface PagesOptions {
   /** The pages that are served. */
   readonly pages: readonly PageName[];
   /** How the gateway treats a request without a token. */
-  readonly withoutToken: TokenlessAccess;
+  readonly getTokenlessAccess: () => TokenlessAccess;
   /** The directory of built pages. A page that is built later is served from then on. */
   readonly directory: string;
   /** True if clients may read the schema. */
@@ -128,10 +127,10 @@ function addStaticFiles(app: FastifyInstance, pages: readonly Page[], directory:
 }
 
 function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: PagesOptions): void {
-  const { directory, introspection, withoutToken, projectName, api } = options;
+  const { directory, introspection, getTokenlessAccess, projectName, api } = options;
   const links = pages.map(({ path }) => path);
   // A link cannot send a token, so the schema is linked only if it can be requested without a token.
-  if (introspection && withoutToken !== 'refused') links.push(schemaPath);
+  if (introspection && getTokenlessAccess() !== 'refused') links.push(schemaPath);
 
   for (const page of pages) {
     app.get(page.path, (request, reply) => {
@@ -145,22 +144,20 @@ function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: Pa
       // The HTML is static, so the script of the page reads its configuration from these headers.
       void reply.headers({ 'x-pages': links.join(' '), 'x-project': encodeURIComponent(projectName) });
       if (options.isReloadable) void reply.header('x-schema-id', api.current.id);
-      void reply.header('x-without-token', withoutToken);
+      void reply.header('x-without-token', getTokenlessAccess());
       return sendPage(page, { directory, links, projectName, reply });
     });
   }
 }
 
 function addSpaceDescriptionsRoute(app: FastifyInstance, { api, isReadOnly }: PagesOptions): void {
-  app.get(spaceDescriptionsPath, async ({ identity }, reply) => {
+  app.get(spaceDescriptionsPath, async ({ permissions }, reply) => {
     // These headers tell the console which administrative features to offer.
-    const canManageCluster = !isReadOnly && identity.permissions.has('cluster:manage');
+    const canManageCluster = !isReadOnly && permissions.has('cluster:manage');
     if (canManageCluster) void reply.header('x-can-manage', '1');
-    if (canListOperations(identity)) void reply.header('x-sees-operations', '1');
+    if (canListOperations(permissions)) void reply.header('x-sees-operations', '1');
 
     const { spaces, pipeline } = api.current;
-    const applyAccessRules = createIdentityExtender(spaces);
-    const { permissions } = applyAccessRules(identity);
     return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
   });
 }

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { asObject } from '../../base/json.js';
 
 /*
- * Hashes a declaration, which is the `spaces` section of config.yaml. The gateway and the database nodes identify a
+ * Hashes a declaration, which is `spaces` and `access` of config.yaml. The gateway and the database nodes identify a
  * declaration by this hash, so declaration/hash.lua must compute exactly the same value.
  */
 
@@ -41,9 +41,11 @@ function clearUnhashedKeys(space: unknown): object {
   return { ...entry, rows: null, label: null };
 }
 
-/** Returns the hash for the value of `spaces` in config.yaml. */
-export function hashDeclaration(declaration: unknown): string {
+/** Returns the hash for the values of `spaces` and `access` in config.yaml. Without `access`, it is the hash of version 0.5.0. */
+export function hashDeclaration(declaration: unknown, access?: unknown): string {
   const spaces = listEntries(declaration).map(([name, space]) => [name, clearUnhashedKeys(space)]);
-  const encoded = encode(Object.fromEntries(spaces));
-  return hash('sha1', encoded).slice(0, hashLength);
+  const encodedSpaces = encode(Object.fromEntries(spaces));
+  const hasAccess = typeof access === 'object' && access !== null;
+  const encodedAccess = hasAccess ? encode(access) : '';
+  return hash('sha1', encodedSpaces + encodedAccess).slice(0, hashLength);
 }

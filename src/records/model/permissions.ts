@@ -46,6 +46,12 @@ const listPermissionsInRule = (rule: Rule): readonly string[] =>
     .filter((part) => part.kind === 'permission')
     .map(({ permission }) => permission);
 
+/** Returns the permissions that can open a private field of the space: those that its fields declare, or name in a read rule. */
+export function listFieldReadPermissions({ fields, rules }: Space): readonly string[] {
+  const readRules = fields.flatMap(({ readRule }) => (readRule === null ? [] : (rules.get(readRule) ?? [])));
+  return [...listDeclaredFieldPermissions(fields), ...readRules.flatMap(listPermissionsInRule)];
+}
+
 /** Returns every permission that the declaration of these spaces names or implies. */
 export function listSpacePermissions(spaces: readonly Space[]): readonly string[] {
   const spaceNames = spaces.flatMap(({ name, renamedFrom }) =>

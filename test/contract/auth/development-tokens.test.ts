@@ -170,7 +170,10 @@ describe('/local/token', () => {
     [{ ...ann, sub: ' ' }, /the subject needs/],
     [{ ...ann, sub: 'visitor:127.0.0.1' }, /must not begin with visitor:/],
     [{ ...ann, roles: ['rh'] }, /unknown role "rh": use hr$/],
-    [{ ...ann, permissions: ['employee:read'] }, /unknown permission "employee:read": use default, /],
+    [
+      { ...ann, permissions: ['employee:read'] },
+      /unknown permission "employee:read"; did you mean employees:read/,
+    ],
     [{ ...ann, claims: [`note=${'a'.repeat(9_000)}`] }, /give fewer claims/],
   ])('explains the mistake of viewer %#', async (viewer, message) => {
     expect(await ask(await start(withJwt()), viewer)).toMatchObject({

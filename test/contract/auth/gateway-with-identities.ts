@@ -46,7 +46,7 @@ export const developmentTokensOf = (
   environment: Environment,
   clock: Clock = systemClock,
 ): DevelopmentTokens =>
-  new DevelopmentTokens({ settings: settingsOf(environment), spaces: () => spaces, clock });
+  new DevelopmentTokens({ settings: settingsOf(environment), project: () => ({ spaces }), clock });
 
 /** Starts a gateway that identifies clients as these settings say. */
 export async function startGatewayWith(

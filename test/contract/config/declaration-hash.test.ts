@@ -14,6 +14,7 @@ import {
 } from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
+import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { hashDeclaration } from '../../../src/records/declaration/hash.js';
 
@@ -90,6 +91,47 @@ test.each(binaries)('%s and the gateway compute the same hash', (binary) => {
     encoding: 'utf8',
   }).split('\n');
   expect(texts.filter((text, index) => hashOnGateway(text) !== hashes[index])).toEqual([]);
+});
+
+const accessScript = `
+local hash = require('records.declaration.hash')
+for _, text in ipairs(require('json').decode(io.read('*a'))) do
+    local settings = require('yaml').decode(text)
+    print(hash.compute(settings.spaces, settings.access))
+end
+os.exit(0)
+`;
+
+const withAccess = (access: string) => `spaces: {a: {b: 1}}\naccess: ${access}\n`;
+
+function hashWithAccess(text: string): string {
+  const { spaces, access } = asObject(parseTarantoolYaml(text).value);
+  return hashDeclaration(spaces, access);
+}
+
+test.each(binaries)('%s and the gateway compute the same hash with access', (binary) => {
+  const written = [
+    '',
+    'null',
+    '{}',
+    '[]',
+    '{visitors: []}',
+    '{visitors: }',
+    "{roles: {'1': ['*:read'], é: }}",
+  ];
+  const files = [...written, ...sample(mapOf(value), 50)].map(withAccess);
+  const hashes = execFileSync(binary, ['-e', accessScript], {
+    cwd: `${packageRoot}cluster/instances.enabled/employees`,
+    input: JSON.stringify(files),
+    encoding: 'utf8',
+  }).split('\n');
+  expect(files.filter((text, index) => hashWithAccess(text) !== hashes[index])).toEqual([]);
+});
+
+test('access counts, unless the key has no value', () => {
+  const hashes = ['', '{}', '{visitors: []}', '{users: []}'].map(withAccess).map(hashWithAccess);
+  expect(hashes[0]).toBe(hashOnGateway('a: {b: 1}'));
+  expect(new Set(hashes).size).toBe(hashes.length);
 });
 
 test('the order of keys, the first rows and a label do not count, but the order of a list does', () => {

@@ -9,7 +9,7 @@ import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { waitForLinks } from '../../support/replication.js';
 
-/* Releases while two nodes still have version 0.5.0, which must be in the Git history. The second test continues the first. */
+/* Releases while two nodes still have version 0.5.0, which must be in the Git history. Each test continues the previous test. */
 
 const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 const upgraded = 'instance001';
@@ -36,6 +36,19 @@ describe.runIf(archive.status === 0)('a release reaches nodes of version 0.5.0',
     await waitForLinks(cluster);
   });
   afterAll(() => cluster.stop());
+
+  test('access is refused before any node reloads', async () => {
+    await cluster.reconfigure((config) => {
+      declare('id:unsigned')(config);
+      withSettings({ access: { users: ['books:read'] } })(config);
+    });
+    const { code, output } = await command('release');
+    expect(code, output).toBe(1);
+    expect(output).toContain('access: version 0.5.0 does not know this');
+    expect(output).toContain('nodes with version 0.5.0: instance002, instance003');
+    const hasAccess = `return require('records.releases.own_file').access ~= nil`;
+    expect(await cluster.evaluate(upgraded, hasAccess)).toBe(false);
+  });
 
   test.each([
     ['an upgraded', upgraded, 'id:unsigned shelf:string?'],

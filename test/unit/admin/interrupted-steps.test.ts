@@ -135,6 +135,7 @@ test('a release does not wait for the rows that only a deposed leader had', asyn
     currentSpaces: [],
     spacesWithFirstRule: [],
     widenings: [],
+    grantChanges: [],
   };
   const timeouts = { absenceMs: 60_000, agreementMs: 60_000, replicationMs: 60_000 };
   await new Release({ nodes, hash, plan, timeouts }).begin();

@@ -1,10 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import {
-  findUnknownPermissions,
-  parseRolePermissions,
-  collectRolePermissions,
-  readRolesClaim,
-} from '../../../src/auth/roles.js';
+import { parseRolePermissions, collectRolePermissions, readRolesClaim } from '../../../src/auth/roles.js';
 
 describe('role permissions', () => {
   test('are parsed with or without spaces', () => {
@@ -28,17 +23,6 @@ describe('role permissions', () => {
       ],
     });
     expect(parseRolePermissions(' ; ')).toEqual({ problems: ['it has no role'] });
-  });
-
-  test('can only have permissions that are known', () => {
-    const map = new Map([
-      ['hr', ['employees:read', 'admin']],
-      ['empty', ['']],
-    ]);
-    expect(findUnknownPermissions(map, ['employees:read', 'cluster:read'])).toEqual([
-      'role "hr": unknown permission "admin"; use employees:read, cluster:read',
-      'role "empty": unknown permission ""; use employees:read, cluster:read',
-    ]);
   });
 
   test.each([

@@ -29,16 +29,36 @@ describe('settings and cluster configuration together', () => {
     );
   });
 
-  test('are rejected if a role has a permission that the declared spaces do not need', async () => {
-    const reading = readConfiguration({
-      JWT_JWKS_URL: 'https://identity.example/keys',
-      JWT_ISSUER: 'https://identity.example',
-      JWT_AUDIENCE: 'employee-gateway',
-      JWT_ROLE_PERMISSIONS: 'hr=employees:read,rooms:read',
-    });
-    await expect(reading).rejects.toThrow(
-      'Invalid settings: JWT_ROLE_PERMISSIONS: role "hr": unknown permission "rooms:read"; use employees:read,',
+  const tokenSettings = {
+    JWT_JWKS_URL: 'https://identity.example/keys',
+    JWT_ISSUER: 'https://identity.example',
+    JWT_AUDIENCE: 'employee-gateway',
+  };
+
+  test.each([
+    ['hr=employee:read', 'role "hr": unknown permission "employee:read"; did you mean employees:read?'],
+    ['hr=admin', 'role "hr": unknown permission "admin"; use employees:read,'],
+    ['hr=', 'role "hr": unknown permission ""; use employees:read,'],
+    ['', 'no token has a permission: add access to config.yaml, or set JWT_ROLE_PERMISSIONS'],
+  ])('are rejected with the roles "%s", but not by a command such as release', async (roles, problem) => {
+    const environment = { ...tokenSettings, JWT_ROLE_PERMISSIONS: roles };
+    await expect(readConfiguration(environment)).rejects.toThrow(problem);
+    const { warnings } = await readConfiguration(environment, { toleratesPermissionMistakes: true });
+    expect(warnings).toEqual([expect.stringContaining(problem)]);
+  });
+
+  test('have a warning if a role has the permission of a space that the file lacks', async () => {
+    const { warnings } = await readConfiguration({ ...tokenSettings, JWT_ROLE_PERMISSIONS: 'hr=rooms:read' });
+    expect(warnings).toEqual([expect.stringContaining('unknown permission "rooms:read"; it grants nothing')]);
+  });
+
+  test('need no roles in the settings if the file has access', async () => {
+    const text = await readFile(CLUSTER_CONFIG, 'utf8');
+    await writeFile(
+      CLUSTER_CONFIG,
+      text.replace('roles.records:\n', "$&    access: { users: ['*:read'] }\n"),
     );
+    expect((await readConfiguration({ ...tokenSettings, CLUSTER_CONFIG })).warnings).toEqual([]);
   });
 
   test('have a warning if a failover can take longer than a request', async () => {

@@ -251,7 +251,6 @@ describe('settings', () => {
       [
         'JWT_ISSUER is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, tokens of any issuer would be accepted',
         'JWT_AUDIENCE is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, tokens for other services would be accepted',
-        'JWT_ROLE_PERMISSIONS is required with JWT_JWKS_URL or JWT_KEY_FILE: without it, no client has a permission; example: operator=cluster:read,cluster:manage',
       ],
     ],
     [

@@ -269,7 +269,7 @@ test('all mistakes are reported at once, each with its file and line', async () 
       - operations/e.ts:3: nothing is not defined
       - operations/f.mjs:2: Broken
       - operations/g.ts:2: g.returns.space: must be one of employees, not staff
-      - operations/g.ts:2: g.permission.0: must be one of employees:read, employees:write, salaries:read, cluster:read, cluster:manage, subgraph:compose, history:view, not all
+      - operations/g.ts:2: g.permission.0: must have the form salaries:read
       - operations/g.ts:2: g: Unrecognized key: "permissions"
       - operations/h.ts:2: h.args.one: must be a type for arguments, such as t.string or t.input(…)
       - operations/h.ts:2: h.returns: must be a type for results, such as t.string or t.object(…)

@@ -131,8 +131,9 @@ end
 
 -- Plans the change to a declaration. An error of the planner must not make a backup useless, so it becomes an obstacle: a reason to
 -- stop the restore, which an operator can overrule.
-local function try_plan(given)
-    local ok, result = pcall(make_plan, given, {is_backup = true})
+---@param file DeclaredFile
+local function try_plan(file)
+    local ok, result = pcall(make_plan, file.spaces, {is_backup = true, access = file.access})
     if ok then
         return result
     end
@@ -140,11 +141,14 @@ local function try_plan(given)
 end
 
 -- Sets this process up like a node that runs with the declaration of the backup, because a plan starts from that state.
+---@param backup_declaration DeclaredFile?
 local function load_declaration(backup_declaration)
-    own_file.configure(backup_declaration or {})
     local parsed = {}
     if backup_declaration then
-        parsed = declaration.parse(backup_declaration, layout.has_text_times())
+        own_file.configure(backup_declaration.spaces, backup_declaration.access)
+        parsed = declaration.parse(backup_declaration.spaces, layout.has_text_times())
+    else
+        own_file.configure({})
     end
     spaces.configure(parsed, {})
 end
@@ -171,13 +175,13 @@ local function plan_release(backup_declaration, new_declaration)
     return plan
 end
 
----@param in_use table[] the declarations of the backup, the newest last: backup/declarations.lua
----@param given table `spaces` of the new config.yaml
+---@param in_use DeclaredFile[] the declarations of the backup, the newest last: backup/declarations.lua
+---@param file DeclaredFile the new config.yaml
 ---@return {steps: table[], obstacles: string[], warnings: string[], losses: Loss[]} comparison
 ---@return table[]? layouts how the new declaration maps to the stored spaces: operator/plan.lua
-function comparison.compare(in_use, given)
-    local plan = plan_release(in_use[#in_use], given)
-    local losses = find_losses(declarations.find_shown(in_use), declarations.bind(given))
+function comparison.compare(in_use, file)
+    local plan = plan_release(in_use[#in_use], file)
+    local losses = find_losses(declarations.find_shown(in_use), declarations.bind(file.spaces))
     return {steps = plan.steps, obstacles = plan.obstacles, warnings = plan.warnings, losses = losses}, plan.layouts
 end
 

@@ -10,6 +10,10 @@ local stored = require('records.releases.stored')
 
 local declarations = {}
 
+---@class DeclaredFile the keys of a config.yaml, not parsed
+---@field spaces table
+---@field access table?
+
 ---@class ShownField
 ---@field name string the declared name
 ---@field given table? its entry in config.yaml
@@ -18,21 +22,26 @@ local declarations = {}
 ---@field name string the declared name
 ---@field fields table<integer, ShownField> by stored position
 
+---@return DeclaredFile
+local function read_file(hash)
+    return {spaces = stored.read(hash), access = stored.read_access(hash)}
+end
+
 -- Returns a list of the declarations that were in use when the backup was made. A backup from the middle of a release stores several
 -- declarations. If one of `likely_hashes` is stored, the list has only the declaration of the first such hash. Otherwise it has all
 -- stored declarations, the newest last. The list is empty for a backup from before version 0.5.0.
 ---@param likely_hashes string[]
----@return table[]
+---@return DeclaredFile[]
 function declarations.find_in_use(likely_hashes)
     for _, hash in ipairs(likely_hashes) do
         if stored.has(hash) then
-            return {stored.read(hash)}
+            return {read_file(hash)}
         end
     end
 
     local all = {}
     for _, entry in ipairs(stored.list()) do
-        table.insert(all, stored.read(entry.hash))
+        table.insert(all, read_file(entry.hash))
     end
     return all
 end
@@ -82,15 +91,15 @@ local function add_stored(shown)
 end
 
 -- Returns {stored name -> space} of all that clients could see when the backup was made.
----@param in_use table[] the result of find_in_use()
+---@param in_use DeclaredFile[] the result of find_in_use()
 ---@return table<string, ShownSpace>
 function declarations.find_shown(in_use)
     local shown = {}
     if #in_use == 0 then
         add_stored(shown)
     end
-    for _, given in ipairs(in_use) do
-        add_declared(shown, given)
+    for _, file in ipairs(in_use) do
+        add_declared(shown, file.spaces)
     end
     return shown
 end

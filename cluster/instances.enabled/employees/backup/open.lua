@@ -1,5 +1,5 @@
 -- Opens a scratch copy of one shard's backup in the working directory, for src/admin/backup/scratch-copy.ts. It neither listens nor
--- replicates, and runs no role. Reads a request as JSON, and prints {rows, buckets, files, declaration}.
+-- replicates, and runs no role. Reads a request as JSON, and prints {rows, buckets, files, declaration, access}.
 -- If the request has a `target`, the script also converts the data for that replica set, and adds {comparison, layouts, nextIds}.
 -- A declaration is the key `spaces` of a config.yaml, which the nodes store with their data.
 local fio = require('fio')
@@ -78,7 +78,7 @@ local function restore(request, backup_declarations, complete_conversion)
         -- This process runs no vshard, so the catalog must be told that the data is that of a shard.
         vshard.assume(target.sharding.bucketCount, target.sharding.index)
     end
-    local differences, layouts = comparison.compare(backup_declarations, target.spaces)
+    local differences, layouts = comparison.compare(backup_declarations, {spaces = target.spaces, access = target.access})
 
     complete_conversion()
     -- Skips the ids that the original cluster may have generated after the backup.
@@ -114,7 +114,8 @@ local function open_backup(request)
     local newest_declaration = backup_declarations[#backup_declarations]
     if newest_declaration then
         -- The declaration is sent as a string, so that its large integers stay exact in JavaScript.
-        result.declaration = json.encode(newest_declaration)
+        result.declaration = json.encode(newest_declaration.spaces)
+        result.access = newest_declaration.access
     end
     return result
 end

@@ -98,6 +98,7 @@ local function declaration(caller)
         needs_outline = needs_outline,
         of_gateways = gateways.others(),
         has_gateways = gateways.any_agrees(),
+        older_gateways = gateways.older_hosts(),
         release = stored.announced(),
     }
 end

@@ -93,7 +93,7 @@ local function publish(declared)
     return published, found
 end
 
-local SETTINGS = {changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, spaces = true}
+local SETTINGS = {access = true, changes = true, idempotency_max_records = true, idempotency_ttl = true, isolation = true, spaces = true}
 local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {
@@ -161,7 +161,7 @@ local function configure(config)
     shard.configure({is_ensured = schema.is_ensured, can_differ = schema.can_differ, ensure_again = function() running.ensure_again() end})
     samples.take(declared)
     outcomes.configure(config)
-    own_file.configure(config.spaces)
+    own_file.configure(config.spaces, config.access)
     spaces.configure(declared, problems.sorted(mistakes, unpublished))
     attempts.forget()
     older_leaders.start()

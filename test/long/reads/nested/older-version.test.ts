@@ -1,10 +1,13 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
+import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { run } from '../../../support/adopted.js';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
 import type { TestCluster } from '../../../support/cluster.js';
 import { GatewayProcess } from '../../../support/processes/gateway-process.js';
@@ -45,8 +48,23 @@ test.runIf(archive.status === 0)(
 
     await checkQueries(world, { ...options, gateway: older, continuingGateway: current });
     await checkQueries(world, { ...options, gateway: current, continuingGateway: older });
+
+    await expectPlanToWaitForGateway(cluster, older);
   },
 );
+
+/** Checks that `plan` refuses a key of this version until the older gateway has stopped. The gateway of this version keeps running. */
+async function expectPlanToWaitForGateway(cluster: TestCluster, older: GatewayWithTokens): Promise<void> {
+  const config = parse(await readFile(cluster.definition.path, 'utf8'));
+  config.roles_cfg['roles.records'].access = { users: ['*:read'] };
+  const path = join(cluster.directory, 'with-access.yaml');
+  await writeFile(path, stringify(config));
+  const plan = () => run(['plan'], { CLUSTER_CONFIG: path });
+
+  expect((await plan()).output).toContain('gateways with version 0.5.0 connect from 127.0.0.1');
+  await older.stop();
+  await waitFor('the plan is accepted', async () => (await plan()).code === 0);
+}
 
 /** Compiles the older sources, which then use the installed libraries. Resolves to their folder. */
 async function buildOlderVersion(): Promise<string> {

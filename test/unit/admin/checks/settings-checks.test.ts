@@ -107,6 +107,19 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
+  test('count the permissions of access, and report visitors that are not served', async () => {
+    const access = "access: { visitors: ['*:write'], users: ['salaries:read'], roles: { ops: [] } }";
+    await writeFile(own, (await readFile(own, 'utf8')).replace('roles.records:\n', `$&    ${access}\n`));
+    expect(await problemsOf(production())).toMatchObject({
+      visitors: expect.stringMatching(/^warning: access.visitors has no effect .* set it to none/),
+      roles: expect.stringMatching(/^warning: ops can read private fields and manage the cluster/),
+      'write-only': expect.stringContaining('a user without a role lacks employees:read'),
+    });
+    expect(await problemsOf({ ...production(), ANONYMOUS_PERMISSIONS: 'none' })).toMatchObject({
+      visitors: expect.stringMatching(/^warning: every client has employees:write without/),
+    });
+  });
+
   test('report what visitors can do beyond reading, and a missing proxy', async () => {
     const problemsWith = (ANONYMOUS_PERMISSIONS: string, TRUSTED_PROXIES = '10.0.0.1') =>
       problemsOf({ ...production(), ANONYMOUS_PERMISSIONS, TRUSTED_PROXIES });
@@ -124,7 +137,7 @@ describe('the checks of the settings', () => {
   test.each([
     [
       { ANONYMOUS_PERMISSIONS: 'employee:read' },
-      /ANONYMOUS_PERMISSIONS: unknown permission "employee:read"; use /,
+      /ANONYMOUS_PERMISSIONS: unknown permission "employee:read"; did you mean employees:read/,
     ],
     [{ ANONYMOUS_PERMISSIONS: 'none', DANGEROUSLY_ALLOW_UNAUTHENTICATED: 'true' }, /unset one of them/],
     [{ TRUSTED_PROXIES: '0.0.0.0/0' }, /use the addresses of your proxies/],

@@ -1,5 +1,5 @@
--- Computes the hash of a declaration (`spaces` of config.yaml), by which nodes and gateways tell whether their declarations are equal.
--- The result must be the same as that of src/records/declaration/hash.ts.
+-- Computes the hash of a declaration (`spaces` and `access` of config.yaml), by which nodes and gateways tell whether their declarations
+-- are equal. The result must be the same as that of src/records/declaration/hash.ts.
 local digest = require('digest')
 local entries = require('records.declaration.entries')
 local pickle = require('pickle')
@@ -61,9 +61,15 @@ function hash.extract_essence(declaration)
     return essence
 end
 
--- Returns the hash of a declaration.
-function hash.compute(declaration)
+-- Returns the hash for the values of `spaces` and `access`. Without `access`, it is the hash of version 0.5.0.
+---@param declaration table
+---@param access any
+---@return string
+function hash.compute(declaration, access)
     local encoded = encode(hash.extract_essence(declaration))
+    if type(access) == 'table' then
+        encoded = encoded .. encode(access)
+    end
     return digest.sha1_hex(encoded):sub(1, LENGTH)
 end
 

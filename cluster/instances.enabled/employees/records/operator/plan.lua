@@ -78,9 +78,12 @@ end
 
 -- Returns the plan for the declaration `given`. `options.is_backup` says that this process has only opened a backup. The time and
 -- memory of the steps are then not estimated, because the process has no peers, and its host can differ from the hosts of the nodes.
+-- `options.access` is the key `access` of the same file, which is part of its hash.
+---@param options {is_backup: boolean?, access: table?}?
 local function make_plan(given, options)
+    options = options or {}
     local parsed, mistakes = declaration.parse(given, layout.has_text_times())
-    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given))
+    local changed_meanings = spaces.find_changed_meanings(parsed, hash.compute(given, options.access))
     local new_spaces, binding_problems = catalog.bind(parsed, changed_meanings)
     local declaration_problems = problems.sorted(mistakes, binding_problems)
 
@@ -91,7 +94,8 @@ local function make_plan(given, options)
         layouts = as_array({}),
         -- The running declaration, which the command compares with the new one.
         current = hash.extract_essence(own_file.given),
-        is_measured = options == nil or not options.is_backup,
+        current_access = own_file.access,
+        is_measured = not options.is_backup,
     }
 
     -- During a release, gateways can use other declarations than that of this node.

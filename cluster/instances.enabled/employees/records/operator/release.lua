@@ -24,6 +24,11 @@ local release = {}
 release.plan = steps.on_leader(make_plan)
 release.read_values = steps.on_leader(value_pages.read)
 
+-- Takes {spaces, access} of a config.yaml. The argument of `release.plan` is fixed by the commands of version 0.5.0.
+release.plan_with_access = steps.on_leader(function(file)
+    return make_plan(file.spaces, {access = file.access})
+end)
+
 -- Reads config.yaml again. Returns the hash of its declaration.
 function release.reload()
     local config = require('config')

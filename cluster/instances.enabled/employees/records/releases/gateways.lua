@@ -10,9 +10,13 @@ local gateways = {}
 -- A declaration is no longer in use after this time without a call. Even an idle gateway polls every second.
 local QUIET_SECONDS = 2
 local MAX_DECLARATIONS = 20
+-- Enough to tell an operator where to look.
+local MAX_OLDER_HOSTS = 20
 
 -- {hash of a declaration -> {called_at, outline}}. All gateways with the same declaration share one entry.
 local callers = {}
+-- {host -> {called_at}} of the gateways of version 0.5.0.
+local older_callers = {}
 
 local function has_called_recently(caller)
     return fiber.clock() < caller.called_at + QUIET_SECONDS
@@ -44,10 +48,47 @@ function gateways.note_call(hash, outline)
     return caller.outline
 end
 
--- Records a status poll, whose optional argument is {hash, outline}. Returns true if the next poll must have the outline.
+-- Returns the sorted hosts from which gateways of version 0.5.0 poll now, and forgets the other hosts.
+---@return string[]
+local function list_older_hosts()
+    local hosts = {}
+    for host, caller in pairs(older_callers) do
+        if has_called_recently(caller) then
+            table.insert(hosts, host)
+        else
+            older_callers[host] = nil
+        end
+    end
+    table.sort(hosts)
+    return hosts
+end
+
+local function note_older_gateway()
+    local address = box.session.peer() or 'an unknown host'
+    local host = address:gsub(':%d+$', '')
+    if older_callers[host] ~= nil or #list_older_hosts() < MAX_OLDER_HOSTS then
+        older_callers[host] = {called_at = fiber.clock()}
+    end
+end
+
+-- Returns the hosts of the gateways that have version 0.5.0, or nil if there are none.
+---@return string[]?
+function gateways.older_hosts()
+    if next(older_callers) == nil then
+        return nil
+    end
+    local hosts = list_older_hosts()
+    return #hosts > 0 and hosts or nil
+end
+
+-- Records a status poll, whose optional argument is {hash, version, outline}. Returns true if the next poll must have the outline.
 function gateways.note_poll(poll)
     if type(poll) ~= 'table' then
         return false
+    end
+    -- Only version 0.5.0 sends a hash without a version. Monitoring scripts, and commands that access no rows, send no hash.
+    if poll.hash ~= nil and poll.version == nil then
+        note_older_gateway()
     end
     local outline = gateways.note_call(tostring(poll.hash), poll.outline)
     return outline == nil and poll.hash ~= own_file.hash and not stored.has(poll.hash)

@@ -18,6 +18,10 @@ local function build_space_key(declaration_hash, space_name)
     return ('records_declaration_%s_%s'):format(declaration_hash, space_name)
 end
 
+local function build_access_key(declaration_hash)
+    return 'records_access_' .. declaration_hash
+end
+
 local function read_value(key)
     local row = box.space._schema:get(key)
     return row and row[2]
@@ -54,7 +58,7 @@ function stored.is_older(declaration_hash)
     return nil
 end
 
--- Returns a declaration as config.yaml had it. The hash must be stored.
+-- Returns the key `spaces` of a declaration as config.yaml had it. The hash must be stored.
 function stored.read(declaration_hash)
     local declaration = {}
     for _, name in ipairs(find_entry(declaration_hash).names) do
@@ -62,6 +66,13 @@ function stored.read(declaration_hash)
         declaration[name] = row[2]
     end
     return declaration
+end
+
+-- Returns the key `access` of a stored declaration, or nil if its config.yaml had none.
+---@param declaration_hash string
+---@return table?
+function stored.read_access(declaration_hash)
+    return read_value(build_access_key(declaration_hash))
 end
 
 -- Stores the entries of `list` for which should_keep(entry, position) is true, and deletes the declarations of the other entries.
@@ -74,6 +85,7 @@ local function store_filtered_list(list, should_keep)
             for _, name in ipairs(entry.names) do
                 box.space._schema:delete(build_space_key(entry.hash, name))
             end
+            box.space._schema:delete(build_access_key(entry.hash))
         end
     end
     box.space._schema:replace({LIST_KEY, kept})
@@ -91,6 +103,9 @@ function stored.add_own()
     for name, space in pairs(hash.extract_essence(own_file.given)) do
         box.space._schema:replace({build_space_key(entry.hash, name), space})
         table.insert(entry.names, name)
+    end
+    if own_file.access ~= nil then
+        box.space._schema:replace({build_access_key(entry.hash), own_file.access})
     end
     table.insert(list, entry)
     local excess_count = #list - MAX_DECLARATIONS
