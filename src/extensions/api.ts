@@ -187,6 +187,7 @@ export type Database<Written extends SpaceName = never> = { readonly [Name in Sp
 
 type Permission =
   | Extract<SpaceType<SpaceName, 'permission'>, string>
+  // oxlint-disable-next-line typescript/no-redundant-type-constituents -- Only a project fills this interface.
   | keyof CustomPermissions
   | 'cluster:read'
   | 'cluster:manage'

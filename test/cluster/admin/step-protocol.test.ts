@@ -114,8 +114,14 @@ describe.each(versions)('a node of the %s version', (version) => {
     const movedRow = { space: 'books', first: null, last: 1, finding: undefined };
     expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
 
+    if (isCurrent) {
+      const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
+      expect((await run('release.plan_with_access', file)).obstacles).toEqual([]);
+    }
+
     const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
-    expect(uncalledSteps).toEqual(isCurrent ? [] : ['release.erasures', 'release.read_values']);
+    const newerSteps = ['release.erasures', 'release.plan_with_access', 'release.read_values'];
+    expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
   });
 
   test('refuses a second backup with FAILED', async () => {

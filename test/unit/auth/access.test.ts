@@ -122,10 +122,10 @@ describe('permissions', () => {
   });
 });
 
-describe('the plan', () => {
-  const compare = (before: Project, after: Project) =>
-    describeGrantChanges({ before, after }, matchSpaces(before.spaces, after.spaces, []));
+const compare = (before: Project, after: Project) =>
+  describeGrantChanges({ before, after }, matchSpaces(before.spaces, after.spaces, []));
 
+describe('the plan', () => {
   test('shows what * gains from a new space', () => {
     const access = { roles: { support: ['*:read'] } };
     expect(
