@@ -49,14 +49,13 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   const withFormerSpaces = addFormerSpaces(namedSpaces, declaration);
   const withEnumNames = nameEnums(withFormerSpaces);
   const withReferrers = addReferrers(withEnumNames, spaceNames, report);
-  const spaces = withReferrers.map((space) => {
-    // The rules of a former space are declared under the new name.
-    const entry = asObject(declaration[space.renamedTo ?? space.name]);
+  const withConstraints = withReferrers.map((space) => {
     // A former space has the same constraints as its renamed space, whose problems are reported.
     const reportOnce = space.renamedTo === null ? report : () => {};
     const constraints = parseConstraints({ space, spaces: withReferrers, declaration, report: reportOnce });
-    return addParsedRules({ ...space, constraints }, entry, withReferrers);
+    return { ...space, constraints };
   });
+  const spaces = addParsedRules(withConstraints, declaration);
 
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
   checkFormerNames(parsedSpaces, declaration, report);

@@ -274,7 +274,7 @@ export const getOrderName = (field: SpaceField): string =>
 export const getRelationName = ({ graphqlName }: SpaceField): string => graphqlName.slice(0, -'Id'.length);
 
 /** False if a reference from or to this space can dangle: another program writes the space, or it is sharded. */
-const hasReferentialIntegrity = ({ isExisting, shardingKey }: Space): boolean =>
+export const hasReferentialIntegrity = ({ isExisting, shardingKey }: Space): boolean =>
   !isExisting && shardingKey === null;
 
 /**
