@@ -1,7 +1,13 @@
 import { asObject } from '../../base/json.js';
 import { camelCase, snakeCase } from '../model/names.js';
 import type { Rule } from '../model/rule.js';
-import { ruleKinds, type Space, type SpaceField } from '../model/space.js';
+import {
+  getRelationName,
+  hasReferentialIntegrity,
+  ruleKinds,
+  type Space,
+  type SpaceField,
+} from '../model/space.js';
 import { listFilterKeys, type FilterKey, type RelationKey } from '../query/filter-keys.js';
 import { listFieldOperators } from '../query/filter.js';
 import { filterLimits } from '../query/parse-filter.js';
@@ -9,6 +15,13 @@ import { parseRuleOperand } from '../query/rule-filter.js';
 import { getFieldType } from '../values/field-types.js';
 import { maxListLength } from '../values/filter-operators.js';
 import { asDeclaredList, isNonEmptyMap, isPermission, type DeclaredMap } from './declared-entries.js';
+import {
+  findExpansionProblem,
+  InheritableRules,
+  isInheritanceWord,
+  type InheritanceWord,
+  type ParsedRule,
+} from './inherited-rules.js';
 
 /*
  * Parses the row-level security rules of a space (a Tarantool table) in config.yaml. A rule is true, false, or a filter
@@ -19,72 +32,112 @@ import { asDeclaredList, isNonEmptyMap, isPermission, type DeclaredMap } from '.
  * more rows than intended.
  */
 
+/** What all rules of a declaration share. */
+interface RuleScope {
+  readonly spaces: readonly Space[];
+  readonly inheritable: InheritableRules;
+}
+
 /** The position of the parser inside a rule. */
-interface RuleContext {
+interface RuleContext extends RuleScope {
   /** The space whose fields the current part of the rule tests. */
   readonly space: Space;
-  readonly spaces: readonly Space[];
-  /** The path in config.yaml, for messages. */
+  /** The path of the whole rule in config.yaml. */
+  readonly rulePath: string;
+  /** The path of the current part, for messages. */
   readonly path: string;
   /** The number of enclosing filters. */
   readonly depth: number;
   /** The number of enclosing relations. */
   readonly relationDepth: number;
-  /** Collects the messages about invalid rules. */
+  /** Collects the messages about invalid parts. */
   readonly mistakes: string[];
+  /** Collects the rules that `readable` and `writable` stand for. */
+  readonly inherited: Rule[];
 }
+
+type MistakeContext = Pick<RuleContext, 'path' | 'mistakes'>;
 
 type FieldOperator = ReturnType<typeof listFieldOperators>[number];
 
 /**
- * Returns a copy of the space with the rules of its YAML `entry`, and with the mistakes in those rules. Rules can follow
- * relations, so all `spaces` must already have their `referrers`.
+ * Returns copies of the spaces with their rules, and with the mistakes in those rules. `declaration` has the YAML of all
+ * spaces, by name. Rules can follow relations, so all `spaces` must already have their `referrers`.
  */
-export function addParsedRules(space: Space, entry: DeclaredMap, spaces: readonly Space[]): Space {
+export function addParsedRules(spaces: readonly Space[], declaration: DeclaredMap): readonly Space[] {
+  // The rules of a former space are declared under the new name.
+  const getEntry = (space: Space): DeclaredMap => asObject(declaration[space.renamedTo ?? space.name]);
+
+  const inheritable: InheritableRules = new InheritableRules((space, kind) => {
+    const entry = getEntry(space);
+    if (!(kind in entry)) return { rule: true, mistakes: [] };
+    return parseWholeRule(
+      entry[kind],
+      { space, path: `spaces.${space.name}.${kind}` },
+      { spaces, inheritable },
+    );
+  });
+  return spaces.map((space) => addRulesToSpace(space, getEntry(space), { spaces, inheritable }));
+}
+
+function addRulesToSpace(space: Space, entry: DeclaredMap, scope: RuleScope): Space {
   const rules = new Map<string, Rule>();
   const mistakes: string[] = [];
-  const createContext = (path: string): RuleContext => ({
-    space,
-    spaces,
-    path,
-    depth: 0,
-    relationDepth: 0,
-    mistakes,
-  });
-  const addRule = (path: string, value: unknown): void => {
-    rules.set(path, parseRule(value, createContext(path)));
+  const addRule = (path: string, parsed: ParsedRule): void => {
+    rules.set(path, parsed.rule);
+    mistakes.push(...parsed.mistakes);
   };
+  const parseAndAddRule = (path: string, value: unknown): void =>
+    addRule(path, parseWholeRule(value, { space, path }, scope));
 
   for (const kind of ruleKinds) {
-    if (kind in entry) addRule(`spaces.${space.name}.${kind}`, entry[kind]);
+    if (!(kind in entry)) continue;
+    const path = `spaces.${space.name}.${kind}`;
+    if (kind === 'read' || kind === 'write') addRule(path, scope.inheritable.get(space, kind));
+    else parseAndAddRule(path, entry[kind]);
   }
 
   const fieldEntries = asDeclaredList(entry['fields']).map(asObject);
   for (const field of space.fields) {
     const fieldEntry = fieldEntries[field.index] ?? {};
     // `readRule` and `writeRule` hold the paths of the rules.
-    if (field.readRule !== null) addRule(field.readRule, fieldEntry['read']);
-    if (field.writeRule !== null) addRule(field.writeRule, fieldEntry['write']);
+    if (field.readRule !== null) parseAndAddRule(field.readRule, fieldEntry['read']);
+    if (field.writeRule !== null) parseAndAddRule(field.writeRule, fieldEntry['write']);
 
     const defaultPath = `spaces.${space.name}.fields[${field.index}].default`;
-    checkClaimDefault(fieldEntry['default'], field, createContext(defaultPath));
+    checkClaimDefault(fieldEntry['default'], field, { path: defaultPath, mistakes });
   }
 
   const hasRules = declaresRule(entry) || fieldEntries.some(declaresRule);
-  return { ...space, rules, hasRules, ruleMistakes: mistakes };
+  return { ...space, rules, hasRules, ruleMistakes: [...new Set(mistakes)] };
+}
+
+/** Parses the rule at a path of config.yaml, with the rules that it inherits in place of `readable` and `writable`. */
+function parseWholeRule(
+  value: unknown,
+  { space, path }: Pick<RuleContext, 'space' | 'path'>,
+  scope: RuleScope,
+): ParsedRule {
+  const mistakes: string[] = [];
+  const inherited: Rule[] = [];
+  const context = { ...scope, space, rulePath: path, path, depth: 0, relationDepth: 0, mistakes, inherited };
+  const rule = parseRule(value, context);
+
+  const problem = inherited.length > 0 ? findExpansionProblem(rule) : null;
+  return { rule: problem === null ? rule : recordMistake(context, problem), mistakes };
 }
 
 const declaresRule = (entry: DeclaredMap): boolean => ruleKinds.some((kind) => kind in entry);
 
 /** Checks that a default which is a map has exactly the form `{ claim: name }`. `field.preset` is that name, or null if it is invalid. */
-function checkClaimDefault(value: unknown, field: SpaceField, context: RuleContext): void {
+function checkClaimDefault(value: unknown, field: SpaceField, context: MistakeContext): void {
   if (!isNonEmptyMap(value)) return;
   if (Object.keys(value).length > 1 || !field.preset)
     recordMistake(context, 'must be a value, or name a claim: { claim: sub }');
 }
 
 /** Records a mistake, and returns the rule `false` to stand in for the invalid part. */
-function recordMistake({ path, mistakes }: RuleContext, problem: string): Rule {
+function recordMistake({ path, mistakes }: MistakeContext, problem: string): Rule {
   mistakes.push(`${path}: ${problem}`);
   return false;
 }
@@ -101,8 +154,11 @@ function combineWithAnd(rules: readonly Rule[]): Rule {
 
 function parseRule(rule: unknown, context: RuleContext): Rule {
   if (typeof rule === 'boolean') return rule;
-  if (!isNonEmptyMap(rule))
-    return recordMistake(context, 'must be true, false, or a filter such as { author: { claim: sub } }');
+  if (isInheritanceWord(rule)) return parseInheritance(rule, context);
+  if (!isNonEmptyMap(rule)) {
+    const words = context.relationDepth > 0 ? 'readable, writable, true, false' : 'true, false';
+    return recordMistake(context, `must be ${words}, or a filter such as { author: { claim: sub } }`);
+  }
   if (context.depth > filterLimits.depth)
     return recordMistake(context, `must be nested ${filterLimits.depth} levels deep at most`);
 
@@ -111,6 +167,17 @@ function parseRule(rule: unknown, context: RuleContext): Rule {
     parseKey(name, value, extendPath(nested, `.${name}`)),
   );
   return combineWithAnd(parts);
+}
+
+/** Parses `readable` or `writable`, which test the row that the nearest enclosing relation leads to. */
+function parseInheritance(word: InheritanceWord, context: RuleContext): Rule {
+  if (context.relationDepth === 0)
+    return recordMistake(context, `must name the relation to inherit from, as in { organization: ${word} }`);
+
+  const { rule, mistakes } = context.inheritable.inherit(context.space, word, context);
+  context.mistakes.push(...mistakes);
+  context.inherited.push(rule);
+  return rule;
 }
 
 /** Parses one key of a filter: `permission`, a field, a relation, `not`, `and` or `or`. */
@@ -156,7 +223,10 @@ function parseRuleList(kind: 'and' | 'or', value: unknown, context: RuleContext)
 /** Parses a rule that a related row must match. */
 function parseRelation(value: unknown, relation: RelationKey, context: RuleContext): Rule {
   if (context.relationDepth === filterLimits.relations)
-    return recordMistake(context, `must be ${filterLimits.relations} relations deep at most`);
+    return recordMistake(
+      context,
+      `must be ${filterLimits.relations} relations deep at most; to reach further, inherit a rule with readable or writable`,
+    );
 
   const relatedSpace = context.spaces.find(({ name }) => name === relation.space);
   // The related space is missing or invalid, which has been reported already.
@@ -166,11 +236,23 @@ function parseRelation(value: unknown, relation: RelationKey, context: RuleConte
   // An empty filter is allowed only here: `department: {}` requires just that a related row exists.
   const acceptsAnyRow = JSON.stringify(value) === '{}';
   const rule = acceptsAnyRow ? true : parseRule(value, relatedContext);
-  return { kind: 'relation', space: relation.space, by: relation.field.name, isList: relation.isList, rule };
+
+  const { space, field, isList } = relation;
+  const isEnforced = hasReferentialIntegrity(context.space) && hasReferentialIntegrity(relatedSpace);
+  // A relation that is written out always asks for its row: `department: {}` has no other purpose.
+  const alwaysExists = isInheritanceWord(value) && isEnforced && !isList && !field.isNullable;
+  return { kind: 'relation', space, by: field.name, isList, alwaysExists, rule };
 }
 
 /** Parses the conditions on one field, such as `{ eq: 1 }` or `{ claim: sub }`. All conditions must match. */
 function parseConditions(conditions: unknown, field: SpaceField, context: RuleContext): Rule {
+  if (isInheritanceWord(conditions) && field.references !== null) {
+    const relationName = snakeCase(getRelationName(field));
+    return recordMistake(
+      context,
+      `must be a condition; to inherit a rule, write ${relationName}: ${conditions}`,
+    );
+  }
   if (!isNonEmptyMap(conditions))
     return recordMistake(context, 'must be a condition, such as { eq: … } or { claim: sub }');
 

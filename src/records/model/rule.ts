@@ -22,15 +22,19 @@ export type Rule =
       readonly operator: string;
       readonly operand: StoredValue | readonly StoredValue[];
     }
-  /** Matches if a related row in the table `space` matches `rule`. */
-  | {
-      readonly kind: 'relation';
-      readonly space: string;
-      /** The foreign key: a field of the related row if `isList`, otherwise of the tested row. */
-      readonly by: string;
-      readonly isList: boolean;
-      readonly rule: Rule;
-    };
+  | RelationRule;
+
+/** Matches if a related row in the table `space` matches `rule`. */
+interface RelationRule {
+  readonly kind: 'relation';
+  readonly space: string;
+  /** The foreign key: a field of the related row if `isList`, otherwise of the tested row. */
+  readonly by: string;
+  readonly isList: boolean;
+  /** True if each row is known to have a related row. A caller for whom `rule` matches all rows then needs no lookup. */
+  readonly alwaysExists: boolean;
+  readonly rule: Rule;
+}
 
 /** Returns a rule and all rules nested in it, except for the constants true and false. */
 export function flattenRule(rule: Rule): readonly Exclude<Rule, boolean>[] {
@@ -38,6 +42,37 @@ export function flattenRule(rule: Rule): readonly Exclude<Rule, boolean>[] {
   if ('rules' in rule) return [rule, ...rule.rules.flatMap(flattenRule)];
   if ('rule' in rule) return [rule, ...flattenRule(rule.rule)];
   return [rule];
+}
+
+const splitAnd = (rule: Rule): readonly Rule[] =>
+  typeof rule !== 'boolean' && rule.kind === 'and' ? rule.rules.flatMap(splitAnd) : [rule];
+
+const followsReference = (rule: Rule): rule is RelationRule =>
+  typeof rule !== 'boolean' && rule.kind === 'relation' && !rule.isList;
+
+/**
+ * Combines rules of one space with AND. Relations by the same reference lead to the same row, so they become one relation,
+ * and a part that occurs twice is kept once. The `read` and `write` rules of a chain of spaces thus follow the chain only once.
+ */
+export function intersectRules(rules: readonly Rule[]): Rule {
+  const parts: Rule[] = [];
+  for (const part of rules.flatMap(splitAnd)) {
+    if (part === true || parts.includes(part)) continue;
+    if (!followsReference(part)) {
+      parts.push(part);
+      continue;
+    }
+
+    const earlier = parts.filter(followsReference).find(({ by }) => by === part.by);
+    if (earlier === undefined) {
+      parts.push(part);
+      continue;
+    }
+    const rule = intersectRules([earlier.rule, part.rule]);
+    const alwaysExists = earlier.alwaysExists && part.alwaysExists;
+    parts[parts.indexOf(earlier)] = { ...earlier, alwaysExists, rule };
+  }
+  return parts.length > 1 ? { kind: 'and', rules: parts } : (parts[0] ?? true);
 }
 
 /** Returns whether a rule matches, if the permissions alone decide that. Null if it depends on the row or on claims. */
@@ -61,9 +96,11 @@ export function decideRule(rule: Rule, permissions: Permissions): boolean | null
       const result = decideRule(rule.rule, permissions);
       return result === null ? null : !result;
     }
-    case 'relation':
-      // Even if the inner rule is always true, the result depends on whether a related row exists.
-      return decideRule(rule.rule, permissions) === false ? false : null;
+    case 'relation': {
+      const result = decideRule(rule.rule, permissions);
+      // Even if the inner rule is always true, the result can depend on whether a related row exists.
+      return result === true && !rule.alwaysExists ? null : result;
+    }
     case 'claim':
     case 'condition':
       return null;
