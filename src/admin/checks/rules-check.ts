@@ -1,7 +1,7 @@
 import { joinItemNames } from '../../config/instances.js';
 import { decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
-import { flattenRule, type Rule } from '../../records/model/rule.js';
+import type { Rule } from '../../records/model/rule.js';
 import {
   listDeclaredSpaces,
   findField,
@@ -64,8 +64,15 @@ function listFieldsComparedWithClaims(space: Space): readonly string[] {
   // `space.rules` is keyed by the path of a rule in config.yaml, such as `spaces.orders.read`.
   const paths = ruleKinds.flatMap((kind) => findRulePath(space, kind) ?? []);
   const rules = paths.flatMap((path) => space.rules.get(path) ?? []);
-  const conditions = rules.flatMap((rule) => flattenRule(rule));
-  return conditions.flatMap((condition) => (condition.kind === 'claim' ? [condition.field] : []));
+  return rules.flatMap(listOwnClaimFields);
+}
+
+/** Returns the fields of the tested row that a rule compares with a claim. A field of a related row can have the same name. */
+function listOwnClaimFields(rule: Rule): readonly string[] {
+  if (typeof rule === 'boolean') return [];
+  if (rule.kind === 'claim') return [rule.field];
+  if (rule.kind === 'not') return listOwnClaimFields(rule.rule);
+  return 'rules' in rule ? rule.rules.flatMap(listOwnClaimFields) : [];
 }
 
 /** Returns `space.field` for each field with a collation that the rule, or a nested rule, compares with a claim. */
