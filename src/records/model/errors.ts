@@ -216,7 +216,7 @@ export class ScanTooLongError extends StoreError {
 /** The gateway has read too many rows to evaluate a filter by related rows. */
 export class TooManyRelatedRowsError extends StoreError {
   constructor(max: number) {
-    const message = `The gateway reads ${max} rows at most to evaluate a filter on related rows: ${narrowFilterAdvice}, on either side of a relation`;
+    const message = `The gateway reads ${max} rows of a space at most to evaluate a filter on related rows: ${narrowFilterAdvice}, on either side of a relation`;
     super('LIMIT_EXCEEDED', message, { limit: 'relatedRows', max });
   }
 }
