@@ -103,6 +103,19 @@ test('if both sides need a scan, the join scans instead of failing', async () =>
   expect(nodes.sent).toBe(30);
 });
 
+test('a lookup of ids does not list all related rows, even if a busy node refuses tentative reads', async () => {
+  const nodes = new Nodes();
+  nodes.refuses = ({ isTentative }) => isTentative === true;
+  expect(await firstIds(nodes, { id: { in: [3, 4] }, ...upTo(5_999) })).toEqual([3, 4]);
+  expect(nodes.sent).toBe(3);
+});
+
+test('a count uses the related rows as soon as all of them are listed', async () => {
+  const nodes = new Nodes();
+  expect(await nodes.join().count(salesWith(upTo(2_000)))).toBe(4_000);
+  expect(nodes.sent).toBeLessThan(3_000);
+});
+
 test('a page ends when it is full', async () => {
   const nodes = new Nodes();
   expect(await firstIds(nodes, upTo(5_999))).toEqual([3, 4, 5]);

@@ -21,7 +21,10 @@ import { batchRows, BatchScan, type RowBatch } from './scan.js';
 import { reconcileFiltersWithCursors } from './substitution.js';
 import { TwoSidedScan, type PushdownPlan, type TwoSidedScanScope } from './two-sided-scan.js';
 
-/** The most rows, of all spaces together, that one join may read: docs/filters.md#relations-that-the-gateway-tests. */
+/**
+ * The most rows of each space that one join may read: docs/filters.md#relations-that-the-gateway-tests. The limit is for each
+ * space, so that a long chain of relations works on the same amounts of rows as a single relation.
+ */
 const maxRowsRead = 250_000;
 
 export interface JoinScope {
@@ -66,7 +69,7 @@ export class Join {
   readonly #firstPages = new Map<Space, ReadResults['page']>();
   /** The average size of a row in the latest page of each space. */
   readonly #bytesPerRow = new Map<Space, number>();
-  #rowsRead = 0;
+  readonly #rowsReadBySpace = new Map<Space, number>();
 
   constructor(scope: JoinScope) {
     this.#scope = scope;
@@ -141,7 +144,11 @@ export class Join {
   #createScan(selection: ReadSelection): TwoSidedScan {
     const { parent, isTentative = false } = selection;
     const firstBatch = createFirstRowsRead(selection, batchRows.first);
-    return new TwoSidedScan({ ...firstBatch, fields: undefined, parent, isTentative }, this.#scanScope);
+    return new TwoSidedScan(
+      { ...firstBatch, fields: undefined, parent, isTentative },
+      this.#scanScope,
+      'all',
+    );
   }
 
   /**
@@ -202,7 +209,7 @@ export class Join {
     }
 
     const firstBatchSize = Math.min(Math.max(read.limit, batchRows.first), batchRows.max);
-    const scan = new TwoSidedScan({ ...read, limit: firstBatchSize }, this.#scanScope);
+    const scan = new TwoSidedScan({ ...read, limit: firstBatchSize }, this.#scanScope, 'first');
     const rows: Row[] = [];
     while (rows.length < read.limit) {
       const result = await scan.next();
@@ -243,17 +250,21 @@ export class Join {
     return count;
   }
 
+  #countRowsRead(space: Space): number {
+    return this.#rowsReadBySpace.get(space) ?? 0;
+  }
+
   /** Reads a page that the nodes can serve alone, and counts its rows against the limit of the join. */
   async #readFromNodes(requested: Read<'page'>): Promise<ReadResults['page']> {
     const read = reconcileFiltersWithCursors(requested);
     const { space } = read;
-    if (this.#rowsRead > maxRowsRead) throw new TooManyRelatedRowsError(maxRowsRead);
+    if (this.#countRowsRead(space) > maxRowsRead) throw new TooManyRelatedRowsError(maxRowsRead);
 
     // Intermediate rows are not kept, so their bytes are counted apart from the size of the response.
     const operation: StoreOperation = { ...this.#scope.operation, bytes: 0 };
     const page = await this.#scope.read(withBudget(read), operation);
 
-    this.#rowsRead += page.rows.length;
+    this.#rowsReadBySpace.set(space, this.#countRowsRead(space) + page.rows.length);
     if (page.rows.length > 0) this.#bytesPerRow.set(space, (operation.bytes ?? 0) / page.rows.length);
     if (!this.#firstPages.has(space)) this.#firstPages.set(space, { ...page, rows: [] });
     return page;

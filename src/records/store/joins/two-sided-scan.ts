@@ -43,6 +43,9 @@ export interface TwoSidedScanScope {
   readonly getMatches: (space: Space, related: RelationFilter, origin: RelationOrigin) => RelationMatches;
 }
 
+/** Whether the caller of a scan needs only the first rows of the list, as for a page, or all rows, as for a count. */
+type WantedRows = 'first' | 'all';
+
 /** A part of the filter or rule that each row must match, and that only the gateway can evaluate. */
 interface GatewayClause {
   readonly filter: RowFilter;
@@ -77,6 +80,7 @@ export class TwoSidedScan {
   readonly #list: Read<'page'>;
   readonly #candidates: BatchScan;
   readonly #judge: TextJudge;
+  readonly #wantedRows: WantedRows;
   readonly #clauses: readonly GatewayClause[];
   /** The relations that the nodes cannot evaluate. */
   readonly #relations: ReadonlyMap<RelationFilter, RelationMatches>;
@@ -84,8 +88,9 @@ export class TwoSidedScan {
   #wasRefused = false;
 
   /** `list.limit` is the size of the first batch. */
-  constructor(list: Read<'page'>, scope: TwoSidedScanScope) {
+  constructor(list: Read<'page'>, scope: TwoSidedScanScope, wantedRows: WantedRows) {
     this.#list = list;
+    this.#wantedRows = wantedRows;
     this.#candidates = new BatchScan(list, scope.readPage);
     this.#judge = scope.judge;
     this.#clauses = [
@@ -109,8 +114,10 @@ export class TwoSidedScan {
 
     let batch: RowBatch;
     try {
-      // A tentative read fails instead of starting a long scan. The first try is always tentative: the other side can be cheaper.
-      const isTentative = !this.#wasRefused || this.#list.isTentative === true;
+      // A tentative read fails instead of starting a long scan. The first try is tentative: the other side can be cheaper.
+      // A lookup of ids is never a long scan, but a busy node can be slow enough to refuse it.
+      const isFirstTry = !this.#wasRefused && !looksUpIds(this.#list);
+      const isTentative = isFirstTry || this.#list.isTentative === true;
       batch = await this.#candidates.peek({ ...this.#buildNodeFilters(), isTentative });
     } catch (error) {
       if (!isReadLimitError(error) || this.#wasRefused) throw error;
@@ -123,10 +130,7 @@ export class TwoSidedScan {
 
     if (!batch.isLast) {
       if (this.#candidates.scannedRows >= manyCandidates) this.#allowScansOfRelations();
-      await this.#listMoreRelatedRows();
-      // Probing a candidate costs more than listing a related row, so later rounds list two batches.
-      const isLaterRound = this.#candidates.scannedRows > 0;
-      if (isLaterRound) await this.#listMoreRelatedRows();
+      await this.#listForRound();
       const plan = this.#planPushdown();
       if (plan !== null) return plan;
     }
@@ -148,6 +152,19 @@ export class TwoSidedScan {
 
   #listMoreRelatedRows(): Promise<unknown> {
     return Promise.all([...this.#relations.values()].map((matches) => matches.listNextBatch()));
+  }
+
+  /**
+   * Lists about as many related rows as one batch of candidates costs. A candidate costs its own row, and a probe for each
+   * relation of a chain. The first round lists only one batch, because the first candidates fill most pages.
+   */
+  #listForRound(): Promise<unknown> {
+    const isFirstRound = this.#candidates.scannedRows === 0;
+    const listings = [...this.#relations].map(async ([related, matches]) => {
+      const batchCount = isFirstRound ? 1 : 1 + measureChain(related);
+      for (let batch = 0; batch < batchCount; batch += 1) await matches.listNextBatch();
+    });
+    return Promise.all(listings);
   }
 
   /** Probes the relations of a clause for the join values of the rows, and returns the rows that match the clause. */
@@ -195,6 +212,8 @@ export class TwoSidedScan {
     if (!isRequired) return false;
     // The nodes have refused to read candidates, so any complete listing is the better side.
     if (this.#wasRefused) return matches.size < Infinity;
+    // No early end can save the remaining candidates, and looking up the values costs the nodes less than their listing has cost.
+    if (this.#wantedRows === 'all') return matches.size < Infinity;
 
     const isClearlySmallerSide = matches.size <= this.#candidates.scannedRows / 2;
     return isClearlySmallerSide;
@@ -222,6 +241,16 @@ export class TwoSidedScan {
     const { filter, rule } = this.#list;
     return { filter: substituteRelations(filter, replace), rule: rule && substituteRelations(rule, replace) };
   }
+}
+
+/** True if the filter of a read lists the primary keys of its rows, as the probe of a reference does. */
+const looksUpIds = ({ space, filter }: ReadSelection): boolean =>
+  space.key.every(({ name }) => (filter[name]?.['eq'] ?? filter[name]?.['in']) !== undefined);
+
+/** Returns the number of relations in the longest chain that begins with a relation. */
+function measureChain({ filter, access = everyRow }: RelationFilter): number {
+  const nestedRelations = [filter, access].flatMap(listRelationFilters);
+  return 1 + Math.max(0, ...nestedRelations.map(measureChain));
 }
 
 function findGatewayClauses(
