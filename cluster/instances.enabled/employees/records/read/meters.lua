@@ -26,6 +26,8 @@ local SHORT_BORROWING_STEPS = 5000
 local LONG_SLICE_SECONDS = 1e-3
 -- A long read should stop after this many slices, so that it ends soon after its client has gone.
 local LONG_SLICES = 50
+-- The last scan of a long read gets at least this many slices for each slice that the read has used before that scan.
+local SCAN_SLICES_PER_PLANNING_SLICE = 8
 -- A long read forgets the results of relations after this many steps, which limits its memory to a few megabytes.
 local STEPS_PER_CACHE = 200000
 local STEPS_PER_CHECK = 16
@@ -181,6 +183,15 @@ function Meter:renew()
         self.slice = slices.start(SHORT_SECONDS)
     elseif self.kind == 'long' then
         self.stop_at_yield = 2 * self.yield_count + LONG_SLICES
+    end
+end
+
+--- Gives a long read time for the scan with which it ends. The call that continues a scan is planned again, and planning a rule over
+--- several large spaces can use up all slices of a call. Without more time, each call would advance by only a few rows.
+function Meter:allow_last_scan()
+    if self.kind == 'long' then
+        self.stop_at_yield = math.max(self.stop_at_yield, (1 + SCAN_SLICES_PER_PLANNING_SLICE) * self.yield_count)
+        self.should_stop = self.yield_count >= self.stop_at_yield
     end
 end
 

@@ -248,6 +248,9 @@ function planner.propose(query, meter, try)
         return try({method = 'skip', path = path, filter = resolved})
     elseif outcome == nil and has_rivals(query, resolved, path) then
         outcome = try_words(query, resolved, meter, try) or try_rounds(query, resolved, path, meter, try)
+        if outcome == nil then
+            meter:allow_last_scan()
+        end
     end
     return outcome or try(plan_scan(resolved, path))
 end

@@ -97,10 +97,18 @@ end
 local function find_match(relation, value, meter, examine)
     meter:step()
     local handle = relation.index.handle
-    if meter.can_borrow and not relation.is_list and handle.id == 0 and type(value) == 'number' then
-        -- A lookup by id needs no cursor.
+    -- A lookup by id needs no cursor.
+    local is_lookup = not relation.is_list and handle.id == 0 and type(value) == 'number'
+    if is_lookup and meter.can_borrow then
         local target = indexes.peek(handle, value)
         return target and examine(relation.filters[1], target, meter) or false
+    elseif is_lookup and not relation.space.is_existing then
+        local target = indexes.lookup(handle, value)
+        if not target then
+            return false
+        end
+        meter:step()
+        return examine(relation.filters[1], target, meter)
     end
 
     local cursor = open_related(relation, value, meter)
