@@ -42,6 +42,7 @@ local STEPS_PER_CHECK = 16
 ---@field can_borrow boolean See read/cursors.lua.
 ---@field is_slowed boolean? True if row versions have kept the read from counting by ranks (read/ranks.lua).
 ---@field budget Budget?
+---@field list_if_cheaper (fun(relation: table, rows_read: integer, meter: Meter): boolean)? See read/rules.lua.
 ---@field query Query? The last single list that the read has begun, for the report of slow requests.
 ---@field plan Plan? The last plan of that list.
 local Meter = {}

@@ -94,6 +94,17 @@ local function open_related(relation, value, meter)
     return cursors.open(relation.index, {value}, relation.index.equal, meter)
 end
 
+-- Counts a row that a one-to-many relation is about to read. Returns true if that is needless, because all matches of
+-- the relation are listed.
+local function is_settled_by_listing(relation, meter)
+    if meter.list_if_cheaper == nil or not relation.is_list then
+        return false
+    end
+    local known = meter:cache(relation.filters[1])
+    known.rows_read = (known.rows_read or 0) + 1
+    return known.values ~= nil or meter.list_if_cheaper(relation, known.rows_read, meter)
+end
+
 local function find_match(relation, value, meter, examine)
     meter:step()
     local handle = relation.index.handle
@@ -114,6 +125,9 @@ local function find_match(relation, value, meter, examine)
     local cursor = open_related(relation, value, meter)
     local other = cursor:next()
     while other do
+        if is_settled_by_listing(relation, meter) then
+            return is_listed(relation, relations.key_of(relation, value), meter)
+        end
         meter:step()
         if examine(relation.filters[1], other, meter) then
             return true

@@ -3,6 +3,7 @@
 --
 -- A relation is a clause of a filter that a related row in another space must match; `filters[1]` is the filter for that row.
 -- A meter (read/meters.lua) counts the rows that an evaluation reads, and caches the result of each relation by the joined value.
+local bit = require('bit')
 local filter = require('records.read.filter')
 local meters = require('records.read.meters')
 local relations = require('records.read.relations')
@@ -13,14 +14,31 @@ local rules = {
     MAX_ROWS = 20000,
 }
 
--- If at most this many rows can match the filter of a relation, reading them once is cheaper than a lookup for each tested row.
-local FEW_ROWS = 500
+-- If at most this many rows can match the filter of a relation, they are read at once. A write does that for each of its steps.
+local FEW_ROWS = 8
+-- The most matches of a relation that are read in place of long lists of related rows.
+local MAX_LISTED_ROWS = 500
 -- The metatable of a cache that has all matches of its relation: any other value does not match.
 local COMPLETE_CACHE = {__index = function() return false end}
 
+--- Reads all matches of a one-to-many relation, if that is no dearer than the rows that were read for single values so far. Each
+--- attempt allows twice as many rows as the previous one, so a relation costs a small multiple of the cheaper way.
+---@param rows_read integer
+---@param meter Meter
+---@return boolean is_listed
+local function list_if_cheaper(relation, rows_read, meter)
+    local is_power_of_two = bit.band(rows_read, rows_read - 1) == 0
+    if not is_power_of_two or rows_read <= FEW_ROWS then
+        return false
+    end
+    return sources.find_related_values(relation, math.min(rows_read, MAX_LISTED_ROWS), meter) ~= nil
+end
+
 -- Returns a meter that raises {exceeded} after MAX_ROWS rows.
 function rules.new_meter()
-    return meters.bounded({rows = rules.MAX_ROWS, seconds = math.huge})
+    local meter = meters.bounded({rows = rules.MAX_ROWS, seconds = math.huge})
+    meter.list_if_cheaper = list_if_cheaper
+    return meter
 end
 
 -- Calls visit(relation) for each relation of a filter, also inside $or and $not, but not inside another relation.
