@@ -1,6 +1,6 @@
 import { GraphQLError, GraphQLInt } from 'graphql';
 import { findClaim, type Claims } from '../../base/claims.js';
-import { decideRule, type Permissions, type Rule } from '../model/rule.js';
+import { decideRule, flattenRule, type Permissions, type Rule } from '../model/rule.js';
 import { findField, findSpace, type Space, type SpaceField } from '../model/space.js';
 import { isNormalizedApartFromCase, parseOperand } from '../model/values.js';
 import { isIntegerType, getFieldType } from '../values/field-types.js';
@@ -66,6 +66,20 @@ export function buildRuleFilter(rule: Rule, space: Space, scope: RuleScope): Row
   if (rule.kind === 'or') return uniteFilters(parts);
   if (parts.includes(noRow)) return noRow;
   return parts.every((part) => part === everyRow) ? everyRow : intersectFilters(parts);
+}
+
+const claimsByDeclaration = new WeakMap<readonly Space[], readonly string[]>();
+
+/** Returns the name of each claim that a rule of these spaces tests. Cached, because inherited rules repeat many parts. */
+export function listRuleClaims(spaces: readonly Space[]): readonly string[] {
+  const cached = claimsByDeclaration.get(spaces);
+  if (cached !== undefined) return cached;
+
+  const parts = spaces.flatMap(({ rules }) => [...rules.values()].flatMap(flattenRule));
+  const names = new Set(parts.filter((part) => part.kind === 'claim').map(({ claim }) => claim));
+  const claims = [...names];
+  claimsByDeclaration.set(spaces, claims);
+  return claims;
 }
 
 const toConstantFilter = (matches: boolean): RowFilter => (matches ? everyRow : noRow);

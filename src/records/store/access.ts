@@ -4,7 +4,6 @@ import { BadInputError, parseEach, createRequiredInputError } from '../../base/e
 import { NotAvailableError } from '../../replicaset/errors.js';
 import { listFieldsRevealedByUpdate } from '../model/constraints.js';
 import { toAllRowsPermissions, describeMissingPermission, type Permissions } from '../model/permissions.js';
-import { flattenRule } from '../model/rule.js';
 import {
   canBeGenerated,
   findField,
@@ -27,7 +26,7 @@ import {
 } from '../query/filter.js';
 import { listGroupingFields } from '../query/grouping.js';
 import type { ListParent, Read, ReadKind } from '../query/read.js';
-import { buildRuleFilter, readClaimInputs } from '../query/rule-filter.js';
+import { buildRuleFilter, listRuleClaims, readClaimInputs } from '../query/rule-filter.js';
 import {
   listGivenFields,
   isComputed,
@@ -91,9 +90,7 @@ export class Access {
   get key(): unknown {
     const { claims } = this.#caller;
     if (claims === null || !this.#isRestricted) return null;
-    const parts = this.#spaces.flatMap(({ rules }) => [...rules.values()].flatMap(flattenRule));
-    const claimParts = parts.filter((part) => part.kind === 'claim');
-    return claimParts.map((part) => findClaim(claims, part.claim));
+    return listRuleClaims(this.#spaces).map((name) => findClaim(claims, name));
   }
 
   /** Returns the filter for the rule at a path of config.yaml. Without a rule, the filter matches all rows. */
