@@ -120,6 +120,23 @@ describe('the checks of the settings', () => {
     });
   });
 
+  test('report a preset whose name only a related row compares with a claim', async () => {
+    const config = await readFile(own, 'utf8');
+    const tasks = `      tasks:
+        read: { employee: readable }
+        fields:
+          - { name: id, type: unsigned }
+          - { name: employee_id, type: unsigned, references: employees }
+          - { name: name, type: string, default: { claim: name } }
+      employees:
+        read: { name: { claim: name } }
+`;
+    await writeFile(own, config.replace(/^ {6}employees:\n/m, tasks));
+    expect(await problemsOf(production())).toEqual({
+      rules: expect.stringMatching(/can give tasks.name another value/),
+    });
+  });
+
   test('report what visitors can do beyond reading, and a missing proxy', async () => {
     const problemsWith = (ANONYMOUS_PERMISSIONS: string, TRUSTED_PROXIES = '10.0.0.1') =>
       problemsOf({ ...production(), ANONYMOUS_PERMISSIONS, TRUSTED_PROXIES });
