@@ -10,6 +10,8 @@ import {
   type ReadResults,
   type ReadSelection,
 } from '../../query/read.js';
+import { maxListLength } from '../../values/filter-operators.js';
+import type { StoredValue } from '../../values/stored-value.js';
 import { findParent } from '../alike-reads.js';
 import { withTestedFields } from '../tested-fields.js';
 import { groupRows } from '../groups.js';
@@ -18,7 +20,7 @@ import { beginAggregation, chargeResponseBytes, type StoreOperation } from '../o
 import type { NodeReach, RelationOrigin } from './reach.js';
 import { RelationMatches } from './relation.js';
 import { batchRows, BatchScan, type RowBatch } from './scan.js';
-import { reconcileFiltersWithCursors } from './substitution.js';
+import { reconcileFiltersWithCursors, splitIntoChunks } from './substitution.js';
 import { TwoSidedScan, type PushdownPlan, type TwoSidedScanScope } from './two-sided-scan.js';
 
 /**
@@ -51,6 +53,16 @@ function withBudget<T extends ReadSelection>(read: T): T {
   const parent = findParent(read);
   return { ...read, filter, parent: parent === null ? undefined : { ...parent, filter } };
 }
+
+/** Five rows for each value of a lookup, which is enough for most lists of children. */
+const firstRowsPerLookup = 5 * maxListLength;
+
+/**
+ * Splits the join values of a part into lists that each fit into one `in`. A node serves such a list directly from the index of
+ * the join field, which is several times as fast as an `$or` of lists. The part without values stays one read.
+ */
+const splitIntoLookups = (part: readonly StoredValue[]): readonly (readonly StoredValue[])[] =>
+  part.length === 0 ? [part] : splitIntoChunks(part, maxListLength);
 
 const isPlan = (result: RowBatch | PushdownPlan): result is PushdownPlan => 'parts' in result;
 
@@ -185,18 +197,27 @@ export class Join {
     yield* this.#readBatchesByPlan(result);
   }
 
+  /** Each batch has the next rows of all unfinished lookups of one part. */
   async *#readBatchesByPlan({ parts, buildRead }: PushdownPlan): AsyncGenerator<RowBatch, void> {
     for (const [index, part] of parts.entries()) {
       const isLastPart = index === parts.length - 1;
-      const read = buildRead(part);
-      const firstBatchSize = parts.length > 1 ? batchRows.max : read.limit;
-      const scan = new BatchScan({ ...read, limit: firstBatchSize }, this.#scanScope.readPage);
+      let lookups = splitIntoLookups(part).map((values) => {
+        // A lookup is never a long scan. If a busy node refused it as tentative, the whole listing would begin again.
+        const read = values.length > 0 ? { ...buildRead(values), isTentative: false } : buildRead(values);
+        const firstBatchSize = parts.length > 1 ? firstRowsPerLookup : read.limit;
+        return { read, scan: new BatchScan({ ...read, limit: firstBatchSize }, this.#scanScope.readPage) };
+      });
 
-      while (true) {
-        const batch = await scan.peek(read);
-        scan.advance(batch);
-        yield { rows: batch.rows, isLast: batch.isLast && isLastPart };
-        if (batch.isLast) break;
+      while (lookups.length > 0) {
+        const batches = await Promise.all(
+          lookups.map(async ({ read, scan }) => {
+            const batch = await scan.peek(read);
+            scan.advance(batch);
+            return batch;
+          }),
+        );
+        lookups = lookups.filter((_, position) => batches[position]?.isLast === false);
+        yield { rows: batches.flatMap(({ rows }) => rows), isLast: isLastPart && lookups.length === 0 };
       }
     }
   }
@@ -239,15 +260,17 @@ export class Join {
 
   async #countByPlan({ parts, buildRead }: PushdownPlan): Promise<number> {
     const { read, operation } = this.#scope;
-    let count = 0;
+    const countLookup = (values: readonly StoredValue[]): Promise<number> => {
+      const { space, filter, rule, mode, parent } = buildRead(values);
+      return read(withBudget<Read<'count'>>({ kind: 'count', space, filter, rule, mode, parent }), operation);
+    };
+
+    let total = 0;
     for (const part of parts) {
-      const { space, filter, rule, mode, parent } = buildRead(part);
-      count += await read(
-        withBudget<Read<'count'>>({ kind: 'count', space, filter, rule, mode, parent }),
-        operation,
-      );
+      const counts = await Promise.all(splitIntoLookups(part).map(countLookup));
+      for (const count of counts) total += count;
     }
-    return count;
+    return total;
   }
 
   #countRowsRead(space: Space): number {
