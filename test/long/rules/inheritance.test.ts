@@ -112,17 +112,18 @@ test('a member of many organizations adds a hundred children with their own chil
   );
 });
 
+const readAll = async (caller: Caller) => {
+  const { data } = await caller.post('{ attachmentCount attachmentHistory { nodes { kind } } }');
+  const url = caller.url.replace('/graphql', '/export/attachments.jsonl?columns=id');
+  const exported = await fetch(url, { headers: caller.headers });
+  return { ...data, exported: await exported.text() };
+};
+
 test('custom operations, the export and the history show only the rows of the organization', async () => {
   const member = await gateway.as({ sub: 'u3' }, 'history:view');
   const outsider = await gateway.as({ sub: 'nobody' }, 'history:view');
   await write(member, addChain(3, 31));
 
-  const readAll = async (caller: Caller) => {
-    const { data } = await caller.post('{ attachmentCount attachmentHistory { nodes { kind } } }');
-    const url = caller.url.replace('/graphql', '/export/attachments.jsonl?columns=id');
-    const exported = await fetch(url, { headers: caller.headers });
-    return { ...data, exported: await exported.text() };
-  };
   expect(await readAll(member)).toEqual({
     attachmentCount: 1,
     attachmentHistory: { nodes: [{ kind: 'ADDED' }] },

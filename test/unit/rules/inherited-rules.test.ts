@@ -177,18 +177,19 @@ test('neither a rename nor inheriting what was written out widens a rule', () =>
   expect(listWidenings(declareChain(), renamed).filter((line) => line.includes('rule'))).toEqual([]);
 });
 
+const generateRule = (leaves: readonly object[]) =>
+  fc.letrec<{ rule: object }>((tie) => ({
+    rule: fc.oneof(
+      { maxDepth: 3 },
+      fc.constantFrom(...leaves),
+      fc.record({ not: tie('rule') }),
+      fc.record({ and: fc.tuple(tie('rule'), tie('rule')) }),
+      fc.record({ or: fc.tuple(tie('rule'), tie('rule')) }),
+    ),
+  })).rule;
+
 test('writable holds exactly if both rules of the related space do', () => {
   const permissions = ['a:x', 'b:x', 'c:x'];
-  const generateRule = (leaves: readonly object[]) =>
-    fc.letrec<{ rule: object }>((tie) => ({
-      rule: fc.oneof(
-        { maxDepth: 3 },
-        fc.constantFrom(...leaves),
-        fc.record({ not: tie('rule') }),
-        fc.record({ and: fc.tuple(tie('rule'), tie('rule')) }),
-        fc.record({ or: fc.tuple(tie('rule'), tie('rule')) }),
-      ),
-    })).rule;
   const leaves = permissions.map((permission) => ({ permission }));
   const ownRule = generateRule(leaves);
   const inheritingRule = generateRule([
