@@ -161,9 +161,10 @@ describe('a release of constraints that stored rows contradict', () => {
   });
 
   test('follows a rename, also under the former names', async () => {
-    const fields = stays.fields.map((field) =>
-      field.name === 'ends' ? { ...field, name: 'until', renamed_from: 'ends' } : field,
-    );
+    const fields = fieldsOf(stayFields.replace('ends', 'until'), {
+      room_id: { ...room, same: ['hotel'] },
+      until: { renamed_from: 'ends' },
+    });
     const checks = { ends_after_start: { until: { gt: { field: 'starts' } } } };
     await release({ stays: undefined, visits: { renamed_from: 'stays', checks, fields } });
     expect(await mutate('updateVisit', 'id: 1, until: 0')).toEqual(['ends_after_start']);
