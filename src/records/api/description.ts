@@ -24,6 +24,7 @@ import {
   type DescribedApi,
   type MutationAccess,
 } from './client-view.js';
+import { describeConstraints, type ConstraintDescription } from './constraint-description.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
 
 /*
@@ -110,6 +111,8 @@ export interface FieldDescription extends Pick<SpaceField, CopiedProperty> {
   readonly isIndexed: boolean;
   /** Null if the field is no reference, or the client may not read its target. */
   readonly relation: RelationDescription | null;
+  /** The constraints that read the field. Absent if there are none. */
+  readonly constraints?: readonly ConstraintDescription[];
 }
 
 /**
@@ -239,6 +242,7 @@ function describeField(
   const canOrder = isSortable && view.allows(`${space.names.type}OrderField.${order}`);
   const operators = canFilter(space, graphqlName, view) ? listFieldOperators(field) : [];
   const declaredDefault = field.defaultsToNow ? 'now' : field.default;
+  const constraints = describeConstraints(space, field);
 
   return {
     name: graphqlName,
@@ -263,6 +267,7 @@ function describeField(
     max,
     description,
     relation: describeRelation(space, field, view),
+    ...(constraints.length > 0 && { constraints }),
   };
 }
 

@@ -15,6 +15,7 @@ import {
   formatChoiceText,
 } from '../state/references.js';
 import { buildRowIdFilter, buildSearchTextFilter, listSearchStrategies } from '../state/search.js';
+import { buildSharedFilters, type SharedValue } from '../state/shared-values.js';
 import { parseInputText } from '../state/values.js';
 import { findKnownSpace } from './known-spaces.js';
 import { queryGateway } from './query.js';
@@ -26,16 +27,29 @@ export interface ReferenceLookup {
   readonly space: SpaceDescription;
   /** The text in the input. */
   readonly text: string;
+  /** The values that a row must have to be found, because of the constraint `same`. */
+  readonly sharedValues?: readonly SharedValue[] | undefined;
 }
 
-/** Tries the filters in order, skipping nulls, and resolves to the rows of the first that the gateway accepts. Empty if all are refused. */
+/** Completes a shared value that is itself a typed reference, such as the name of an organization. Null if its text is ambiguous. */
+async function completeSharedValue(value: SharedValue): Promise<SharedValue | null> {
+  if (!value.isTyped) return value;
+  try {
+    return { ...value, text: await completeReference(value.field, value.text) };
+  } catch (error) {
+    const isAmbiguous = error instanceof ApiError && error.code === 'BAD_USER_INPUT';
+    if (isAmbiguous) return null;
+    throw error;
+  }
+}
+
+/** Tries the filters in order, and resolves to the rows of the first that the gateway accepts. Empty if all are refused. */
 async function queryFirstAcceptedFilter(
   space: SpaceDescription,
-  filters: readonly (FilterVariable | null)[],
+  filters: readonly FilterVariable[],
   signal?: AbortSignal,
 ): Promise<readonly ApiRow[]> {
   for (const filter of filters) {
-    if (filter === null) continue;
     try {
       const { page } = await queryGateway(buildSuggestionsQuery(space), { filter }, signal);
       return page.nodes;
@@ -52,13 +66,28 @@ async function queryFirstAcceptedFilter(
  * the search returns only its first few rows. Rejects with a retryable ApiError, or with the signal's reason.
  */
 export async function findReferenceCandidates(
-  { field, space, text }: ReferenceLookup,
+  { field, space, text, sharedValues = [] }: ReferenceLookup,
   signal?: AbortSignal,
 ): Promise<ReferenceCandidates> {
+  const completedValues = await Promise.all(sharedValues.map(completeSharedValue));
+  const sharedFilters = buildSharedFilters(
+    space,
+    completedValues.filter((value) => value !== null),
+  );
+
+  /** If the gateway refuses to filter by the shared values, finds the rows without them. A write still checks the constraint. */
+  function findRows(alternatives: readonly (FilterVariable | null)[]): Promise<readonly ApiRow[]> {
+    const filters = alternatives.filter((filter) => filter !== null);
+    if (sharedFilters.length === 0) return queryFirstAcceptedFilter(space, filters, signal);
+
+    const narrowedFilters = filters.map((filter) => ({ [space.filterKeys.and]: [...sharedFilters, filter] }));
+    return queryFirstAcceptedFilter(space, [...narrowedFilters, ...filters], signal);
+  }
+
   const trimmedText = text.trim();
   if (trimmedText === '') {
     const matchAll = {};
-    const firstRows = await queryFirstAcceptedFilter(space, [matchAll], signal);
+    const firstRows = await findRows([matchAll]);
     return { withId: undefined, others: firstRows };
   }
 
@@ -72,9 +101,9 @@ export async function findReferenceCandidates(
   // After the user has picked a suggestion, the text names one row, and only its id is looked up.
   const isPicked = isChoiceText(field, text);
   const [idMatches, labelMatches, searchMatches] = await Promise.all([
-    queryFirstAcceptedFilter(space, [idFilter], signal),
-    queryFirstAcceptedFilter(space, isPicked ? [] : [labelFilter], signal),
-    queryFirstAcceptedFilter(space, isPicked ? [] : searchFilters, signal),
+    findRows([idFilter]),
+    findRows(isPicked ? [] : [labelFilter]),
+    findRows(isPicked ? [] : searchFilters),
   ]);
 
   const rowWithId = idMatches[0];
@@ -87,12 +116,16 @@ export async function findReferenceCandidates(
  * If the text is the id, the whole label or a unique value of exactly one row, resolves to the input text that refers to that row.
  * If no row matches, resolves to the unchanged text. Rejects with ApiError if several rows match, or the lookup fails.
  */
-export async function completeReference(field: FieldDescription, text: string): Promise<string> {
+export async function completeReference(
+  field: FieldDescription,
+  text: string,
+  sharedValues: readonly SharedValue[] = [],
+): Promise<string> {
   // `many` is the plural name of the referenced space, which is unknown if the user may not read that space.
   const space = findKnownSpace(field.relation?.many);
   if (space === undefined || text.trim() === '' || isChoiceText(field, text)) return text;
 
-  const lookup = { field, space, text };
+  const lookup = { field, space, text, sharedValues };
   const candidates = await findReferenceCandidates(lookup);
   const matches = selectExactMatches(lookup, candidates);
   if (matches[0] === undefined) return text;

@@ -7,6 +7,8 @@ export class ApiError extends Error {
   readonly field: string | null;
   /** What is wrong with the argument that `field` names, such as `must not be blank`. */
   readonly reason: string | null;
+  /** The name of the violated constraint, such as `room_id.same`; null for other errors. */
+  readonly constraint: string | null;
   /** True if the same request can be sent again. */
   readonly retryable: boolean;
   /** One error for each invalid argument, if the gateway lists them. Otherwise the list contains only this error. */
@@ -14,12 +16,14 @@ export class ApiError extends Error {
 
   constructor(
     message: string,
-    facts: Pick<ApiError, 'code' | 'field' | 'reason' | 'retryable'> & Partial<Pick<ApiError, 'errors'>>,
+    facts: Pick<ApiError, 'code' | 'field' | 'reason' | 'retryable'> &
+      Partial<Pick<ApiError, 'constraint' | 'errors'>>,
   ) {
     super(message);
     this.code = facts.code;
     this.field = facts.field;
     this.reason = facts.reason;
+    this.constraint = facts.constraint ?? null;
     this.retryable = facts.retryable;
     this.errors = facts.errors ?? [this];
   }
@@ -71,11 +75,12 @@ function findAtPath(root: unknown, path: readonly (string | number)[]): unknown 
 const asString = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
 function toApiError({ message, extensions = {} }: ResponseError): ApiError {
-  const { code, field, reason, retryable, errors } = extensions;
+  const { code, field, reason, constraint, retryable, errors } = extensions;
   const facts = {
     code: asString(code) ?? 'INTERNAL_SERVER_ERROR',
     field: asString(field),
     reason: asString(reason),
+    constraint: asString(constraint),
     retryable: retryable === true,
   };
   if (!Array.isArray(errors)) return new ApiError(message, facts);

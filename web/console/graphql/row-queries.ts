@@ -1,4 +1,4 @@
-import type { SpaceDescription } from '../../spaces.js';
+import type { FieldDescription, SpaceDescription } from '../../spaces.js';
 import type { TypedOperation } from './operations.js';
 import { type ListPage, type ApiRow, buildRowSelection } from './records.js';
 
@@ -23,8 +23,8 @@ export interface ChildList {
   readonly name: string;
   /** The space of the children, without the field that refers to the parent. */
   readonly space: SpaceDescription;
-  /** The name of the field by which a child refers to the parent. */
-  readonly reference: string;
+  /** The field by which a child refers to the parent. */
+  readonly reference: FieldDescription;
 }
 
 export interface ChildRowsPage {

@@ -8,6 +8,7 @@ import {
   buildInvalidInput,
   parseForm,
 } from './record-form.js';
+import { copySharedTexts } from './shared-values.js';
 
 /*
  * A family form is the form of a parent row together with the forms of its new children, which are rows that refer to the parent: an
@@ -32,12 +33,13 @@ export function findChildLists(
   const lists: ChildList[] = [];
   for (const referrer of parentSpace.referrers) {
     const childSpace = readableSpaces.find((space) => space.many === referrer.many);
-    if (childSpace === undefined) continue;
+    const reference = childSpace?.fields.find((field) => field.name === referrer.field);
+    if (childSpace === undefined || reference === undefined) continue;
     if (mutationKind !== undefined && !referrer.canAddIn[mutationKind]) continue;
 
     // The reference to the parent is implied, so it needs neither a column nor an input.
-    const fields = childSpace.fields.filter((field) => field.name !== referrer.field);
-    lists.push({ name: referrer.name, reference: referrer.field, space: { ...childSpace, fields } });
+    const fields = childSpace.fields.filter((field) => field !== reference);
+    lists.push({ name: referrer.name, reference, space: { ...childSpace, fields } });
   }
   return lists;
 }
@@ -59,15 +61,22 @@ export interface PrefixedForm {
   readonly form: RowFormState;
 }
 
-/** Returns a form for each new child in one list. */
-export function listChildForms(family: FamilyForm, { name, space }: ChildList): readonly PrefixedForm[] {
+/** Returns a form for each new child in one list. A child starts with the values that it must share with its parent (`same`). */
+export function listChildForms(
+  family: FamilyForm,
+  { name, space, reference }: ChildList,
+): readonly PrefixedForm[] {
   // A new parent takes its children as `lines: [...]`, an existing parent as `lines: { add: [...] }`.
   const listPath = family.form.row === null ? name : `${name}.add`;
   const newChildren = family.children[name] ?? [];
+
+  const prefilledTexts = new Map(copySharedTexts(family, { space, reference }));
+  if (family.form.row !== null) prefilledTexts.set(reference.name, family.form.row.id);
+
   return newChildren.map((edits, index) => ({
     prefix: `${listPath}[${index}].`,
     space,
-    form: { row: null, edits },
+    form: { row: null, edits, prefilledTexts, parentReference: reference },
   }));
 }
 

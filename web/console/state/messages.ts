@@ -217,6 +217,7 @@ export function describeError({ code, message, reason }: ApiError): string {
     case 'DEADLINE_EXCEEDED':
       return 'The query scans too many rows. Narrow the filter.';
     case 'BAD_USER_INPUT':
+    case 'CONSTRAINT_VIOLATED':
       // `reason` is the problem without the name of the input, such as `must not be blank`.
       return reason === null ? `${message}.` : formatReasonAsSentence(reason);
     case 'NOT_AVAILABLE':

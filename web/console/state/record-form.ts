@@ -9,6 +9,7 @@ import type { ApiError } from '../graphql/response.js';
 import type { ConsoleAddress } from './address.js';
 import { describeError, formatReasonAsSentence } from './messages.js';
 import { formatInputText, parseInputText, explainInvalidText } from './values.js';
+import { explainViolation } from './violations.js';
 
 /** The unsaved change of one field. */
 export interface Edit {
@@ -39,6 +40,8 @@ export interface RowFormState {
   readonly edits: Edits;
   /** The initial texts of a new row, by field name. */
   readonly prefilledTexts?: ReadonlyMap<string, string>;
+  /** In a new child, the field that refers to the parent. It has no input, and `prefilledTexts` has its value if the parent is stored. */
+  readonly parentReference?: FieldDescription;
 }
 
 /** Returns the text of an input before any edit. */
@@ -172,20 +175,28 @@ export function buildInvalidInput(
 /**
  * Assigns each error of the gateway to an input of the form, by the path in the error: `input.title` belongs to the input `title`. If several
  * inputs match, the first wins. An error that matches no input becomes a problem of the whole form.
+ *
+ * @param spaces the spaces of the written rows, whose titles explain a violated constraint
  */
 export function assignErrorsToInputs(
   inputs: readonly Pick<FieldDescription, 'name'>[],
   { errors }: ApiError,
+  spaces: readonly SpaceDescription[] = [],
 ): FormProblems {
   const problems: Record<string, string> = {};
   // The order is reversed, so that the first error of an input overwrites its later errors.
   for (const error of errors.toReversed()) {
     // The trailing dots keep `title` from matching `input.titleColor`.
     const input = inputs.find(({ name }) => `${error.field}.`.startsWith(`input.${name}.`));
-    if (input === undefined) problems[''] = describeError(error);
-    else
+    const violation = explainViolation(error, spaces);
+    if (input === undefined) {
+      problems[''] = violation === null ? describeError(error) : `${violation.title}: ${violation.sentence}`;
+    } else if (violation !== null) {
+      problems[input.name] = violation.sentence;
+    } else {
       problems[input.name] =
         error.reason === null ? describeError(error) : formatReasonAsSentence(error.reason);
+    }
   }
   return problems;
 }

@@ -8,6 +8,7 @@ import type {
 import type { SpaceDescription } from '../../../spaces.js';
 import { formatCount } from '../../state/format.js';
 import { formatFieldTitle } from '../../state/values.js';
+import { rewordImportViolation } from '../../state/violations.js';
 
 const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' };
 
@@ -31,13 +32,13 @@ export function ImportProgressBar({ progress }: { readonly progress: ImportProgr
 }
 
 interface ProblemTableProps {
+  readonly space: SpaceDescription;
   readonly problems: readonly ImportProblem[];
   /** The number of header lines that the dialog has put before pasted rows. Displayed line numbers do not count them. */
   readonly addedLines: number;
 }
 
 interface FindingsProps extends ProblemTableProps {
-  readonly space: SpaceDescription;
   /** The result of the import or of its dry run. Null until the gateway has finished. */
   readonly summary: ImportSummary | null;
 }
@@ -48,7 +49,7 @@ export function ImportFindings({ space, summary, problems, addedLines }: Finding
   return (
     <>
       {summary?.warnings !== undefined && <Warnings warnings={summary.warnings} />}
-      {problems.length > 0 && <ProblemTable problems={problems} addedLines={addedLines} />}
+      {problems.length > 0 && <ProblemTable space={space} problems={problems} addedLines={addedLines} />}
       {preview !== undefined && preview.rows.length > 0 && (
         <PreviewTable space={space} preview={preview} problems={problems} addedLines={addedLines} />
       )}
@@ -95,7 +96,7 @@ function formatLineNumber(line: number | null, addedLines: number): string {
   return String(line - addedLines);
 }
 
-function ProblemTable({ problems, addedLines }: ProblemTableProps) {
+function ProblemTable({ space, problems, addedLines }: ProblemTableProps) {
   return (
     <div class="file-table problems" role="region" aria-label="Problems" tabIndex={0}>
       <table>
@@ -111,7 +112,7 @@ function ProblemTable({ problems, addedLines }: ProblemTableProps) {
             <tr key={index}>
               <td class="number">{formatLineNumber(problem.line, addedLines)}</td>
               <td>{problem.column}</td>
-              <td>{rewordProblem(problem)}</td>
+              <td>{rewordImportViolation(rewordProblem(problem), space)}</td>
             </tr>
           ))}
         </tbody>
@@ -121,7 +122,6 @@ function ProblemTable({ problems, addedLines }: ProblemTableProps) {
 }
 
 interface PreviewTableProps extends ProblemTableProps {
-  readonly space: SpaceDescription;
   readonly preview: ImportPreview;
 }
 

@@ -4,13 +4,15 @@ import type { ValueInputProps } from './value-input-props.js';
 
 interface Props extends Omit<ValueInputProps, 'field' | 'type'> {
   readonly options: DropDownOptions;
+  /** True if the list begins with an empty option. */
+  readonly canBeEmpty: boolean;
 }
 
 /**
  * A select with its own type-ahead. If no option matches the typed text, that text becomes the value, so that the
  * validation rejects it. The browser's type-ahead would silently keep the option that the first letters have matched.
  */
-export function ChoiceInput({ options, placeholder, onInput, ...attributes }: Props) {
+export function ChoiceInput({ options, canBeEmpty, placeholder, onInput, ...attributes }: Props) {
   const typedText = useRef('');
   const valueBeforeTyping = useRef(attributes.value);
 
@@ -44,7 +46,7 @@ export function ChoiceInput({ options, placeholder, onInput, ...attributes }: Pr
   return (
     <Select
       {...attributes}
-      options={[['', emptyOptionLabel], ...options]}
+      options={canBeEmpty ? [['', emptyOptionLabel], ...options] : options}
       onKeyPress={appendCharacter}
       onKeyDown={eraseOnBackspace}
       onBlur={forgetTypedText}

@@ -1,8 +1,9 @@
 import type { FieldDescription } from '../../../spaces.js';
 import { formatFieldTitle } from '../../state/values.js';
+import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
 import { ValueInput } from './value-input.js';
 
-interface Props {
+interface Props extends ChoiceLimits {
   readonly field: FieldDescription;
   /** A prefix that makes the name of the input unique if the form has the field more than once, such as `lines[2].`. */
   readonly prefix?: string;
@@ -11,17 +12,18 @@ interface Props {
   readonly placeholder: string | null;
   /** The error message; null if the input has no error. */
   readonly problem: string | null;
-  readonly onInput: (value: string) => void;
+  readonly onInput: ValueInputProps['onInput'];
 }
 
 /** The input for one field of a form, with its label and its error message. */
-export function LabeledInput({ field, prefix = '', value, placeholder, problem, onInput }: Props) {
+export function LabeledInput({ field, prefix = '', value, placeholder, problem, onInput, ...limits }: Props) {
   const name = prefix + field.name;
   const problemId = `${name}-problem`;
   return (
     <div class="field">
       <label for={`field-${name}`}>{formatFieldTitle(field)}</label>
       <ValueInput
+        {...limits}
         id={`field-${name}`}
         name={name}
         field={field}

@@ -9,12 +9,12 @@ import {
   selectExactMatches,
   formatChoiceText,
 } from '../../state/references.js';
-import { formatRowLabel, formatRowName } from '../../state/values.js';
+import { formatFieldTitle, formatRowLabel, formatRowName } from '../../state/values.js';
 import { SuggestionPopup } from './suggestion-popup.js';
 import { type RowLookupResult, useRowLookup } from './use-row-lookup.js';
-import type { ValueInputProps } from './value-input-props.js';
+import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
 
-interface Props extends ValueInputProps {
+interface Props extends ValueInputProps, Pick<ChoiceLimits, 'sharedValues'> {
   /** The space (a Tarantool table) that `field` refers to. */
   readonly space: SpaceDescription;
 }
@@ -23,10 +23,10 @@ interface Props extends ValueInputProps {
  * A combobox for a reference (a foreign key). It suggests the rows whose id or words match the text, and shows which
  * row the text stands for. Choosing a row sets the text to its id; a generated id also gets a label: `12 · Research`.
  */
-export function ReferencePicker({ field, space, value, onInput, ...attributes }: Props) {
+export function ReferencePicker({ field, space, sharedValues, value, onInput, ...attributes }: Props) {
   const listId = useId();
   const input = useRef<HTMLInputElement>(null);
-  const lookup = { field, space, text: value };
+  const lookup = { field, space, text: value, sharedValues };
   const picker = usePickerState(lookup, onInput);
   const { isOpen, result, activeIndex } = picker;
 
@@ -71,7 +71,7 @@ export function ReferencePicker({ field, space, value, onInput, ...attributes }:
 type PickerState = ReturnType<typeof usePickerState>;
 
 /** Loads the suggestions, and tracks whether their list is open and which row is active (highlighted by the arrow keys). */
-function usePickerState(lookup: ReferenceLookup, onInput: (text: string) => void) {
+function usePickerState(lookup: ReferenceLookup, onInput: Props['onInput']) {
   const { field, space, text } = lookup;
   const [isOpen, setIsOpen] = useState(false);
   const [activeRowId, setActiveRowId] = useState<string | null>(null);
@@ -113,7 +113,7 @@ function usePickerState(lookup: ReferenceLookup, onInput: (text: string) => void
 
   function choose(row: ApiRow): void {
     close();
-    onInput(formatChoiceText(field, space, row));
+    onInput(formatChoiceText(field, space, row), { reference: field, space, row });
   }
 
   return {
@@ -192,10 +192,18 @@ function SuggestionList({
         ))}
       </div>
       {hasFailed && <p>The search has failed.</p>}
-      {!hasFailed && suggestions.length === 0 && <p>No {camelCaseToWords(space.one)} was found.</p>}
+      {!hasFailed && suggestions.length === 0 && <p>{describeEmptyResult(lookup)}</p>}
       {suggestions.length >= maxSuggestions && <p>Type more to find others.</p>}
     </>
   );
+}
+
+function describeEmptyResult({ space, sharedValues = [] }: ReferenceLookup): string {
+  const noun = camelCaseToWords(space.one);
+  if (sharedValues.length === 0) return `No ${noun} was found.`;
+
+  const sharedTitles = sharedValues.map(({ field }) => formatFieldTitle(field).toLowerCase());
+  return `No ${noun} with the same ${sharedTitles.join(' and ')} was found.`;
 }
 
 /** Returns the rows that were found. A row whose id is the text comes first. */

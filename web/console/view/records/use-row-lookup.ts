@@ -9,10 +9,13 @@ export type RowLookupResult = ReferenceCandidates | 'failed' | 'pending';
 
 /**
  * Searches for the rows that match a typed text. Returns `pending` until the result for the current text arrives,
- * never the rows of an earlier text. If `lookup` is null, sends no query and returns `pending`.
+ * never the rows of an earlier text or of earlier shared values. If `lookup` is null, sends no query and returns `pending`.
  */
 export function useRowLookup(lookup: ReferenceLookup | null): RowLookupResult {
-  const [lastResponse, setLastResponse] = useState<{ text: string; result: RowLookupResult } | null>(null);
+  const [lastResponse, setLastResponse] = useState<{ key: string | null; result: RowLookupResult } | null>(
+    null,
+  );
+  const key = lookup === null ? null : formatLookupKey(lookup);
 
   useEffect(() => {
     if (lookup === null) return undefined;
@@ -22,9 +25,9 @@ export function useRowLookup(lookup: ReferenceLookup | null): RowLookupResult {
     const search = async () => {
       try {
         const result = await findReferenceCandidates(lookup, controller.signal);
-        setLastResponse({ text, result });
+        setLastResponse({ key, result });
       } catch {
-        if (!controller.signal.aborted) setLastResponse({ text, result: 'failed' });
+        if (!controller.signal.aborted) setLastResponse({ key, result: 'failed' });
       }
     };
 
@@ -33,8 +36,13 @@ export function useRowLookup(lookup: ReferenceLookup | null): RowLookupResult {
       clearTimeout(timer);
       controller.abort();
     };
-  }, [lookup?.text, lookup?.space]);
+  }, [key, lookup?.space]);
 
-  const isForCurrentText = lastResponse !== null && lastResponse.text === lookup?.text;
-  return isForCurrentText ? lastResponse.result : 'pending';
+  const isCurrent = lastResponse !== null && lastResponse.key === key;
+  return isCurrent ? lastResponse.result : 'pending';
+}
+
+function formatLookupKey({ text, sharedValues = [] }: ReferenceLookup): string {
+  const sharedTexts = sharedValues.map((value) => [value.field.name, value.text]);
+  return JSON.stringify([text, sharedTexts]);
 }

@@ -6,7 +6,7 @@ import type { DropDownOptions } from '../select.js';
 import { ChoiceInput } from './choice-input.js';
 import { DateInput } from './date-input.js';
 import { ReferencePicker } from './reference-picker.js';
-import type { ValueInputProps } from './value-input-props.js';
+import type { ChoiceLimits, ValueInputProps } from './value-input-props.js';
 
 const booleanOptions: DropDownOptions = [
   ['true', 'Yes'],
@@ -14,7 +14,8 @@ const booleanOptions: DropDownOptions = [
 ];
 
 /** Renders the input that fits the type of a field: a reference picker, a select, a text area, a date or a text input. */
-export function ValueInput({ field, value, onInput, type = 'text', ...attributes }: ValueInputProps) {
+export function ValueInput(props: ValueInputProps & ChoiceLimits) {
+  const { field, value, onInput, type = 'text', allowedValues, sharedValues, ...attributes } = props;
   const { control } = getInputKind(field);
   // Another program may have stored line breaks in any string, and an `input` would drop them.
   // Only the initial value counts, so that the element is not replaced while the user types.
@@ -28,6 +29,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
         {...attributes}
         field={field}
         space={referencedSpace}
+        sharedValues={sharedValues}
         value={value}
         onInput={onInput}
       />
@@ -37,9 +39,10 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
   const isBoolean = control === 'choice';
   const isEnum = field.values !== null;
   if (isBoolean || isEnum) {
-    const enumOptions = field.values?.map(
-      (enumValue) => [enumValue, toDeclaredText(enumValue, field)] as const,
-    );
+    const isAllowed = (enumValue: string) => allowedValues?.includes(enumValue) ?? true;
+    const enumOptions = field.values
+      ?.filter(isAllowed)
+      .map((enumValue) => [enumValue, toDeclaredText(enumValue, field)] as const);
     // The text may be the label of an option. An invalid text is shown as it is.
     const optionValue = String(parseInputText(value, field) ?? value);
     return (
@@ -47,6 +50,7 @@ export function ValueInput({ field, value, onInput, type = 'text', ...attributes
         {...attributes}
         value={optionValue}
         options={enumOptions ?? booleanOptions}
+        canBeEmpty={isAllowed('')}
         onInput={onInput}
       />
     );

@@ -49,7 +49,7 @@ function buildChildListAddress({ space: parentSpace, address, parent, list }: Pr
     ? formatReferenceText(parent.id, formatRowName(parentSpace, parent))
     : parent.id;
 
-  const refersToParent = { path: list.reference, operator: 'eq', text };
+  const refersToParent = { path: list.reference.name, operator: 'eq', text };
   return { ...buildSpaceAddress(address, list.space.many), filter: [refersToParent] };
 }
 

@@ -8,6 +8,7 @@ import {
 } from '../../state/child-forms.js';
 import { describeError } from '../../state/messages.js';
 import type { Edits, FormProblems } from '../../state/record-form.js';
+import { listSharedValues } from '../../state/shared-values.js';
 
 interface CompletedForm {
   /** The edits of the main row. */
@@ -34,7 +35,8 @@ export async function completeFormReferences(family: FamilyForm): Promise<Comple
       if (edit === undefined) continue;
 
       try {
-        const text = await completeReference(field, edit.text);
+        const sharedValues = listSharedValues({ space, form }, field);
+        const text = await completeReference(field, edit.text, sharedValues);
         completedEdits[field.name] = { ...edit, text };
       } catch (error) {
         const isAmbiguous = error instanceof ApiError && error.code === 'BAD_USER_INPUT';

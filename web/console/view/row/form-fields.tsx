@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
+import { camelCaseToTitle, camelCaseToWords, type FieldDescription } from '../../../spaces.js';
 import type { ChildList } from '../../graphql/row-queries.js';
+import { explainFixedValue, listAllowedValues } from '../../state/allowed-values.js';
 import { maxNewChildren, type PrefixedForm } from '../../state/child-forms.js';
 import {
   type Edits,
@@ -10,6 +11,8 @@ import {
   getFormText,
   withEditedText,
 } from '../../state/record-form.js';
+import { type ChosenRow, listSharedValues, withSharedValuesOf } from '../../state/shared-values.js';
+import { formatFieldTitle, formatValue } from '../../state/values.js';
 import { Button } from '../button.js';
 import { LabeledInput } from '../records/labeled-input.js';
 
@@ -25,22 +28,57 @@ interface FormFieldsProps extends PrefixedForm {
 }
 
 /** The inputs of one row: the main row, or a child. */
-export function FormFields({ prefix, space, form, problems, onEdit }: FormFieldsProps) {
-  const editableFields = listEditableFields(space, form.row);
+export function FormFields(props: FormFieldsProps) {
   return (
     <div class="fields">
-      {editableFields.map((field) => (
-        <LabeledInput
-          key={field.name}
-          field={field}
-          prefix={prefix}
-          value={getFormText(form, field)}
-          placeholder={describeEmptyInput(form, field)}
-          problem={problems[prefix + field.name] ?? null}
-          onInput={(text) => onEdit(withEditedText(form, { field, text }))}
-        />
+      {props.space.fields.map((field) => (
+        <FormField key={field.name} {...props} field={field} />
       ))}
     </div>
+  );
+}
+
+/** The input of a field, or its stored value if a constraint has fixed that value. Nothing for other fields that the user cannot set. */
+function FormField(props: FormFieldsProps & { readonly field: FieldDescription }) {
+  const { prefix, space, form, field, problems, onEdit } = props;
+  const { row } = form;
+  const isEditable = listEditableFields(space, row).includes(field);
+
+  const fixedReason = row === null ? null : explainFixedValue(field, row);
+  // Another user can make a value final while this form has an edit of it. The input then stays, so that the edit can be undone.
+  const hasEdit = isEditable && Object.hasOwn(form.edits, field.name);
+  if (row !== null && fixedReason !== null && field.isReadable && !hasEdit) {
+    return <FixedValue title={formatFieldTitle(field)} text={formatValue(row, field)} reason={fixedReason} />;
+  }
+  if (!isEditable) return null;
+
+  function editText(text: string, chosen?: ChosenRow): void {
+    const edits = withEditedText(form, { field, text });
+    if (chosen === undefined) onEdit(edits);
+    else onEdit(withSharedValuesOf({ space, form: { ...form, edits } }, chosen));
+  }
+
+  return (
+    <LabeledInput
+      field={field}
+      prefix={prefix}
+      value={getFormText(form, field)}
+      placeholder={describeEmptyInput(form, field)}
+      problem={problems[prefix + field.name] ?? null}
+      allowedValues={listAllowedValues(field, [row])}
+      sharedValues={listSharedValues({ space, form }, field)}
+      onInput={editText}
+    />
+  );
+}
+
+function FixedValue({ title, text, reason }: Readonly<Record<'title' | 'text' | 'reason', string>>) {
+  return (
+    <dl class="field fixed-value">
+      <dt>{title}</dt>
+      <dd>{text}</dd>
+      <dd class="field-note">{reason}</dd>
+    </dl>
   );
 }
 

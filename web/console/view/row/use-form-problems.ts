@@ -40,7 +40,8 @@ export function useFormProblems(family: FamilyForm, mutationError: ApiError | nu
 export function assignErrorToInputs(family: FamilyForm, error: ApiError | null): FormProblems {
   if (error === null) return {};
   const inputs = listProblemLocations(family);
-  return assignErrorsToInputs(inputs, error);
+  const childSpaces = family.lists.map(({ space }) => space);
+  return assignErrorsToInputs(inputs, error, [family.space, ...childSpaces]);
 }
 
 /** Returns the text of each edited input, by its name: `title` in the main row, `lines[2].price` in a child row. */

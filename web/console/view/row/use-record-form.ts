@@ -11,12 +11,12 @@ import {
   parseFamily,
   dropBlankChildren,
 } from '../../state/child-forms.js';
-import { listFilterFields, findConditionProblem } from '../../state/conditions.js';
-import { type Edits, getPrefilledTexts, listEditableFields } from '../../state/record-form.js';
+import { type Edits, listEditableFields } from '../../state/record-form.js';
 import { readDraft, writeDraft } from '../drafts.js';
 import { useMutation } from '../use-mutation.js';
 import { completeFormReferences } from './complete-references.js';
 import { assignErrorToInputs, useFormProblems } from './use-form-problems.js';
+import { usePrefilledTexts } from './use-prefilled-texts.js';
 
 /** What the user has typed into the form. */
 interface FormContent {
@@ -40,7 +40,7 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
   const { isPending, error, submit } = useMutation(operation, draftName);
 
   const childLists = findChildLists(space, getKnownSpaces(), kind);
-  const prefilledTexts = prefillFromFilter(space, address);
+  const prefilledTexts = usePrefilledTexts(space, row, address);
   const buildFamily = ({ edits, children }: FormContent): FamilyForm => ({
     space,
     form: { row, edits, prefilledTexts },
@@ -115,13 +115,4 @@ function useFormDraft(draftName: string) {
   }
 
   return { content, readLatest, update, discard: () => writeDraft(draftName, null) };
-}
-
-/** Returns the initial texts of a new row, by field name: the values that the filter of the open list requires. */
-function prefillFromFilter(space: SpaceDescription, address: ConsoleAddress): ReadonlyMap<string, string> {
-  const validConditions = address.filter.filter((condition) => {
-    const filterFields = listFilterFields(space, getKnownSpaces());
-    return findConditionProblem(filterFields, condition) === null;
-  });
-  return getPrefilledTexts({ ...address, filter: validConditions });
 }

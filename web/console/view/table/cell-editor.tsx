@@ -1,4 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { listAllowedValues } from '../../state/allowed-values.js';
+import { listSharedValues } from '../../state/shared-values.js';
 import { formatFieldTitle, formatInputText, formatRowName } from '../../state/values.js';
 import { ValueInput } from '../records/value-input.js';
 import { readCellState, saveCell, updateCellDraft } from './cell-edits.js';
@@ -20,6 +22,7 @@ export function CellEditor(props: Props) {
   const { cell, onClose, onReachEdge } = props;
   const { space, row, field } = cell;
   const { text, setText, hadProblem, finish } = useEditorText(props);
+  const newestRow = readCellState(cell).row;
   const container = useRef<HTMLDivElement>(null);
 
   // If a typed character has opened the editor, it must land in the input. A layout effect focuses the input early enough for that.
@@ -76,6 +79,8 @@ export function CellEditor(props: Props) {
         placeholder={isDate ? (field.example ?? undefined) : undefined}
         aria-label={`${formatFieldTitle(field)} of ${formatRowName(space, row)}`}
         aria-invalid={hadProblem}
+        allowedValues={listAllowedValues(field, [newestRow])}
+        sharedValues={listSharedValues({ space, form: { row: newestRow, edits: {} } }, field)}
         onInput={setText}
       />
     </div>

@@ -1,11 +1,13 @@
 import { isSerialId, type FieldDescription } from '../../../spaces.js';
 import { getCellValue, type ApiRow } from '../../graphql/records.js';
 import { formatConsoleAddress, buildSpaceAddress, escapeRowId } from '../../state/address.js';
+import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js';
 import { formatUntruncatedValue } from '../../state/copied-text.js';
 import { formatFieldTitle, formatValue, hasNumberInput } from '../../state/values.js';
 import { CellEditor } from './cell-editor.js';
 import { type CellState, discardCellEdit, readCellState, saveCell } from './cell-edits.js';
 import { moveCellFocus } from './grid-focus.js';
+import { beginCellEdit } from './grid-keys.js';
 import type { Grid } from './grid.js';
 
 interface Props {
@@ -65,7 +67,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
       scope={isRowHeader ? 'row' : undefined}
       class={getColumnClass(field)}
       tabIndex={tabIndex}
-      aria-readonly={!field.can.update}
+      aria-readonly={!canChangeValue(field, row)}
       data-field={field.name}
       data-label={formatFieldTitle(field)}
       data-state={getSaveStatus(state)}
@@ -78,7 +80,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
       }}
       onPointerEnter={updateTooltip}
       onDblClick={() => {
-        if (field.can.update && !isEditing) grid.setCellMode(cell, 'amend');
+        if (!isEditing) beginCellEdit(grid, cell, 'amend');
       }}
     >
       <span class={isMuted ? 'value muted' : 'value'}>
@@ -101,6 +103,11 @@ export function Cell({ grid, row: listedRow, field }: Props) {
       {isLocked && (
         <p class="cell-edge" role="status">
           Last cell. F2 edits it.
+        </p>
+      )}
+      {mode === 'fixed' && (
+        <p class="cell-edge" role="status">
+          {explainFixedValue(field, row)}
         </p>
       )}
       {edit !== null && problem !== null && (

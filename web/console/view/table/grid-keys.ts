@@ -1,5 +1,6 @@
 import type { ApiRow } from '../../graphql/records.js';
 import { escapeRowId } from '../../state/address.js';
+import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js';
 import { navigate } from '../navigation.js';
 import { toggleRows } from '../records/use-selection.js';
 import { discardCellEdit, readCellState } from './cell-edits.js';
@@ -58,10 +59,23 @@ function handleCellKey(event: KeyboardEvent, grid: Grid, cell: GridCell): void {
   const wasShortcut = runShortcut(event, grid, cell);
   if (wasShortcut) {
     event.preventDefault();
-  } else if (isTyping(event) && cell.field.can.update) {
+  } else if (isTyping(event)) {
     // Opens an empty editor. The default action of the key then types the character into it.
-    grid.setCellMode(cell, 'replace');
+    beginCellEdit(grid, cell, 'replace');
   }
+}
+
+/** Opens the editor of a cell, or shows why a constraint has fixed its value. Returns false if the cell is read-only for another reason. */
+export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'replace'): boolean {
+  const { row } = readCellState(cell);
+  if (canChangeValue(cell.field, row)) {
+    grid.setCellMode(cell, mode);
+    return true;
+  }
+
+  const isFixed = grid.space.can.update && explainFixedValue(cell.field, row) !== null;
+  if (isFixed) grid.setCellMode(cell, 'fixed');
+  return isFixed;
 }
 
 /** Runs the command of a key. Returns false if the key has no command in this cell. */
@@ -80,10 +94,9 @@ function runShortcut({ key, ctrlKey, metaKey }: KeyboardEvent, grid: Grid, cell:
     else grid.selection.select([]);
     return true;
   }
-  if ((key === 'Enter' || key === 'F2') && cell.field.can.update) {
-    // Opens the editor with the current text.
-    grid.setCellMode(cell, 'amend');
-    return true;
+  if (key === 'Enter' || key === 'F2') {
+    const hasResponded = beginCellEdit(grid, cell, 'amend');
+    if (hasResponded) return true;
   }
   if (key === 'Enter') {
     // In a read-only cell, Enter opens the page of the row.

@@ -15,14 +15,15 @@ export interface GridCell {
  * - `replace`: the editor is open, and began empty.
  * - `locked`: the cell ignores typing, because the focus could not move on after an edit at the edge of the table.
  *   A user who types a series of values without looking would otherwise overwrite the cell with the next value.
+ * - `fixed`: the user has tried to edit a value that a constraint has fixed, and the cell says why it cannot be edited.
  */
-export type CellMode = 'amend' | 'replace' | 'locked';
+export type CellMode = 'amend' | 'replace' | 'locked' | 'fixed';
 
 /** The current cell of the table. */
 export interface GridCursor {
   readonly rowId: string;
   readonly fieldName: string;
-  /** Null if the cell is neither being edited nor locked. */
+  /** Null if the cell only shows its value. */
   readonly mode: CellMode | null;
 }
 

@@ -3,9 +3,12 @@ import { camelCaseToWords, type FieldDescription, type SpaceDescription } from '
 import { completeReference } from '../../api/find-rows.js';
 import { getCellValue, type ApiRow, buildUpdateManyMutation } from '../../graphql/records.js';
 import type { ApiError } from '../../graphql/response.js';
+import { listAllowedValues } from '../../state/allowed-values.js';
 import { describeError } from '../../state/messages.js';
 import { parseForm } from '../../state/record-form.js';
+import { compareSharedValues } from '../../state/shared-values.js';
 import { formatFieldTitle, formatValue, formatRowName } from '../../state/values.js';
+import { explainViolation } from '../../state/violations.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { PendingNotice } from '../pending-notice.js';
 import { LabeledInput } from '../records/labeled-input.js';
@@ -35,6 +38,13 @@ export function SetFieldDialog(props: Props) {
   const { rows, field, isPending, error } = form;
   const rowCountText = `${rows.length} ${camelCaseToWords(rows.length === 1 ? space.one : space.many)}`;
   const oldValues = rows.map((row) => formatValue(row, field));
+  const choices = describeChoices(space, { rows, field });
+
+  // After a retryable error, such as a lost connection, the outcome can be unknown.
+  const outcome = error?.retryable === true ? '' : 'Nothing was changed. ';
+  const failure = error === null ? null : outcome + explainError(error, space, form.snapshotRows);
+  const isViolation = error?.errors.some(({ constraint }) => constraint !== null) === true;
+  const violation = isViolation && form.isAsSubmitted ? failure : null;
 
   async function save(): Promise<void> {
     if (isCrossShardError(error)) {
@@ -77,15 +87,16 @@ export function SetFieldDialog(props: Props) {
           value={form.text}
           // An empty text stores null, except in a field that is hidden from the user, which keeps its value.
           placeholder={field.isNullable && field.isReadable ? 'no value' : null}
-          problem={form.textProblem}
+          problem={form.textProblem ?? violation}
+          allowedValues={choices.allowedValues}
+          sharedValues={choices.sharedValues}
           onInput={form.setText}
         />
+        {choices.note !== null && <p class="notice">{choices.note}</p>}
         <p class="muted replaced">Replaces: {joinFirstDistinct(oldValues, ', ')}</p>
-        {error !== null && (
+        {failure !== null && !isViolation && (
           <p class="problem" role="alert">
-            {/* After a retryable error, such as a lost connection, the outcome can be unknown. */}
-            {error.retryable ? '' : 'Nothing was changed. '}
-            {explainError(error, space, form.snapshotRows)}
+            {failure}
           </p>
         )}
         {isPending && <PendingNotice live={live} action="Saving" />}
@@ -102,6 +113,26 @@ export function SetFieldDialog(props: Props) {
   );
 }
 
+/** Returns what the constraints allow in all the rows at once, and a note if the differences between the rows limit the choice. */
+function describeChoices(
+  space: SpaceDescription,
+  { rows, field }: { rows: readonly ApiRow[]; field: FieldDescription },
+) {
+  const allowedValues = listAllowedValues(field, rows);
+  const { common: sharedValues, differing } = compareSharedValues(space, { rows, reference: field });
+
+  let note: string | null = null;
+  if (differing.length > 0) {
+    const titles = differing.map(formatFieldTitle).join(' and ').toLowerCase();
+    note = `These rows differ in their ${titles}, so no ${formatFieldTitle(field).toLowerCase()} fits all of them.`;
+  } else if (allowedValues?.length === 0) {
+    note = 'There is no value to which all these rows can change. Select fewer rows.';
+  } else if (allowedValues !== null) {
+    note = 'Only values that all these rows can get are offered.';
+  }
+  return { allowedValues, sharedValues, note };
+}
+
 /** Holds the chosen field, the typed text, and the state of the mutation. */
 function useSetFieldForm({ space, selectedRows, fields }: Props) {
   // The rows as the user saw them. They ignore live updates of the list, so that a change by another user causes a conflict.
@@ -109,6 +140,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
   const [field, setField] = useState(() => chooseInitialField(fields));
   const [text, setText] = useState('');
   const [textProblem, setTextProblem] = useState<string | null>(null);
+  const [submitted, setSubmitted] = useState<{ field: FieldDescription; text: string } | null>(null);
   const { isPending, error, submit } = useMutation(buildUpdateManyMutation(space), `${space.many} set`);
 
   // After a conflict the dialog shows the current values, which the next attempt replaces.
@@ -124,7 +156,8 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
 
   /** Resolves to the input of the mutation. If the text is invalid, shows the problem and resolves to null. */
   async function validateAndBuildInput(): Promise<object | null> {
-    const completedText = await completeReference(field, text);
+    const { common: sharedValues } = compareSharedValues(space, { rows, reference: field });
+    const completedText = await completeReference(field, text, sharedValues);
     const updates = rows.map((row) => {
       // The user may just have edited this cell in the table. The list can lack that write, which must not count as a conflict.
       const newestRow = readCellState({ space, row, field }).row;
@@ -142,6 +175,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
   /** Resolves to the payload of the mutation, or to null if saving has failed. */
   function saveInTransaction() {
     setSnapshotRows(rows);
+    setSubmitted({ field, text });
     return submit(validateAndBuildInput);
   }
 
@@ -159,6 +193,7 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
     field,
     text,
     textProblem,
+    isAsSubmitted: submitted?.field === field && submitted.text === text,
     isPending,
     error,
     chooseField,
@@ -191,8 +226,9 @@ function explainError(error: ApiError, space: SpaceDescription, sentRows: readon
   const messages = error.errors.map((detail) => {
     // `detail.field` is a path with the index of the row, such as `input.tasks[3].title`.
     const row = sentRows.find((_, index) => detail.field?.includes(`[${index}]`));
-    if (row === undefined || isInvalidValue) return describeError(detail);
-    return `${formatRowName(space, row)}: ${describeError(detail)}`;
+    const message = explainViolation(detail, [space])?.sentence ?? describeError(detail);
+    if (row === undefined || isInvalidValue) return message;
+    return `${formatRowName(space, row)}: ${message}`;
   });
   return joinFirstDistinct(messages, ' ');
 }

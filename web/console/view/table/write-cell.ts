@@ -5,6 +5,7 @@ import { queryGateway } from '../../api/query.js';
 import { getCellValue, type ApiRow, buildRowQuery, buildRowMutation } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { type Edit, parseForm, assignErrorsToInputs } from '../../state/record-form.js';
+import { listSharedValues } from '../../state/shared-values.js';
 import { formatValue, parseInputText, formatRelatedLabel } from '../../state/values.js';
 import type { GridCell } from './grid.js';
 
@@ -21,11 +22,15 @@ export type CellWriteOutcome =
 export async function writeCell(cell: GridCell, edit: Edit, signal: AbortSignal): Promise<CellWriteOutcome> {
   try {
     // In a reference field, the user may have typed the label of a row in place of its id.
-    const text = await completeReference(cell.field, edit.text);
+    const sharedValues = listSharedValues(
+      { space: cell.space, form: { row: cell.row, edits: {} } },
+      cell.field,
+    );
+    const text = await completeReference(cell.field, edit.text, sharedValues);
     return await sendUpdate(cell, { ...edit, text }, signal);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    const messages = Object.values(assignErrorsToInputs([cell.field], error));
+    const messages = Object.values(assignErrorsToInputs([cell.field], error, [cell.space]));
     return { kind: 'failed', problem: messages.join(' ') };
   }
 }
