@@ -77,7 +77,7 @@ describe('transitions', () => {
   });
 
   test('make a value without next values final', () => {
-    expect(explainFixedValue(status, withStatus('canceled'))).toBe('canceled is final.');
+    expect(explainFixedValue(status, withStatus('canceled'))).toBe('"canceled" is final.');
     expect(canChangeValue(status, withStatus('canceled'))).toBe(false);
     expect(canChangeValue(status, withStatus('on_hold'))).toBe(true);
   });

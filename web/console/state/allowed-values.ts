@@ -39,10 +39,10 @@ function listAllowedInRow(field: FieldDescription, row: ApiRow | null): readonly
 /** Says why a constraint forbids every change of a stored value. Null if no constraint does. */
 export function explainFixedValue(field: FieldDescription, row: ApiRow): string | null {
   const isImmutable = field.constraints?.some(({ kind }) => kind === 'immutable') === true;
-  if (isImmutable) return 'Cannot be changed after the row is added.';
+  if (isImmutable) return 'Cannot be changed.';
 
   const isFinal = listAllowedInRow(field, row)?.length === 1;
-  return isFinal ? `${formatValue(row, field)} is final.` : null;
+  return isFinal ? `"${formatValue(row, field)}" is final.` : null;
 }
 
 /** True if the user may change the field, and its stored value is not final. */

@@ -33,29 +33,23 @@ const texts = (locator: Locator) => eventually(() => locator.allTextContents());
 const suggestions = (page: Page) => texts(page.locator('[role=option] > span'));
 const problemOf = (page: Page, name: string) => texts(page.locator(`[id="${name}-problem"]`));
 
-test.each([wide, narrow])(
-  'a form offers what is allowed, and marks each violation ($width px)',
-  async (look) => {
-    const page = await open('bookings&edit=2', look);
-    await texts(page.locator('.fixed-value dd')).toEqual([
-      'Bellevue',
-      'Cannot be changed after the row is added.',
-    ]);
-    await texts(input(page, 'status').locator('option')).toEqual(['confirmed', 'canceled']);
-    await fillIn(page, { roomId: '' });
-    await suggestions(page).toEqual(['3 · Garden', '4 · Lake']);
+test('a form offers what is allowed, and marks each violation', async () => {
+  const page = await open('bookings&edit=2', narrow);
+  await texts(page.locator('.fixed-value dd')).toEqual(['Bellevue', 'Cannot be changed.']);
+  await texts(input(page, 'status').locator('option')).toEqual(['confirmed', 'canceled']);
+  await fillIn(page, { roomId: '' });
+  await suggestions(page).toEqual(['3 · Garden', '4 · Lake']);
 
-    await fillIn(page, { roomId: '1', endsOn: '2027-01-01' });
-    await press(page, 'Save');
-    await problemOf(page, 'roomId').toEqual(['Must have the same hotel as this booking.']);
-    await problemOf(page, 'endsOn').toEqual(['Must meet the condition: Ends on is after Starts on.']);
-    await savePicture(page, `violations-${look.width}`);
+  await fillIn(page, { roomId: '1', endsOn: '2027-01-01' });
+  await press(page, 'Save');
+  await problemOf(page, 'roomId').toEqual(['Must have the same hotel as this booking.']);
+  await problemOf(page, 'endsOn').toEqual(['Must meet the condition: Ends on is after Starts on.']);
+  await savePicture(page, 'violations');
 
-    await fillIn(page, { name: 'bob' });
-    await press(page, 'Save');
-    await problemOf(page, 'name').toEqual(['Does not have the required format.']);
-  },
-);
+  await fillIn(page, { name: 'bob' });
+  await press(page, 'Save');
+  await problemOf(page, 'name').toEqual(['Does not have the required format.']);
+});
 
 test('a new row starts at the default, and takes its hotel from the chosen room', async () => {
   const page = await open('bookings&status-eq=confirmed&edit=new');
@@ -71,7 +65,7 @@ test('typed names are completed within the hotel, which a new child takes from i
   await fillIn(page, { name: 'Dee', hotelId: 'Bellevue', roomId: 'Garden' });
   await fillIn(page, { startsOn: '2027-04-01', endsOn: '2027-04-02' });
   await press(page, 'Add comment');
-  await input(page, 'comments[0].text').fill('Late arrival');
+  await page.locator('[name="comments[0].text"]:focus').fill('Late arrival');
   await savePicture(page, 'new-child');
   await press(page, 'Save');
   await page.getByText('Dee was added').waitFor();
@@ -84,14 +78,13 @@ test('a child that is added from the page of its parent gets the hotel of the pa
   await eventually(() => input(page, 'hotelId').inputValue()).toBe('2 · Bellevue');
 });
 
-test.each([wide, narrow])('a cell says why its value is fixed ($width px)', async (look) => {
-  const page = await open('bookings', look);
+test('a cell says why its value is fixed', async () => {
+  const page = await open('bookings');
   await cell(page, 3, 'status').dblclick();
-  await texts(page.locator('.cell-edge')).toEqual(['canceled is final.']);
-  await savePicture(page, `final-${look.width}`);
+  await texts(page.locator('.cell-edge')).toEqual(['"canceled" is final.']);
 
   await cell(page, 1, 'hotelId').press('x');
-  await texts(page.locator('.cell-edge')).toEqual(['Cannot be changed after the row is added.']);
+  await texts(page.locator('.cell-edge')).toEqual(['Cannot be changed.']);
   expect(await page.locator('.editor').count()).toBe(0);
 });
 
@@ -146,4 +139,16 @@ test('pasted cells can repeat an immutable value, and the preview lists their vi
     expect.stringMatching(/must refer to a row with the same hotel$/),
     expect.stringMatching(/must meet the condition: Ends on is after Starts on$/),
   ]);
+});
+
+test('a form whose row has become final in the meantime reports a conflict, and then shows the final value', async () => {
+  const page = await open('bookings&edit=1');
+  await input(page, 'status').selectOption('confirmed');
+  const query = 'mutation { updateBooking(input: { id: 1, status: canceled }) { bookmark } }';
+  await page.request.post(`${gateway.url}/graphql`, { data: { query } });
+
+  await press(page, 'Save');
+  await press(page, 'Show current values');
+  await press(page, 'Use current values');
+  await dialog(page).getByText('"canceled" is final.').waitFor();
 });

@@ -102,7 +102,10 @@ export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenP
   const selectorToFocus = useRef<string | null>(null);
   useLayoutEffect(() => {
     if (selectorToFocus.current === null) return;
-    fieldset.current?.querySelector<HTMLElement>(selectorToFocus.current)?.focus();
+    const elements = [...(fieldset.current?.querySelectorAll<HTMLElement>(selectorToFocus.current) ?? [])];
+    // An input that has a value from the parent needs no typing.
+    const firstEmpty = elements.find((element) => 'value' in element && element.value === '');
+    (firstEmpty ?? elements[0])?.focus();
     selectorToFocus.current = null;
   }, [childEdits.length]);
 

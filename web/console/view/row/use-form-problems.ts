@@ -44,13 +44,14 @@ export function assignErrorToInputs(family: FamilyForm, error: ApiError | null):
   return assignErrorsToInputs(inputs, error, [family.space, ...childSpaces]);
 }
 
-/** Returns the text of each edited input, by its name: `title` in the main row, `lines[2].price` in a child row. */
+/** Returns the text of each edited or prefilled input, by its name: `title` in the main row, `lines[2].price` in a child row. */
 function collectTypedTexts(family: FamilyForm): ReadonlyMap<string, string> {
   const mainForm = { prefix: '', form: family.form };
   const childForms = family.lists.flatMap((list) => listChildForms(family, list));
 
   const texts = new Map<string, string>();
   for (const { prefix, form } of [mainForm, ...childForms]) {
+    for (const [fieldName, text] of form.prefilledTexts ?? []) texts.set(prefix + fieldName, text);
     for (const [fieldName, edit] of Object.entries(form.edits)) texts.set(prefix + fieldName, edit.text);
   }
   return texts;

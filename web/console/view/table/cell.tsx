@@ -41,6 +41,7 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   const isEditing = mode === 'amend' || mode === 'replace';
   // After an edit at the edge of the table, the focus cannot move on. The cell is then locked, so that more typing does not overwrite it.
   const isLocked = mode === 'locked';
+  const fixedReason = mode === 'fixed' ? explainFixedValue(field, row) : null;
   const tabIndex = hasCursor ? 0 : -1;
 
   const text = edit?.text ?? formatValue(row, field);
@@ -105,9 +106,9 @@ export function Cell({ grid, row: listedRow, field }: Props) {
           Last cell. F2 edits it.
         </p>
       )}
-      {mode === 'fixed' && (
+      {fixedReason !== null && (
         <p class="cell-edge" role="status">
-          {explainFixedValue(field, row)}
+          {fixedReason}
         </p>
       )}
       {edit !== null && problem !== null && (
