@@ -64,9 +64,9 @@ const status = getField(bookings, 'status');
 const roomId = getField(bookings, 'roomId');
 const typed = (text: string) => ({ text, seen: null });
 
-describe('transitions', () => {
-  const withStatus = (value: string | null): ApiRow => ({ id: '1', status: value });
+const withStatus = (value: string | null): ApiRow => ({ id: '1', status: value });
 
+describe('transitions', () => {
   test.each([
     ['a new row', [null], ['', 'on_hold']],
     ['a stored row', [withStatus('confirmed')], ['confirmed', 'canceled']],
@@ -83,12 +83,12 @@ describe('transitions', () => {
   });
 });
 
-describe('same', () => {
-  const filterRooms = (form: RowFormState, space = rooms) =>
-    buildSharedFilters(space, listSharedValues({ space: bookings, form }, roomId));
-  const filterDesks = (form: RowFormState) =>
-    buildSharedFilters(desks, listSharedValues({ space: desks, form }, getField(desks, 'neighborId')));
+const filterRooms = (form: RowFormState, space = rooms) =>
+  buildSharedFilters(space, listSharedValues({ space: bookings, form }, roomId));
+const filterDesks = (form: RowFormState) =>
+  buildSharedFilters(desks, listSharedValues({ space: desks, form }, getField(desks, 'neighborId')));
 
+describe('same', () => {
   test('filters by a stored value, a typed value, a default, and null', () => {
     expect(filterRooms({ row: { id: '1', hotelId: '2' }, edits: {} })).toEqual([{ hotelId: { eq: '2' } }]);
     expect(filterDesks({ row: null, edits: { region: typed('south ') } })).toEqual([
@@ -145,10 +145,10 @@ describe('same', () => {
   });
 });
 
-describe('a violation', () => {
-  const violate = (field: string, constraint: string, reason = 'is refused') =>
-    new ApiError('Refused', { code: 'CONSTRAINT_VIOLATED', field, constraint, reason, retryable: false });
+const violate = (field: string, constraint: string, reason = 'is refused') =>
+  new ApiError('Refused', { code: 'CONSTRAINT_VIOLATED', field, constraint, reason, retryable: false });
 
+describe('a violation', () => {
   test('states a check with titles and declared values, and leaves its strings alone', () => {
     expect(assignErrorsToInputs(desks.fields, violate('input.kind', 'named'), [desks])).toEqual({
       kind: 'Must meet the condition: Kind is not stand-up or Region is not "kind > 1" or Region is empty.',
