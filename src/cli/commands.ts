@@ -112,6 +112,7 @@ const deploymentCommands: CommandDefinitions = {
     summary: 'Show what a release would change',
     details: 'Changes nothing. Exit code 1: something prevents the release.',
     options: {
+      '--all-constraints': { description: 'Test the stored rows against all constraints, not only new ones' },
       '--positions': { description: 'Show only the stored names and positions of the fields' },
       ...operatorOptions,
     },

@@ -110,7 +110,9 @@ function runWithPrintedPlan(
     const project = await readOrReport(() => inspectProject(connection.configuration));
     if (project === null) return exitCodes.invalidUsage;
 
-    const planOfLeaders = await planRelease(nodes, cluster);
+    const planOfLeaders = await planRelease(nodes, cluster, {
+      testsAllConstraints: args.has('--all-constraints'),
+    });
     if (args.has('--positions')) {
       terminal.say(renderLayouts(planOfLeaders));
       return exitCodes.success;

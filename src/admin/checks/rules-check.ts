@@ -11,6 +11,7 @@ import {
   type Space,
 } from '../../records/model/space.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
+import { warnOfReadersThatWrite } from './reading-roles.js';
 
 /**
  * Checks the row-level access rules of the spaces. A rule can compare a field with a claim of the client's token.
@@ -18,7 +19,8 @@ import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './f
  */
 export const rulesCheck: DeploymentCheck<Configuration> = {
   rule: 'Row-level rules have no mistakes, apply to every client, and guard hidden fields and presets.',
-  run: ({ settings, cluster }) => {
+  run: (configuration) => {
+    const { settings, cluster } = configuration;
     const { spaces } = cluster;
     const mistakes = spaces.flatMap(({ ruleMistakes }) => ruleMistakes);
     if (mistakes.length > 0)
@@ -26,7 +28,11 @@ export const rulesCheck: DeploymentCheck<Configuration> = {
         error(text, 'correct the rule: until then, clients cannot access its space'),
       );
 
-    const warnings = [...spaces.flatMap(warnOfUnguardedFields), ...warnOfCollatedClaims(spaces)];
+    const warnings = [
+      ...spaces.flatMap(warnOfUnguardedFields),
+      ...warnOfCollatedClaims(spaces),
+      ...warnOfReadersThatWrite(configuration),
+    ];
     const protectedSpaceNames = joinItemNames(spaces.filter(({ hasRules }) => hasRules));
     const allowsUnrestrictedClients =
       decideAccessMode(settings) !== 'token-required' && !servesVisitors(settings, cluster);

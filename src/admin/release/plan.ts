@@ -37,10 +37,16 @@ export interface ReleasePlan {
   readonly grantChanges: readonly string[];
 }
 
+interface PlanOptions {
+  /** True to test the stored rows against all constraints, and not only against new ones. */
+  readonly testsAllConstraints?: boolean;
+}
+
 /** Asks the leader of each shard for its plan, and merges the plans. Changes nothing. Rejects with OperatorError. */
 export async function planRelease(
   nodes: NodeSteps,
   { declaration, spaces, access }: ClusterDefinition,
+  { testsAllConstraints = false }: PlanOptions = {},
 ): Promise<ReleasePlan> {
   assertNodesSupportReleases(nodes);
   const versionWarnings = checkVersionsKnowKeys(declaration, listObservedNodes(nodes));
@@ -48,9 +54,14 @@ export async function planRelease(
   const replies = await Promise.all(
     nodes.shards.all.map((shard) => {
       // A leader of version 0.5.0 has only this step.
-      if (access === null) return nodes.runOnLeader(shard, 'release.plan', declaration.given);
-      const file = { spaces: declaration.given, access: declaration.givenAccess };
-      return nodes.runOnLeader(shard, 'release.plan_with_access', file);
+      if (access === null && !testsAllConstraints)
+        return nodes.runOnLeader(shard, 'release.plan', declaration.given);
+      const request = {
+        spaces: declaration.given,
+        access: declaration.givenAccess,
+        tests_all: testsAllConstraints,
+      };
+      return nodes.runOnLeader(shard, 'release.plan_with_options', request);
     }),
   );
   const plans = replies.map(({ result }) => result);
@@ -59,9 +70,9 @@ export async function planRelease(
   const layouts = mergeLayouts(plans.flatMap((plan) => plan.layouts));
   const newlyRuledSpaces = listDeclaredSpaces(spaces).filter((space) => getsFirstRule(space, currentSpaces));
   const matches = matchSpaces(currentSpaces, spaces, layouts);
-  // A leader that reports an obstacle can be too old to know the constraints, or to send its values.
-  const hasObstacles = plans.some(({ obstacles }) => obstacles.length > 0);
-  const valueWarnings = hasObstacles ? [] : await warnOfStoredValues(nodes, matches, layouts);
+  // Compared with an empty declaration, every constraint is new.
+  const matchesToTest = testsAllConstraints ? matchSpaces([], spaces, layouts) : matches;
+  const valueWarnings = await warnOfStoredValues(nodes, matchesToTest, layouts);
   const before = { spaces: currentSpaces, access: parseAccess(plans[0]?.current_access).access };
 
   return {

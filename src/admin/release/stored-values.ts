@@ -48,7 +48,8 @@ function createPatternSearch({ field, before }: FieldMatch): RowSearch | null {
   const toReleasedForm = (text: string) => (field.isLowercase ? toLowercase(text) : text);
   return {
     matches: (value) => !matchesPattern(toReleasedForm(String(value)), field),
-    describe: (rows) => `${field.name}.pattern is violated by ${rows}; such rows stay until you correct them`,
+    describe: (rows) =>
+      `${field.name}.pattern is violated by ${rows}; such rows stay until you correct or remove them`,
   };
 }
 
@@ -61,7 +62,7 @@ function createByteLimitSearch({ field, before }: FieldMatch): RowSearch | null 
   return {
     matches: (byteCount) => !isWithinByteLimits(Number(byteCount), field),
     describe: (rows) =>
-      `${field.name} must have ${describeByteLimits(field)}, which is violated by ${rows}; such rows stay until you correct them`,
+      `${field.name} must have ${describeByteLimits(field)}, which is violated by ${rows}; such rows stay until you correct or remove them`,
   };
 }
 

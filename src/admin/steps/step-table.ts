@@ -66,9 +66,9 @@ const success = z.literal(true);
 export const stepTable = {
   /** Takes the key `spaces` of a config.yaml, which the node validates. */
   'release.plan': { arguments: takes<unknown>(), result: shardPlanSchema },
-  /** Like `release.plan`, for a config.yaml with `access`. Nodes of version 0.5.0 lack this step. */
-  'release.plan_with_access': {
-    arguments: takes<{ spaces: unknown; access: unknown }>(),
+  /** Like `release.plan`, with `access` of the file, or with a test of all constraints. Nodes of version 0.5.0 lack this step. */
+  'release.plan_with_options': {
+    arguments: takes<{ spaces: unknown; access: unknown; tests_all?: boolean }>(),
     result: shardPlanSchema,
   },
   /** Returns a page of the stored values of one field. Nodes of version 0.5.0 lack this step. */

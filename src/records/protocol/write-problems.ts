@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { InputError } from '../../base/errors.js';
+import { findOwnConstraint } from '../model/constraints.js';
 import { RecordError, listRecordErrorCodes, recordErrorMessages } from '../model/errors.js';
 import { formatId } from '../model/ids.js';
 import { avoidTakenNames, camelCase, pascalCase } from '../model/names.js';
@@ -162,17 +163,18 @@ function findKeyInputName(step: WriteStep | undefined): string {
 }
 
 /**
- * Lists the input fields of a problem. The error will point at the first of them. Fields that the caller's token fills in
- * (`preset`) come last, because clients usually omit them from the input.
+ * Lists the input fields of a problem. The error will point at the first of them. So the fields that a user would hardly correct come
+ * last: those that the caller's token fills in (`preset`), and immutable fields, such as a tenant.
  */
 function listInputNames(problem: WriteProblem, step: WriteStep | undefined): readonly string[] {
-  const fields = step?.space.fields ?? [];
-  const hasPreset = (name: string) =>
-    fields.some((field) => field.graphqlName === name && field.preset !== null);
+  const isFixed = (name: string): boolean => {
+    const field = step?.space.fields.find(({ graphqlName }) => graphqlName === name);
+    if (step === undefined || field === undefined) return false;
+    return field.preset !== null || findOwnConstraint(step.space, field, 'immutable') !== undefined;
+  };
 
   const names = listGraphqlFieldNames(problem).filter((name) => !isParentReference(name, step));
-  const namesWithoutPreset = names.filter((name) => !hasPreset(name));
-  return [...namesWithoutPreset, ...names.filter(hasPreset)];
+  return [...names.filter((name) => !isFixed(name)), ...names.filter(isFixed)];
 }
 
 /** Converts a problem to an error such as "Employee 7 does not exist". Returns a plain Error for an unknown code. */

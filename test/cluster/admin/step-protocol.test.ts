@@ -116,11 +116,11 @@ describe.each(versions)('a node of the %s version', (version) => {
 
     if (isCurrent) {
       const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
-      expect((await run('release.plan_with_access', file)).obstacles).toEqual([]);
+      expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
     }
 
     const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
-    const newerSteps = ['release.erasures', 'release.plan_with_access', 'release.read_values'];
+    const newerSteps = ['release.erasures', 'release.plan_with_options', 'release.read_values'];
     expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
   });
 

@@ -125,7 +125,7 @@ describe('a release of constraints that stored rows contradict', () => {
   const rooms = { fields: fieldsOf('id:unsigned hotel:unsigned', { hotel: { immutable: true } }) };
   const stays = {
     checks: { ends_after_start: { ends: { gt: { field: 'starts' } } } },
-    fields: fieldsOf(stayFields, { room_id: { ...room, same: ['hotel'] } }),
+    fields: fieldsOf(stayFields, { room_id: { ...room, same: ['hotel'] }, note: { max: 10 } }),
   };
 
   test('names these rows in its plan', async () => {
@@ -136,13 +136,19 @@ describe('a release of constraints that stored rows contradict', () => {
     expect(output).toMatch(/rooms +enforce the constraint hotel.immutable/);
     expect(output).toContain('spaces.stays: ends_after_start is violated by rows 2 and 3;');
     expect(output).toContain('spaces.stays: room_id.same is violated by row 4;');
+    expect(output).toContain('spaces.stays: min or max of note is violated by rows 2, 3 and 4;');
     expect(code).toBe(0);
   });
 
   test('keeps them readable, and lets them be corrected or removed', async () => {
     await release({ rooms, stays });
     expect((await send('{ stays { totalCount } }')).stays.totalCount).toBe(4);
-    expect(await mutate('updateStay', 'id: 2, note: "Still too early"')).toEqual(['ends_after_start']);
+    const { output } = await command('plan --all-constraints');
+    expect(output).toContain('ends_after_start is violated by rows 2 and 3;');
+    expect(output).toContain('min or max of note is violated by rows 2, 3 and 4;');
+    expect(output).toContain('Nothing that is stored changes');
+
+    expect(await mutate('updateStay', 'id: 2, note: "Early"')).toEqual(['ends_after_start']);
     expect(await mutate('updateStay', 'id: 2, ends: 9')).toEqual([]);
     expect(await mutate('removeStay', 'id: 3')).toEqual([]);
     expect(await mutate('updateStay', 'id: 4, hotel: 3')).toEqual(['room_id.same']);

@@ -193,6 +193,9 @@ export function describeError({ code, message, reason }: ApiError): string {
   const { rowType = '', rowProblem } = rowErrorPattern.exec(code)?.groups ?? {};
   const thisRow = `This ${rowType.toLowerCase().replaceAll('_', ' ')}`;
 
+  // The message of the gateway names the rules by their paths in config.yaml, which mean nothing to a user.
+  if (code.endsWith('_FORBIDDEN')) return 'You are not allowed to make this change. Nothing was changed.';
+
   switch (rowProblem ?? code) {
     case 'CHANGED':
       return `${thisRow} was changed in the meantime.`;

@@ -120,6 +120,26 @@ describe('the checks of the settings', () => {
     });
   });
 
+  test('report a role that can write the rows which a rule lets it read', async () => {
+    const config = await readFile(own, 'utf8');
+    const access =
+      "access: { users: ['employees:read', 'employees:write'], roles: { auditor: ['audit:all'] } }";
+    const withRules = (write: string) =>
+      config
+        .replace('roles.records:\n', `$&    ${access}\n`)
+        .replace(
+          /^ {6}employees:\n/m,
+          `$&        read: { or: [{ id: { claim: sub } }, { permission: 'audit:all' }] }\n${write}`,
+        );
+
+    await writeFile(own, withRules(''));
+    expect((await problemsOf(production()))['rules']).toContain(
+      'the role auditor can also write the rows of employees',
+    );
+    await writeFile(own, withRules('        write: { id: { claim: sub } }\n'));
+    expect(await problemsOf(production())).not.toHaveProperty('rules');
+  });
+
   test('report a preset whose name only a related row compares with a claim', async () => {
     const config = await readFile(own, 'utf8');
     const tasks = `      tasks:

@@ -5,6 +5,7 @@ local buckets = require('records.catalog.buckets')
 local compilation = require('records.constraints.compilation')
 local contradictions = require('records.schema.contradictions')
 local kinds = require('records.constraints.kinds')
+local limit_plan = require('records.operator.limit_plan')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
 
@@ -49,6 +50,12 @@ local function warn(plan, space, message)
     table.insert(plan.warnings, problems.text(problems.new(space, nil, message)))
 end
 
+local function warn_of_rows(plan, space, constraint_name, rows)
+    if rows ~= nil then
+        warn(plan, space, ('%s is violated by %s; such rows stay until you correct or remove them'):format(constraint_name, rows))
+    end
+end
+
 -- Warns of the stored rows that contradict a check or `same`, and of the rows that could not be tested.
 local function test_stored_rows(plan, space, constraint)
     if box.space[space.name].engine == 'vinyl' then
@@ -65,9 +72,7 @@ local function test_stored_rows(plan, space, constraint)
         return constraint.is_violated(row, nil, NO_WRITE)
     end)
 
-    if rows ~= nil then
-        warn(plan, space, ('%s is violated by %s; such rows stay readable, and can be corrected or removed'):format(constraint.name, rows))
-    end
+    warn_of_rows(plan, space, constraint.name, rows)
     if untested_count > 0 then
         local place = buckets.is_on() and 'on another shard' or 'in vinyl'
         local text = '%s was not tested for %d of the rows, because the row that they refer to is missing or %s'
@@ -75,10 +80,21 @@ local function test_stored_rows(plan, space, constraint)
     end
 end
 
+local function test_limits(plan, space, tests_all)
+    local running = spaces.declared()[space.name] or {fields = {}}
+    local can_scan = box.space[space.name].engine ~= 'vinyl'
+    for _, field in ipairs(space.listed) do
+        if can_scan and limit_plan.needs_test(space, field, running.fields[field.number], tests_all) then
+            warn_of_rows(plan, space, 'min or max of ' .. field.name, limit_plan.find_rows(space, field))
+        end
+    end
+end
+
 --- Adds a step for each constraint that is new, changed or dropped.
 ---@param space BoundSpace The newly declared space.
 ---@param new_spaces table<string, BoundSpace> All spaces of the new declaration.
-function constraint_plan.add(plan, space, new_spaces)
+---@param tests_all boolean? True to test the stored rows against the constraints that are not new, too.
+function constraint_plan.add(plan, space, new_spaces, tests_all)
     local wanted, problem = compile_by_name(space, new_spaces)
     local stored_space = box.space[space.name]
     if problem ~= nil then
@@ -94,18 +110,24 @@ function constraint_plan.add(plan, space, new_spaces)
 
     local running = compile_by_name(spaces.declared()[space.name], spaces.declared())
     for name, constraint in pairs(wanted) do
-        if running[name] == nil or not is_equal(running[name].given, constraint.given) then
+        local is_new = running[name] == nil or not is_equal(running[name].given, constraint.given)
+        if is_new then
             add_step('enforce the constraint ' .. name)
-            if constraint.is_check or constraint.reference ~= nil then
-                test_stored_rows(plan, space, constraint)
+        end
+        local is_about_rows = constraint.is_check or constraint.reference ~= nil
+        if is_about_rows and (is_new or tests_all) then
+            test_stored_rows(plan, space, constraint)
+        end
+    end
+    for name, constraint in pairs(running) do
+        if wanted[name] == nil then
+            add_step('drop the constraint ' .. name)
+            if constraint.reference ~= nil then
+                warn(plan, space, ('without %s, a row can refer to a row with other values, such as that of another tenant'):format(name))
             end
         end
     end
-    for name in pairs(running) do
-        if wanted[name] == nil then
-            add_step('drop the constraint ' .. name)
-        end
-    end
+    test_limits(plan, space, tests_all)
 end
 
 return constraint_plan

@@ -102,7 +102,7 @@ local function make_plan(given, options)
     local catalogs_in_use = {spaces.catalog(own_file.hash), unpack(spaces.other_catalogs())}
     for _, space in pairs(new_spaces) do
         add_space(plan, space, catalogs_in_use)
-        constraint_plan.add(plan, space, new_spaces)
+        constraint_plan.add(plan, space, new_spaces, options and options.tests_all)
     end
 
     -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.

@@ -24,9 +24,10 @@ local release = {}
 release.plan = steps.on_leader(make_plan)
 release.read_values = steps.on_leader(value_pages.read)
 
--- Takes {spaces, access} of a config.yaml. The argument of `release.plan` is fixed by the commands of version 0.5.0.
-release.plan_with_access = steps.on_leader(function(file)
-    return make_plan(file.spaces, {access = file.access})
+-- Takes {spaces, access} of a config.yaml, and `tests_all`: true to test the stored rows against all constraints, not only new ones.
+-- The argument of `release.plan` is fixed by the commands of version 0.5.0.
+release.plan_with_options = steps.on_leader(function(request)
+    return make_plan(request.spaces, {access = request.access, tests_all = request.tests_all})
 end)
 
 -- Reads config.yaml again. Returns the hash of its declaration.
