@@ -16,6 +16,8 @@ export class LiveClient {
       connectionParams: { authorization },
       lazy: false,
       retryAttempts: 0,
+      // The default prints the event when a test stops its gateway. Each open operation gets that event as its error anyway.
+      onNonLazyError: () => {},
     });
     onTestFinished(() => this.#client.dispose());
   }
