@@ -2,6 +2,7 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { waitForLinks } from '../../../support/replication.js';
+import { convertStoredCodes } from './cards/card-model.js';
 import type { Step } from './client-steps.js';
 import type { Naming } from './design.js';
 import type { Backup, Life } from './life.js';
@@ -10,7 +11,9 @@ import { overwriteEverywhere } from './model.js';
 export const backUp: Step = async (life) => {
   const folder = life.newPath('backup');
   expect(await life.run(['backup', folder])).toMatchObject({ isOk: true });
-  life.backups.push({ folder, data: structuredClone(life.data), design: structuredClone(life.design) });
+  life.backups.push(
+    structuredClone({ folder, data: life.data, design: life.design, cardData: life.cards.data }),
+  );
   return `backup into ${folder}`;
 };
 
@@ -74,6 +77,8 @@ export const restore: Step = async (life) => {
   }
 
   life.data = predictData(life, backup, flags);
+  life.cards.data = structuredClone(backup.cardData);
+  convertStoredCodes(life.cards.data, life.cards.design);
   await replaceData(life, directory);
   await life.updatePermissions();
   // Completes the changes of today's file, or gives the former file to the gateway.

@@ -1,9 +1,13 @@
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SeededRandom } from '../../../../tools/testkit/random.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { commandFor } from '../../../support/backups.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
 import { TestCluster, withSettings } from '../../../support/cluster.js';
+import { declareCardSpaces, nameBoards, type CardDesign } from './cards/card-design.js';
+import { CardLife } from './cards/card-life.js';
+import type { CardData } from './cards/card-model.js';
 import { declareSpaces, everything, firstDesign, type Design } from './design.js';
 import { emptyData, Sight, type Data, type User } from './model.js';
 
@@ -19,6 +23,7 @@ export interface Backup {
   readonly folder: string;
   readonly data: Data;
   readonly design: Design;
+  readonly cardData: CardData;
 }
 
 export interface Exit {
@@ -26,10 +31,27 @@ export interface Exit {
   readonly output: string;
 }
 
+/** The file of a custom operation that makes the calls which it is given. */
+const operations = `
+import { mutation, t } from 'employee-gateway';
+export const writeCards = mutation(
+  { args: { calls: t.json }, returns: t.int, writes: ['cards'], permission: 'cards:write' },
+  ({ calls }, db) => {
+    for (const [method, ...args] of calls) db.cards[method](...args);
+  },
+  ({ cards }) => cards.length,
+);`;
+
+const withDesigns = (design: Design, cardDesign: CardDesign) =>
+  withSettings({
+    spaces: { ...declareSpaces(design), ...declareCardSpaces(cardDesign, nameBoards(design.tasks)) },
+  });
+
 /** A project on real nodes, with the model that it must equal. */
 export class Life {
   readonly random: SeededRandom;
   readonly cluster: TestCluster;
+  readonly cards: CardLife;
   design = firstDesign();
   data = emptyData();
   readonly backups: Backup[] = [];
@@ -41,14 +63,19 @@ export class Life {
   readonly #callers = new Map<User, Caller>();
   #count = 0;
 
-  private constructor(seed: number, cluster: TestCluster) {
+  private constructor(seed: number, cluster: TestCluster, cards: CardLife) {
     this.random = new SeededRandom(seed);
     this.cluster = cluster;
+    this.cards = cards;
   }
 
   static async start(seed: number, nodes: readonly string[]): Promise<Life> {
-    const adjust = withSettings({ spaces: declareSpaces(firstDesign()) });
-    const life = new Life(seed, await TestCluster.start({ names: nodes, adjust }));
+    const cards = new CardLife(seed);
+    const adjust = withDesigns(firstDesign(), cards.design);
+    const life = new Life(seed, await TestCluster.start({ names: nodes, adjust }), cards);
+    const folder = join(life.cluster.directory, 'operations');
+    await mkdir(folder);
+    await writeFile(join(folder, 'cards.js'), operations);
     await life.updatePermissions();
     await life.waitUntilServed();
     return life;
@@ -89,8 +116,8 @@ export class Life {
     return join(this.cluster.directory, `${kind}-${this.nextNumber()}`);
   }
 
-  saveDesign(design: Design): Promise<void> {
-    return this.cluster.reconfigure(withSettings({ spaces: declareSpaces(design) }));
+  saveDesign(design: Design, cardDesign = this.cards.design): Promise<void> {
+    return this.cluster.reconfigure(withDesigns(design, cardDesign));
   }
 
   async run(args: readonly string[], environment: object = {}): Promise<Exit> {
@@ -107,7 +134,8 @@ export class Life {
     this.#permittedSpace = this.design.tasks.name;
     await this.#gateway?.stop();
     // Without the former name: a gateway refuses a release that removes a permission of its roles.
-    const ofSpaces = ['projects', this.#permittedSpace].flatMap((name) => [`${name}:read`, `${name}:write`]);
+    const spaces = ['projects', this.#permittedSpace, nameBoards(this.design.tasks).name, 'cards'];
+    const ofSpaces = spaces.flatMap((name) => [`${name}:read`, `${name}:write`]);
     const roles = [...ofSpaces, 'history:view', everything].map((each) => `${each}=${each}`);
     const gateway = await startWithTokens(this.cluster, { JWT_ROLE_PERMISSIONS: roles.join(';') });
     this.#gateway = gateway;
@@ -119,7 +147,7 @@ export class Life {
   }
 
   async waitUntilServed(): Promise<void> {
-    const query = '{ projects { totalCount } projectHistory { nextCursor } }';
+    const query = '{ projects { totalCount } projectHistory { nextCursor } cardHistory { nextCursor } }';
     await waitFor(
       'the spaces are served',
       async () => (await this.callerFor(admin).codesOf(query)).length === 0,

@@ -1,5 +1,6 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { backUp, restore } from './backup-steps.js';
+import { runCardRound } from './cards/card-round.js';
 import {
   addProject,
   addTask,
@@ -16,6 +17,7 @@ import { undo } from './undo-step.js';
 
 /*
  * Runs the random life of a project on real nodes, and compares all that each user can read with a model after every step.
+ * After each step, cards/ also writes to two spaces with random constraints, which share the releases and restores.
  * LIVES=100-160 runs other seeds.
  */
 
@@ -57,14 +59,14 @@ test.each(listSeeds(process.env['LIVES']))(
     for (let number = 0; number < stepsPerLife; number += 1) {
       const step = opening[number] ?? life.pick(weightedSteps) ?? addProject;
       story.push(await step(life));
-      await comparison.run();
+      await Promise.all([comparison.run(), runCardRound(life, story)]);
       await life.updatePermissions();
     }
 
     // The first backup is the one from which the declaration has moved furthest.
     life.backups.splice(1);
     story.push(await restore(life));
-    await comparison.run();
+    await Promise.all([comparison.run(), runCardRound(life, story)]);
 
     // A product that refuses everything would equal the model too.
     const refused = story.filter((line) => line.startsWith('refused'));

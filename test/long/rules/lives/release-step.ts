@@ -1,3 +1,5 @@
+import { expect } from 'vitest';
+import { chooseNextCardDesign, releaseCardDesign } from './cards/card-release.js';
 import type { Step } from './client-steps.js';
 import { listDeclaredFields, projectRules, taskRules, type Design, type Naming } from './design.js';
 import type { Life } from './life.js';
@@ -71,16 +73,20 @@ export const release: Step = async (life) => {
   for (const naming of [next.tasks, ...Object.values(next.fields)]) naming.former = null;
   for (const [edit, probability] of edits) if (life.chance(probability)) edit(next, life);
   if (hasOnlyPastFractions(life)) next.creditType = 'unsigned';
+  const nextCards = chooseNextCardDesign(life.cards);
 
-  await life.saveDesign(next);
+  await life.saveDesign(next, nextCards);
   const { isOk, output } = await life.run(['release']);
-  const what = `release ${JSON.stringify(next)}\n${output}`;
+  const what = `release ${JSON.stringify(next)}\n${JSON.stringify(nextCards)}\n${output}`;
   if (!isOk) {
     if (!output.includes('Nothing was released')) throw new Error(`An incomplete ${what}`);
+    // No stored row can stand in the way of a constraint.
+    expect(output).not.toMatch(/^In the way\n(?: .*\n)* .*(cards|boards)/m);
     await life.saveDesign(life.design);
     return `refused: ${what}`;
   }
   life.design = next;
+  releaseCardDesign(life.cards, nextCards, output);
   if (next.note === 'erased') overwriteEverywhere(life.data, { note: null });
   return what;
 };
