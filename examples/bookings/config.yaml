@@ -1,0 +1,210 @@
+roles: [roles.records, roles.failover]
+roles_cfg:
+  roles.records:
+    isolation: serializable
+    # Every signed-in user can use every space. The rules below decide which rows.
+    access:
+      visitors: []
+      users: ['*:read', '*:write', 'organizations:found']
+    spaces:
+      # These two rules say who belongs to an organization, and who manages it. The other spaces inherit them.
+      organizations:
+        read: { memberships: { user: { claim: sub } } }
+        write: { memberships: { user: { claim: sub }, role: { eq: ADMIN } } }
+        add: false # see foundOrganization
+        fields:
+          - { name: id, type: unsigned }
+          - { name: slug, type: string, unique: true, max: 40, pattern: '^[a-z0-9]+(-[a-z0-9]+)*$' }
+          - { name: name, type: string }
+
+      memberships:
+        read: { organization: readable }
+        add: false # see acceptInvitation
+        # Admins change only the memberships of others, so an organization always keeps an admin.
+        update: &byAnotherAdmin { organization: writable, not: { user: { claim: sub } } }
+        remove: { or: [*byAnotherAdmin, { user: { claim: sub }, role: { ne: ADMIN } }] }
+        unique: [[organization_id, user]]
+        fields:
+          - { name: id, type: unsigned }
+          # The YAML anchor lets the other spaces repeat this field as `*organization`.
+          - &organization
+            name: organization_id
+            type: unsigned
+            references: organizations
+            on_remove: cascade
+            immutable: true
+          - { name: user, type: string, index: true, immutable: true }
+          - &role { name: role, type: string, values: [ADMIN, MEMBER, VIEWER], default: MEMBER }
+
+      invitations:
+        read:
+          or:
+            - { organization: writable }
+            - { email: { claim: email }, email_verified: { claim: email_verified } }
+        # There is no rule for `remove`, so the invitee can decline.
+        add: { organization: writable }
+        update: { organization: writable }
+        unique: [[organization_id, email]]
+        fields:
+          - { name: id, type: unsigned }
+          - *organization
+          - { name: email, type: string, index: true, lowercase: true, pattern: '^[^@\s]+@[^@\s]+$' }
+          - *role
+          # Always true. A rule compares a claim only with a field, so the `read` rule needs this one.
+          - { name: email_verified, type: boolean, default: true, write: false }
+
+      rooms:
+        read: { organization: readable }
+        write: { organization: writable }
+        unique: [[organization_id, name]]
+        fields:
+          - { name: id, type: unsigned }
+          - *organization
+          - { name: name, type: string }
+
+      labels:
+        read: { organization: readable }
+        write: { organization: writable }
+        unique: [[organization_id, name]]
+        fields:
+          - { name: id, type: unsigned }
+          - *organization
+          - { name: name, type: string, max: 40 }
+
+      bookings:
+        read: { organization: readable }
+        write: { or: [{ booked_by: { claim: sub } }, { organization: writable }] }
+        add: false # see book
+        remove: { status: { eq: CANCELED } }
+        checks:
+          ends_after_start: { ends_at: { gt: { field: starts_at } } }
+        indexes: [[room_id, ends_at]]
+        fields:
+          - { name: id, type: unsigned }
+          - *organization
+          - { name: booked_by, type: string, immutable: true }
+          - { name: title, type: string }
+          # `book` tests for overlaps once. That is enough, because the room and the times never change, and CANCELED is final.
+          - { name: room_id, type: unsigned, references: rooms, same: [organization_id], immutable: true }
+          - { name: starts_at, type: datetime, immutable: true }
+          - { name: ends_at, type: datetime, immutable: true }
+          - name: status
+            type: string
+            values: [TENTATIVE, CONFIRMED, CANCELED]
+            default: TENTATIVE
+            transitions: { TENTATIVE: [CONFIRMED, CANCELED], CONFIRMED: [CANCELED] }
+
+      booking_labels:
+        read: { booking: readable }
+        write: { booking: writable }
+        unique: [[booking_id, label_id]]
+        fields:
+          - { name: id, type: unsigned }
+          - *organization
+          - name: booking_id
+            type: unsigned
+            references: bookings
+            on_remove: cascade
+            same: [organization_id]
+          - name: label_id
+            type: unsigned
+            references: labels
+            on_remove: cascade
+            same: [organization_id]
+
+      comments:
+        read: { booking: readable }
+        write: { author: { claim: sub } }
+        fields:
+          - { name: id, type: unsigned }
+          - { name: booking_id, type: unsigned, references: bookings, on_remove: cascade, immutable: true }
+          - { name: author, type: string, default: { claim: sub } }
+          - { name: text, type: string, multiline: true, max: 2000 }
+          - { name: created_at, type: datetime, default: now, write: false }
+
+      attachments:
+        read: { comment: readable }
+        write: { comment: writable }
+        fields:
+          - { name: id, type: unsigned }
+          - { name: comment_id, type: unsigned, references: comments, on_remove: cascade, immutable: true }
+          - { name: name, type: string }
+          - { name: content, type: varbinary, max: 65536 }
+
+# The rest is what `employee-gateway init` writes, with its comments there. These passwords are for one machine.
+credentials:
+  users:
+    admin:
+      password: 'admin'
+      roles: [super]
+    replicator:
+      password: 'topsecret'
+      roles: [replication]
+      privileges:
+        - permissions: [execute]
+          functions: [replicaset.is_leader_down, replicaset.yield_candidacy]
+        - permissions: [execute]
+          functions: [replicaset.can_take_over, replicaset.start_election, replicaset.is_transferring]
+    gateway:
+      password: 'gateway'
+      privileges:
+        - permissions: [execute]
+          functions:
+            - replicaset.status
+            - records.get
+            - records.pages
+            - records.count
+            - records.write
+            - records.diagnosis
+            - replicaset.transfer_leadership
+
+iproto:
+  # A gateway sends the reads of many requests in one call, which can exceed the default of 16 kB.
+  readahead: 131072
+  advertise:
+    peer:
+      login: replicator
+  net_msg_max: 16384
+
+replication:
+  failover: election
+  timeout: 0.25
+  election_timeout: 1
+  connect_timeout: 5
+  sync_lag: 31536000
+  election_fencing_mode: strict
+  synchro_quorum: N / 2 + 1
+
+compat:
+  replication_synchro_timeout: new
+
+database:
+  use_mvcc_engine: true
+
+feedback:
+  enabled: false
+
+memtx:
+  memory: 536870912
+
+snapshot:
+  by:
+    wal_size: 536870912
+
+groups:
+  group001:
+    replicasets:
+      replicaset001:
+        instances:
+          instance001:
+            iproto:
+              listen:
+                - uri: '127.0.0.1:3301'
+          instance002:
+            iproto:
+              listen:
+                - uri: '127.0.0.1:3302'
+          instance003:
+            iproto:
+              listen:
+                - uri: '127.0.0.1:3303'

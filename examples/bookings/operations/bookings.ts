@@ -1,0 +1,38 @@
+import { mutation, OperationError, t } from 'employee-gateway';
+
+export const book = mutation(
+  {
+    description: 'Books a room, unless another booking overlaps. A booking can start when another ends.',
+    args: { roomId: t.id, title: t.string, startsAt: t.dateTime, endsAt: t.dateTime },
+    returns: t.nullable(t.row('bookings')),
+    writes: ['bookings'],
+    permission: 'bookings:write',
+    // The rule `add: false` leaves no other way to book. Bypassing it means testing the caller's role here.
+    rows: 'all',
+  },
+  async ({ roomId, title, startsAt, endsAt }, db, caller) => {
+    const user = caller.subject;
+    const room = await db.rooms.get(roomId);
+    const [membership] = room
+      ? await db.memberships.find({
+          filter: { organizationId: { eq: room.organizationId }, user: { eq: user } },
+        })
+      : [];
+    if (!membership)
+      throw new OperationError('ROOM_NOT_FOUND', 'Your organizations have no room with this id');
+    if (membership.role === 'VIEWER') throw new OperationError('BOOKING_FORBIDDEN', 'A viewer cannot book');
+
+    // The mutation is serializable: if another booking takes the slot meanwhile, this function runs again.
+    const overlaps = await db.bookings.count({
+      roomId: { eq: roomId },
+      endsAt: { gt: startsAt },
+      startsAt: { lt: endsAt },
+      status: { ne: 'CANCELED' },
+    });
+    if (overlaps > 0) throw new OperationError('ROOM_TAKEN', 'The room is already booked at this time');
+
+    const { organizationId } = membership;
+    db.bookings.add({ organizationId, roomId, title, startsAt, endsAt, bookedBy: user });
+  },
+  ({ bookings: [booking] }) => booking ?? null,
+);

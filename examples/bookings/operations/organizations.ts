@@ -1,0 +1,46 @@
+import { mutation, OperationError, t, type Caller } from 'employee-gateway';
+
+// The caller is not a member yet, so both mutations bypass the rules with `rows: 'all'`. Constraints still hold.
+
+export const foundOrganization = mutation(
+  {
+    description: 'Adds an organization, with the caller as its admin.',
+    args: { slug: t.string, name: t.string },
+    returns: t.nullable(t.row('organizations')),
+    writes: ['organizations', 'memberships'],
+    permission: 'organizations:found',
+    rows: 'all',
+  },
+  ({ slug, name }, db, caller) => {
+    db.organizations.add({ slug, name, memberships: [{ user: caller.subject, role: 'ADMIN' }] });
+  },
+  ({ organizations: [organization] }) => organization ?? null,
+);
+
+export const acceptInvitation = mutation(
+  {
+    description: 'Replaces an invitation to the verified email address of the caller with a membership.',
+    args: { id: t.id },
+    returns: t.nullable(t.row('memberships')),
+    writes: ['invitations', 'memberships'],
+    permission: 'memberships:write',
+    rows: 'all',
+  },
+  async ({ id }, db, caller) => {
+    const email = verifiedEmailOf(caller);
+    const [invitation] = await db.invitations.find({ filter: { id: { eq: id }, email: { eq: email } } });
+    if (!invitation) throw new OperationError('INVITATION_NOT_FOUND', 'You have no invitation with this id');
+
+    const { organizationId, role } = invitation;
+    db.memberships.add({ organizationId, role, user: caller.subject });
+    db.invitations.remove(id);
+  },
+  ({ memberships: [membership] }) => membership ?? null,
+);
+
+function verifiedEmailOf({ claims }: Caller): string {
+  const { email, email_verified: isVerified } = claims;
+  // A filter normalizes its string, so an address with the Kelvin sign would find the invitations of one with a K.
+  if (isVerified === true && typeof email === 'string' && email === email.normalize()) return email;
+  throw new OperationError('EMAIL_NOT_VERIFIED', 'Verify your email address, and sign in again');
+}
