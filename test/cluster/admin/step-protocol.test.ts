@@ -15,7 +15,16 @@ import { fieldsOf } from '../../support/existing-spaces.js';
 const node = 'instance001';
 const stepNames = Object.keys(stepTable).toSorted();
 /** The modules of records/operator that have no steps. */
-const helperModules = ['estimates', 'plan', 'plan_warnings', 'space_plan', 'steps', 'undo_rows'];
+const helperModules = [
+  'constraint_plan',
+  'estimates',
+  'limit_plan',
+  'plan',
+  'plan_warnings',
+  'space_plan',
+  'steps',
+  'undo_rows',
+];
 const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 const versions = archive.status === 0 ? ['current', '0.5.0'] : ['current'];
 const declareBooks = (fields: string) => ({ books: { fields: fieldsOf(fields) } });
