@@ -31,6 +31,7 @@ interface ClusterSession {
 export interface OperatorSession extends ClusterSession {
   /** Runs administrative steps on the nodes as an operator: a Tarantool user with the role `super`. */
   readonly nodes: NodeSteps;
+  readonly login: Login;
 }
 
 /** Healthy nodes respond in milliseconds; a frozen node is detected after a second. */
@@ -73,7 +74,7 @@ export function runAsOperator(
       signal: options.signal,
       report: (text) => terminal.say(text),
     });
-    return command({ connection, terminal, nodes });
+    return command({ connection, terminal, nodes, login });
   });
 }
 

@@ -42,7 +42,7 @@ const developmentCommands: CommandDefinitions = {
     options: {
       '--from': {
         placeholder: 'backup',
-        description: 'Start from the backup in this folder. DATA_DIR must not contain data',
+        description: 'Start from the backup or the archive in this folder. DATA_DIR must not contain data',
       },
       ...restoreOptions,
     },

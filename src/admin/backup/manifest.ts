@@ -20,6 +20,12 @@ export const dataFileNamePattern = /^(\d+\/\d+\/)?\d+\.(snap|vylog|run|index)$/;
 export const selectSnapshotFiles = (names: readonly string[]): string[] =>
   names.filter((name) => !/\.(xlog|sortdata)$/.test(name));
 
+export const dataFileSchema = z.object({
+  name: z.string().regex(dataFileNamePattern),
+  bytes: z.number(),
+  sha256: z.string(),
+});
+
 const shardSchema = z.object({
   /** The name of the shard, and of its subfolder. The pattern excludes paths. */
   name: z.string().regex(/^\w[\w.-]*$/),
@@ -33,9 +39,7 @@ const shardSchema = z.object({
   buckets: z.string().regex(/^[\d,-]*$/),
   /** The number of rows, by the name of the space. */
   rows: z.record(z.string(), z.number()),
-  files: z
-    .array(z.object({ name: z.string().regex(dataFileNamePattern), bytes: z.number(), sha256: z.string() }))
-    .min(1),
+  files: z.array(dataFileSchema).min(1),
 });
 
 const manifestSchema = z.object({
@@ -55,11 +59,16 @@ export type ShardBackup = z.infer<typeof shardSchema>;
 /** Writes backup.json, and flushes both the file and its directory entry to the disk. */
 export async function writeManifest(folder: string, content: BackupManifest): Promise<void> {
   await writeFile(join(folder, 'backup.json'), `${JSON.stringify(content, null, 2)}\n`, { flush: true });
-  const directory = await open(folder);
+  await flushToDisk(folder);
+}
+
+/** Makes the content of a file, or the entries of a folder, survive a power failure. */
+export async function flushToDisk(path: string): Promise<void> {
+  const handle = await open(path);
   try {
-    await directory.sync();
+    await handle.sync();
   } finally {
-    await directory.close();
+    await handle.close();
   }
 }
 

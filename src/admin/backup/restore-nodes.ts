@@ -2,6 +2,10 @@ import { readdir, rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
 import { OperatorError } from '../../base/errors.js';
+import { describeState } from './archive/archive-text.js';
+import { assertNoMoment, extractBackup } from './archive/extract.js';
+import { isArchive } from './archive/layout.js';
+import type { Moment } from './archive/moment.js';
 import { describeBackup } from './backup-text.js';
 import {
   type BackupComparison,
@@ -43,6 +47,8 @@ export interface RestoreChoices {
   readonly consent: RestoreConsent;
   /** The number of generated ids to skip, so that the ids that were given out after the backup are not used again. */
   readonly idGap: number;
+  /** The state to restore from an archive. A backup has only one, which counts as its newest. */
+  readonly moment: Moment;
 }
 
 interface RestoreOptions extends OpenBackupOptions, RestoreChoices {
@@ -53,6 +59,8 @@ interface RestoreOptions extends OpenBackupOptions, RestoreChoices {
 
 /** One restore: its options, and what `planRestoration` has found out. */
 interface RestoreJob extends RestoreOptions {
+  /** The words that name this data in a command of the operator. */
+  readonly source: string;
   readonly manifest: BackupManifest;
   readonly targets: readonly ShardWithTarget[];
   /** The requested nodes that get data. */
@@ -87,6 +95,33 @@ export async function planRestoration(
   nodeNames: readonly string[],
   options: RestoreOptions,
 ): Promise<() => Promise<readonly string[]>> {
+  if (!isArchive(options.folder)) {
+    assertNoMoment(options);
+    const job = await planJob(nodeNames, { ...options, source: options.folder });
+    return () => withScratch((scratch) => restoreNodes(job, scratch));
+  }
+
+  for (const name of nodeNames) await assertNoData(getNodeDirectory(options.dataDir, name));
+  return () => withScratch((scratch) => restoreFromArchive(nodeNames, options, scratch));
+}
+
+async function restoreFromArchive(
+  nodeNames: readonly string[],
+  options: RestoreOptions,
+  backupFolder: string,
+): Promise<readonly string[]> {
+  const state = await extractBackup({ ...options, scratch: backupFolder });
+  options.terminal.say(describeState(state));
+
+  const source = `${options.folder} --position ${state.position}`;
+  const job = await planJob(nodeNames, { ...options, folder: backupFolder, source });
+  return withScratch((scratch) => restoreNodes(job, scratch));
+}
+
+async function planJob(
+  nodeNames: readonly string[],
+  options: RestoreOptions & Pick<RestoreJob, 'source'>,
+): Promise<RestoreJob> {
   const manifest = await readBackup(options.folder);
   assertSameMajorVersion(options.tarantool, manifest.tarantool);
 
@@ -98,8 +133,7 @@ export async function planRestoration(
   // Skipped nodes must be empty, too: with the data of the former cluster, they could not follow the restored cluster.
   for (const name of nodeNames) await assertNoData(getNodeDirectory(options.dataDir, name));
 
-  const job = { ...options, manifest, targets, restoredNodes, skippedNodes };
-  return () => withScratch((scratch) => restoreNodes(job, scratch));
+  return { ...options, manifest, targets, restoredNodes, skippedNodes };
 }
 
 /**
@@ -112,7 +146,9 @@ async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly 
     terminal.say(`Skipped ${name}: it has replication.anon, and copies the data when it starts`);
   if (restoredNodes.length === 0) return restoredNodes;
 
-  if (!isBareSnapshot(job.folder)) terminal.say(describeBackup(job.manifest));
+  // Only the command `backup` counts the rows.
+  const hasRowCounts = job.manifest.shards.some(({ rows }) => Object.keys(rows).length > 0);
+  if (hasRowCounts) terminal.say(describeBackup(job.manifest));
   const shards = await terminal.showProgress('Loading the backup', prepareShards(job, scratch));
 
   const comparison = mergeComparisons(shards.flatMap((shard) => shard.comparison ?? []));
@@ -194,7 +230,7 @@ function compareAccess(
  * that does not fit config.yaml).
  * @throws OperatorError
  */
-function checkConsent({ losses, obstacles }: BackupComparison, { consent, folder }: RestoreOptions): void {
+function checkConsent({ losses, obstacles }: BackupComparison, { consent, source }: RestoreJob): void {
   const problems = findRefusedLosses(losses, consent).map(explainLoss);
   if (obstacles.length > 0 && !consent.ignoresObstacles)
     problems.push(
@@ -203,7 +239,7 @@ function checkConsent({ losses, obstacles }: BackupComparison, { consent, folder
   if (problems.length === 0) return;
   throw new OperatorError('Nothing was restored', [
     ...problems,
-    `Or restore with the spaces that \`employee-gateway backup --declaration ${folder}\` prints, and release from there`,
+    `Or restore with the spaces that \`employee-gateway backup --declaration ${source}\` prints, and release from there`,
   ]);
 }
 

@@ -1,17 +1,15 @@
-import { execFile } from 'node:child_process';
 import { createReadStream } from 'node:fs';
 import { mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises';
-import { tmpdir, totalmem } from 'node:os';
-import { dirname, join, normalize, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { tmpdir } from 'node:os';
+import { dirname, join, normalize } from 'node:path';
 import { z } from 'zod';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
 import { backupComparisonSchema } from './comparison.js';
 import { measureFile, selectSnapshotFiles, type ShardBackup } from './manifest.js';
 import { spaceLayoutSchema } from '../steps/step-results.js';
-import { toNodeEnvironment, bundledApplicationDir } from '../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
+import { getMemoryLimit, runScript } from './tarantool-script.js';
 import type { RestoreTarget } from './targets.js';
 
 /*
@@ -36,14 +34,6 @@ type ShardToOpen = Pick<ShardBackup, 'name' | 'files' | 'time' | 'declaration'> 
   /** The name or id of the index that finds rows by their bucket. If given, rows of buckets that have moved away are not counted. */
   shardIndex?: string | number;
 };
-
-/** An hour is enough to load all rows that fit into the memory of a machine. */
-const loadTimeoutMs = 3_600_000;
-const maxOutputBytes = 2 ** 26;
-/** The share of this machine's memory that Tarantool may use. This is only a limit: Tarantool uses what the rows need. */
-const memoryShare = 0.9;
-/** The number of lines from the end of Tarantool's output that an error shows. */
-const shownErrorLines = 5;
 
 /** The output of backup/open.lua. `comparison`, `layouts` and `nextIds` are filled only with a target. */
 const openedShardSchema = z.object({
@@ -97,7 +87,7 @@ export async function openShard(shard: ShardToOpen, options: OpenShardOptions): 
   const writerUuid = await copyToScratch(shard, options);
 
   const request = {
-    memory: Math.floor(totalmem() * memoryShare),
+    memory: getMemoryLimit(),
     shardIndex: shard.shardIndex,
     // The time of a single snapshot file is unknown.
     time: shard.time === '' ? undefined : Date.parse(shard.time) / 1000,
@@ -107,7 +97,9 @@ export async function openShard(shard: ShardToOpen, options: OpenShardOptions): 
     // `source` is the node that has written the snapshot.
     target: target && { ...target, source: writerUuid },
   };
-  const output = await runOpenScript(shard.name, request, options);
+  const folder = join(options.scratch, shard.name);
+  const script = { name: 'backup/open.lua', folder, request, subject: `the backup of ${shard.name}` };
+  const output = await runScript(script, options);
   return openedShardSchema.parse(JSON.parse(output));
 }
 
@@ -133,34 +125,6 @@ async function copyToScratch(
     if (name.endsWith('.snap')) writerUuid = originalUuid;
   }
   return writerUuid;
-}
-
-/** Runs backup/open.lua in the copy of a shard, with the request as its input. Resolves to its output. */
-async function runOpenScript(
-  shardName: string,
-  request: object,
-  { tarantool, scratch, signal }: OpenShardOptions,
-): Promise<string> {
-  const script = join(bundledApplicationDir, 'backup/open.lua');
-  const running = promisify(execFile)(resolve(tarantool.path), [script], {
-    cwd: join(scratch, shardName),
-    env: toNodeEnvironment(process.env),
-    signal,
-    timeout: loadTimeoutMs,
-    killSignal: 'SIGKILL',
-    maxBuffer: maxOutputBytes,
-  });
-  // The write fails if the process exits early. The exit is reported below.
-  running.child.stdin?.on('error', () => {});
-  running.child.stdin?.end(JSON.stringify(request));
-
-  const { stdout } = await running.catch((cause: Error & { stderr?: string }) => {
-    signal.throwIfAborted();
-    const errorText = cause.stderr || cause.message;
-    const lastLines = errorText.trim().split('\n').slice(-shownErrorLines);
-    throw new OperatorError(`Tarantool cannot open the backup of ${shardName}`, lastLines, { cause });
-  });
-  return stdout;
 }
 
 /** A data file begins with a text header, which has the line `Instance: UUID` within this many bytes. */

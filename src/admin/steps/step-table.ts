@@ -101,6 +101,18 @@ export const stepTable = {
     result: z.string().nullable(),
   },
 
+  // Nodes of version 0.5.0 lack the steps of `archive`. Times are microseconds since 1970.
+  'archive.identify': {
+    arguments: takesNothing,
+    result: z.object({ replicaSetUuid: z.string(), replicationTimeout: z.number() }),
+  },
+  /** Returns null if the node belongs to another replica set. */
+  'archive.mark': {
+    arguments: takes<{ replicaSetUuid: string; archivedUntil: number | undefined }>(),
+    result: z.object({ at: z.number(), nodeId: z.number(), lsn: z.number() }).nullable(),
+  },
+  'archive.retire': { arguments: takesNothing, result: success },
+
   /** Returns the buckets of the shard, as ranges such as `1-1500,1502`. */
   'erasure.buckets': { arguments: takesNothing, result: z.string() },
   /** Returns the numbers of erased changes and of erased results that were stored for idempotency keys. */

@@ -1,15 +1,22 @@
+import { describeArchive } from '../../admin/backup/archive/archive-text.js';
+import { assertNoMoment, extractBackup } from '../../admin/backup/archive/extract.js';
+import { isArchive } from '../../admin/backup/archive/layout.js';
+import type { Moment } from '../../admin/backup/archive/moment.js';
+import { verifyArchive } from '../../admin/backup/archive/verify.js';
 import { describeBackup } from '../../admin/backup/backup-text.js';
 import { type BackupWorkspace, createBackup, verifyBackup } from '../../admin/backup/create-backup.js';
 import { formatDeclaration } from '../../admin/backup/declaration-text.js';
 import { findBucketProblems, type BackupManifest } from '../../admin/backup/manifest.js';
 import { readBackup } from '../../admin/backup/restore-nodes.js';
 import { assertSameMajorVersion, openShard, withScratch } from '../../admin/backup/scratch-copy.js';
-import { OperatorError } from '../../base/errors.js';
+import { ConfigError, OperatorError } from '../../base/errors.js';
+import { openTerminal } from '../../base/terminal.js';
 import { runAsOperator } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
-import type { Shutdown } from '../run-command.js';
+import { readOrReport, type Shutdown } from '../run-command.js';
 import { runOnLocalBackup } from './local-files.js';
+import { parseMoment } from './moment-options.js';
 
 /** `employee-gateway backup`: creates a backup, or inspects an existing one. */
 export function runBackupCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
@@ -19,7 +26,11 @@ export function runBackupCommand(args: CommandArguments, { signal }: Shutdown): 
 }
 
 async function runInWorkspace(args: CommandArguments, workspace: BackupWorkspace): Promise<number> {
-  if (args.has('--declaration')) return printDeclaration(workspace);
+  const moment = await readOrReport(() => parseDeclarationMoment(args));
+  if (moment === null) return exitCodes.invalidUsage;
+
+  if (args.has('--declaration')) return printDeclarationAt(moment, workspace);
+  if (args.has('--verify') && isArchive(workspace.folder)) return printArchiveVerdict(workspace);
   if (args.has('--verify')) return printVerdict(await verifyBackup(workspace), workspace);
 
   return runAsOperator(args, { signal: workspace.signal }, async ({ nodes, connection }) => {
@@ -27,6 +38,36 @@ async function runInWorkspace(args: CommandArguments, workspace: BackupWorkspace
     const manifest = await createBackup({ nodes, bucketCount }, workspace);
     return printVerdict(manifest, workspace);
   });
+}
+
+/** @throws ConfigError */
+function parseDeclarationMoment(args: CommandArguments): Moment {
+  const moment = parseMoment(args);
+  if (moment.kind === 'newest' || args.has('--declaration')) return moment;
+  throw new ConfigError('Invalid options', [
+    'with backup, --at, --before and --position are only for --declaration',
+  ]);
+}
+
+async function printDeclarationAt(moment: Moment, workspace: BackupWorkspace): Promise<number> {
+  if (!isArchive(workspace.folder)) {
+    assertNoMoment({ ...workspace, moment });
+    return printDeclaration(workspace);
+  }
+  return withScratch(async (folder) => {
+    // The declaration is often redirected into a file, which must not get the progress.
+    const terminal = openTerminal(process.stderr, process.env);
+    await extractBackup({ ...workspace, moment, scratch: folder, terminal });
+    return printDeclaration({ ...workspace, folder });
+  });
+}
+
+async function printArchiveVerdict(workspace: BackupWorkspace): Promise<number> {
+  const { periods, problems } = await verifyArchive(workspace);
+  workspace.terminal.say(describeArchive(periods, problems));
+  if (problems.length > 0) return exitCodes.failure;
+  workspace.terminal.say(`Verified ${workspace.folder}`);
+  return exitCodes.success;
 }
 
 /** Prints the spaces that config.yaml declared when the backup was made. */

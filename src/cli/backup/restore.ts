@@ -8,7 +8,7 @@ import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import { readOrReport, type Shutdown } from '../run-command.js';
 import { runOnLocalBackup } from './local-files.js';
-import { parseRestoreChoices } from './restore-options.js';
+import { parseRestoreChoices } from './restore-choices.js';
 
 /** `employee-gateway restore`: writes the data directories of nodes on this host from a backup. */
 export function runRestoreCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {

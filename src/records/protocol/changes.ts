@@ -199,12 +199,17 @@ function addTransactionAndAuthor(entry: ChangeLogEntry, values: readonly unknown
   return Object.assign(entry, { transaction, transactionNumber, author });
 }
 
+/** Returns the time, in microseconds, and the number that make up a transaction id. Returns null for any other string. */
+export function parseTransactionId(id: string): { at: number; number: number } | null {
+  if (!transactionIdPattern.test(id)) return null;
+  const [at = 0, number = 0] = id.split('-').map((part) => Number.parseInt(part, transactionIdRadix));
+  return { at, number };
+}
+
 /** Returns the time that is encoded in a transaction id, or null if the string is not a transaction id. */
 export function parseTransactionTime(id: string): Date | null {
-  if (!transactionIdPattern.test(id)) return null;
-  // parseInt stops at the hyphen.
-  const microseconds = Number.parseInt(id, transactionIdRadix);
-  return new Date(microseconds / 1000);
+  const transaction = parseTransactionId(id);
+  return transaction === null ? null : new Date(transaction.at / 1000);
 }
 
 const readFromLeader = (

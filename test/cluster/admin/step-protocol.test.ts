@@ -126,10 +126,24 @@ describe.each(versions)('a node of the %s version', (version) => {
     if (isCurrent) {
       const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
       expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
+
+      const { replicaSetUuid } = await run('archive.identify');
+      expect(await run('archive.mark', { replicaSetUuid, archivedUntil: undefined })).toMatchObject({
+        nodeId: 1,
+      });
+      expect(await run('archive.mark', { replicaSetUuid: 'another', archivedUntil: undefined })).toBeNull();
+      await run('archive.retire');
     }
 
     const uncalledSteps = stepNames.filter((name) => !calledSteps.has(name));
-    const newerSteps = ['release.erasures', 'release.plan_with_options', 'release.read_values'];
+    const newerSteps = [
+      'archive.identify',
+      'archive.mark',
+      'archive.retire',
+      'release.erasures',
+      'release.plan_with_options',
+      'release.read_values',
+    ];
     expect(uncalledSteps.toSorted()).toEqual(isCurrent ? [] : newerSteps);
   });
 

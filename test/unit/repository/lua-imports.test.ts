@@ -5,6 +5,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 
 /** From the top down: each folder requires only itself and what stands below it. */
 const order = [
+  'archive',
   'backup',
   'tarantool2',
   'internal/config',

@@ -40,6 +40,7 @@ local word_backlog = require('records.storage.word_backlog')
 local write = require('records.write.write')
 
 -- The steps of commands are loaded now. By the time of their first call, an upgrade can have replaced the files.
+require('records.operator.archive')
 require('records.operator.backup')
 require('records.operator.erasure')
 require('records.operator.members')

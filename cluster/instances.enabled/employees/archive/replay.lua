@@ -1,0 +1,131 @@
+-- Applies the log of an archive to a scratch copy of a base in the working directory, up to a moment, and writes a snapshot. It is run by
+-- src/admin/backup/archive/replay.ts. Reads a request as JSON. Prints a line of JSON after each log, and one with the result.
+local fio = require('fio')
+
+package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
+
+local confirmed = require('archive.confirmed')
+local dating = require('archive.dating')
+local fiber = require('fiber')
+local json = require('json')
+local statements = require('archive.statements')
+local word_indexes = require('records.catalog.word_indexes')
+
+-- High enough for any stored row. The real limit was enforced by the nodes when they wrote the rows.
+local MAX_TUPLE_BYTES = 2 ^ 30
+
+---@class Stop Where the replay ends. Without a field, it ends with the log. Times are microseconds since 1970.
+---@field time integer? After the last transaction that ran at this time or earlier.
+---@field transaction {at: integer, number: integer}? Before this transaction.
+---@field count integer? After this number of transactions.
+
+---@class Progress Describes the applied transactions.
+---@field count integer
+---@field time integer? The latest of their times.
+---@field declaration string? From the last mark.
+---@field term integer The term of the last one.
+
+local function print_json(value)
+    io.stdout:write(json.encode(value), '\n')
+    io.stdout:flush()
+end
+
+---@param progress Progress
+local function apply(progress, transaction, date)
+    statements.run(transaction)
+    progress.count = progress.count + 1
+    if date.at ~= nil then
+        progress.time = math.max(progress.time or 0, date.at)
+    end
+    progress.declaration = date.declaration or progress.declaration
+    progress.term = transaction.term or progress.term
+end
+
+-- True if the replay must end before the transaction with this date.
+---@param stop Stop
+---@param date TransactionDate
+local function ends_before(stop, date, applied_count)
+    if stop.time ~= nil then
+        return date.at ~= nil and date.at > stop.time
+    elseif stop.transaction ~= nil then
+        return date.at == stop.transaction.at and date.number == stop.transaction.number
+    end
+    return applied_count == stop.count
+end
+
+-- False for a transaction that may have run after the wanted time. It is applied only if a later transaction is known to be earlier.
+---@param stop Stop
+---@param date TransactionDate
+local function is_known_as_earlier(stop, date)
+    if stop.time == nil then
+        return true
+    end
+    local latest = date.at or date.latest
+    return latest ~= nil and latest <= stop.time
+end
+
+-- Returns true if it has met the stop, and false if the log has ended first.
+---@param progress Progress
+local function apply_logs(request, progress)
+    local undated = {}
+    for transaction in confirmed.transactions(request.logs, function() print_json({}) end) do
+        local date = dating.of(transaction)
+        if ends_before(request.stop, date, progress.count) then
+            return true
+        end
+
+        table.insert(undated, {transaction = transaction, date = date})
+        if is_known_as_earlier(request.stop, date) then
+            for _, entry in ipairs(undated) do
+                apply(progress, entry.transaction, entry.date)
+            end
+            undated = {}
+        end
+    end
+    return false
+end
+
+-- The full-text indexes count as valid only in the term that `_schema` records for them. This process has a term of its own.
+local function carry_over_word_indexes(last_term)
+    if word_indexes.stored_term() == last_term then
+        box.space._schema:replace({word_indexes.TERM, box.info.synchro.queue.term})
+    else
+        box.space._schema:delete(word_indexes.TERM)
+    end
+end
+
+local function replay(request)
+    box.cfg({
+        memtx_memory = request.memory,
+        memtx_max_tuple_size = MAX_TUPLE_BYTES,
+        vinyl_max_tuple_size = MAX_TUPLE_BYTES,
+        replication_synchro_quorum = 1,
+        checkpoint_interval = 0,
+        feedback_enabled = false,
+        log_level = 'error',
+    })
+    local progress = {count = 0, term = box.info.synchro.queue.term}
+    box.ctl.promote()
+    -- Nothing else runs in this process, so a long time without a yield is no error.
+    fiber.set_max_slice(math.huge)
+
+    local has_met_stop = apply_logs(request, progress)
+    statements.commit()
+    carry_over_word_indexes(progress.term)
+    box.snapshot()
+    return {
+        hasMetStop = has_met_stop,
+        count = progress.count,
+        time = progress.time,
+        declaration = progress.declaration,
+        files = box.backup.start(),
+    }
+end
+
+local ok, result = pcall(replay, json.decode(io.read('*a')))
+if not ok then
+    io.stderr:write(tostring(result))
+    os.exit(1)
+end
+print_json({result = result})
+os.exit(0)

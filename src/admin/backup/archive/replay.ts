@@ -1,0 +1,77 @@
+import { join, normalize } from 'node:path';
+import { z } from 'zod';
+import { parseJson } from '../../../base/json.js';
+import type { Terminal } from '../../../base/terminal.js';
+import { selectSnapshotFiles } from '../manifest.js';
+import { copyDataFile, type OpenBackupOptions } from '../scratch-copy.js';
+import { getMemoryLimit, runScript } from '../tarantool-script.js';
+import type { Base } from './layout.js';
+import type { Moment } from './moment.js';
+
+/** The last line that archive/replay.lua prints. */
+const outputSchema = z.object({
+  result: z.object({
+    /** False if the log has ended before the moment. */
+    hasMetStop: z.boolean(),
+    /** The number of applied transactions. */
+    count: z.number(),
+    /** The latest of their times, in microseconds. */
+    time: z.number().optional(),
+    /** The hash of the spaces that the leader served at the last mark. */
+    declaration: z.string().optional(),
+    files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
+  }),
+});
+export type ReplayResult = z.infer<typeof outputSchema>['result'];
+
+interface ReplayRequest {
+  readonly base: Base;
+  /** The paths of the segments to apply. */
+  readonly logs: readonly string[];
+  readonly moment: Moment;
+  /** The folder that receives the resulting snapshot. */
+  readonly target: string;
+}
+
+/** Applies logs to a copy of a base, until a moment. Rejects with OperatorError. */
+export async function replayLogs(
+  { base, logs, moment, target }: ReplayRequest,
+  options: OpenBackupOptions & { readonly terminal: Terminal },
+): Promise<ReplayResult> {
+  for (const { name } of base.files)
+    await copyDataFile(join(base.folder, name), { to: join(target, name), uuid: base.member });
+
+  // The script prints a line after each log, and then its result.
+  let readLogs = 0;
+  const onOutputLine = () => {
+    readLogs = Math.min(readLogs + 1, logs.length);
+  };
+  const describeProgress = () => `Replaying the log: ${readLogs} of ${logs.length} files`;
+
+  const request = { memory: getMemoryLimit(), logs, stop: toStop(moment) };
+  const script = {
+    name: 'archive/replay.lua',
+    folder: target,
+    request,
+    subject: 'the archive',
+    onOutputLine,
+  };
+  const text = await options.terminal.showProgress(describeProgress, runScript(script, options));
+
+  const lastLine = text.trimEnd().split('\n').at(-1) ?? '';
+  return outputSchema.parse(parseJson(lastLine)).result;
+}
+
+/** Converts a moment to the `Stop` of archive/replay.lua. */
+function toStop(moment: Moment): object {
+  switch (moment.kind) {
+    case 'newest':
+      return {};
+    case 'time':
+      return { time: 1000 * moment.timeMs + 999 };
+    case 'before':
+      return { transaction: { at: moment.at, number: moment.number } };
+    case 'position':
+      return { count: moment.count };
+  }
+}

@@ -1,0 +1,61 @@
+import { execFile } from 'node:child_process';
+import { totalmem } from 'node:os';
+import { join, resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { OperatorError } from '../../base/errors.js';
+import { bundledApplicationDir, toNodeEnvironment } from '../../node-setup/node-command.js';
+import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
+
+/** An hour is enough to load all rows that fit into the memory of a machine. */
+export const loadTimeoutMs = 3_600_000;
+const maxOutputBytes = 2 ** 26;
+/** The share of this machine's memory that Tarantool may use. This is only a limit: Tarantool uses what the rows need. */
+const memoryShare = 0.9;
+/** The number of lines from the end of Tarantool's output that an error shows. */
+const shownErrorLines = 5;
+
+export const getMemoryLimit = (): number => Math.floor(totalmem() * memoryShare);
+
+export const takeLastLines = (output: string): string[] => output.trim().split('\n').slice(-shownErrorLines);
+
+/** A Lua script that opens a copy of data in a Tarantool process of its own. */
+interface TarantoolScript {
+  /** Its path in the Lua application. */
+  readonly name: string;
+  /** The folder with the data files. */
+  readonly folder: string;
+  /** Its input, which it gets as JSON. */
+  readonly request: object;
+  /** What an error calls the data, such as "the archive". */
+  readonly subject: string;
+  readonly onOutputLine?: () => void;
+}
+
+/** Resolves to the output of the script. Rejects with OperatorError. */
+export async function runScript(
+  { name, folder, request, subject, onOutputLine }: TarantoolScript,
+  { tarantool, signal }: { readonly tarantool: TarantoolBinary; readonly signal: AbortSignal },
+): Promise<string> {
+  const running = promisify(execFile)(resolve(tarantool.path), [join(bundledApplicationDir, name)], {
+    cwd: folder,
+    env: toNodeEnvironment(process.env),
+    signal,
+    timeout: loadTimeoutMs,
+    killSignal: 'SIGKILL',
+    maxBuffer: maxOutputBytes,
+  });
+  const { stdin, stdout: output } = running.child;
+  // The write fails if the process exits early. The exit is reported below.
+  stdin?.on('error', () => {});
+  stdin?.end(JSON.stringify(request));
+  if (output !== null && onOutputLine !== undefined)
+    createInterface({ input: output }).on('line', onOutputLine);
+
+  const { stdout } = await running.catch((cause: Error & { stderr?: string }) => {
+    signal.throwIfAborted();
+    const errorText = cause.stderr || cause.message;
+    throw new OperatorError(`Tarantool cannot open ${subject}`, takeLastLines(errorText), { cause });
+  });
+  return stdout;
+}

@@ -1,0 +1,124 @@
+import { realpath } from 'node:fs/promises';
+import { Archiver } from '../../admin/backup/archive/archiver.js';
+import { openArchive } from '../../admin/backup/archive/create-archive.js';
+import { explainFileError } from '../../admin/backup/scratch-copy.js';
+import { formatAddress } from '../../base/address.js';
+import { DisposeStack } from '../../base/dispose-stack.js';
+import { ConfigError, OperatorError } from '../../base/errors.js';
+import { tryLock } from '../../local/locks.js';
+import { listAllNodes } from '../../shards/observed-shards.js';
+import { type OperatorSession, runAsOperator } from '../cluster-command.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import { parseDuration, parseOption } from '../option-values.js';
+import { readOrReport, type Shutdown } from '../run-command.js';
+import { defaultKeepDays } from './archive-options.js';
+import { type LocalBackup, runOnLocalBackup } from './local-files.js';
+import { reportAsConfigError } from './moment-options.js';
+
+const defaultKeepMs = defaultKeepDays * 86_400_000;
+const keepSyntax = {
+  parse: (text: string) => parseDuration(text) || null,
+  expected: 'a duration above 0, such as 12h or 7d',
+};
+
+/** `employee-gateway archive`: keeps a continuous backup until it is stopped. */
+export async function runArchiveCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  if (args.has('--retire')) return runAsOperator(args, { signal }, retireArchive);
+
+  const keepMs = await readOrReport(() => parseKeepMs(args));
+  if (keepMs === null) return exitCodes.invalidUsage;
+  return runOnLocalBackup(args, signal, (backup) =>
+    runAsOperator(args, { signal }, (session) =>
+      keepArchive(session, { ...backup, keepMs }).catch(explainFileError),
+    ),
+  );
+}
+
+/** @throws ConfigError, also if the folder is not named */
+function parseKeepMs(args: CommandArguments): number {
+  if (args.operands.length === 0)
+    throw new ConfigError('The folder is missing', [
+      'name one, as in employee-gateway archive backups/archive',
+    ]);
+  return reportAsConfigError(() => parseOption(args, '--keep', keepSyntax)) ?? defaultKeepMs;
+}
+
+async function retireArchive({ nodes, terminal }: OperatorSession): Promise<number> {
+  for (const shard of nodes.shards.all) await nodes.runOnLeader(shard, 'archive.retire');
+  terminal.say('The nodes report no archive any more');
+  return exitCodes.success;
+}
+
+async function keepArchive(
+  session: OperatorSession,
+  options: LocalBackup & { keepMs: number },
+): Promise<number> {
+  const { nodes, terminal, login, connection } = session;
+  const { folder, tarantool, keepMs } = options;
+  const { cluster } = connection.configuration;
+  const shard = findSupportedShard(session, options);
+
+  const { result: replicaSet } = await nodes.runOnLeader(shard, 'archive.identify');
+  const manifest = await openArchive(folder, { name: shard.name, uuid: replicaSet.replicaSetUuid });
+  const sources = cluster.nodes.filter(({ isAnonymous }) => !isAnonymous);
+  const archiver = new Archiver({
+    location: { folder, shard: manifest.shard.name },
+    replicaSetUuid: replicaSet.replicaSetUuid,
+    shard,
+    nodes,
+    replication: {
+      nodes: sources.map((node) => ({
+        uri: formatAddress(node),
+        login: login.user,
+        password: login.password,
+      })),
+      replicationTimeout: replicaSet.replicationTimeout,
+    },
+    tarantool,
+    keepMs,
+    report: (text) => terminal.say(text),
+  });
+
+  const releases = new DisposeStack();
+  try {
+    const isLocked = await tryLock(await realpath(folder), { cluster, releases });
+    if (!isLocked)
+      throw new OperatorError(`${folder} is in use`, ['another employee-gateway archive writes to it']);
+    await archiver.run();
+  } finally {
+    await releases.releaseAll();
+  }
+  terminal.say('Stopped');
+  return exitCodes.success;
+}
+
+/**
+ * Returns the only replica set of the cluster.
+ * @throws OperatorError if the cluster or this machine cannot have an archive
+ */
+function findSupportedShard({ nodes, connection }: OperatorSession, { tarantool }: LocalBackup) {
+  const [shard] = nodes.shards.all;
+  if (shard === undefined || connection.configuration.cluster.bucketCount !== null)
+    throw new OperatorError('A sharded cluster cannot have an archive', [
+      'run employee-gateway backup from a timer',
+    ]);
+
+  for (const { name, status } of listAllNodes(nodes.shards)) {
+    if (status === null) continue;
+    if (status.version.startsWith('2.'))
+      throw new OperatorError(`An archive needs Tarantool 3, but ${name} runs ${status.version}`, [
+        'use employee-gateway backup, or see docs/upgrading.md',
+      ]);
+    if (status.packageVersion === undefined || status.packageVersion.startsWith('0.5.'))
+      throw new OperatorError(`${name} is too old for an archive`, [
+        'first restart it with this version of the package: docs/upgrading.md',
+      ]);
+  }
+
+  if (tarantool.engine !== 'tarantool3')
+    throw new OperatorError(`An archive needs Tarantool 3, but ${tarantool.path} is ${tarantool.version}`, [
+      'install the version of the nodes on this machine, and set TARANTOOL to its path',
+    ]);
+  return shard;
+}

@@ -1,0 +1,92 @@
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { Generation } from '../../../../src/admin/backup/archive/layout.js';
+import {
+  findExpiredPaths,
+  findNearestTime,
+  findRouteTo,
+  listPeriods,
+  listRoutes,
+} from '../../../../src/admin/backup/archive/routes.js';
+
+/** Generation G begins at the time 1000 * G. Its segment N ends 10 * N later, and a base has the time of its first segment. */
+function createGeneration(
+  number: number,
+  firstSegments: readonly number[],
+  segmentCount: number,
+): Generation {
+  const getTime = (segment: number) => 1000 * number + 10 * segment;
+  const bases = firstSegments.map((firstSegment) => ({
+    folder: `${number}/base-${firstSegment}`,
+    firstSegment,
+    timeMs: getTime(firstSegment),
+    tarantool: '3.3.5',
+    member: '',
+    files: [],
+  }));
+  const segments = Array.from({ length: segmentCount }, (_, index) => ({
+    path: `${number}/${index + 1}`,
+    number: index + 1,
+    untilMs: getTime(index + 1),
+    checksum: '',
+  }));
+  return { number, folder: `${number}/`, bases, segments };
+}
+
+const generations = [createGeneration(1, [1, 5], 9), createGeneration(2, [1], 3)];
+const routesWithout = (...damaged: string[]) => listRoutes(generations, new Set(damaged));
+
+test('the bases of a generation make one period, and a new generation leaves a gap', () => {
+  const periods = listPeriods(routesWithout());
+  expect(periods).toEqual([
+    { fromMs: 1010, untilMs: 1090 },
+    { fromMs: 2010, untilMs: 2030 },
+  ]);
+  expect(findRouteTo(routesWithout(), 1091)).toBeUndefined();
+  expect([0, 1091, 2000].map((timeMs) => findNearestTime(periods, timeMs))).toEqual([1010, 1090, 2010]);
+});
+
+test('a damaged base is replaced by the one before it', () => {
+  expect(findRouteTo(routesWithout(), 1070)?.base.folder).toBe('1/base-5');
+  expect(findRouteTo(routesWithout('1/base-5'), 1070)?.base.folder).toBe('1/base-1');
+});
+
+test('a damaged segment costs the times until the next base', () => {
+  expect(listPeriods(routesWithout('1/3')).slice(0, 2)).toEqual([
+    { fromMs: 1010, untilMs: 1020 },
+    { fromMs: 1050, untilMs: 1090 },
+  ]);
+});
+
+test('only an unbroken route to the newest segment can lead to a later time', () => {
+  expect(findRouteTo(routesWithout(), 9999)?.generation).toBe(2);
+  expect(findRouteTo(routesWithout('2/3'), 9999)).toBeUndefined();
+});
+
+test('removing the expired files keeps each time from the cutoff on, and the newest state', () => {
+  const shape = fc.uniqueArray(fc.integer({ min: 1, max: 9 }), { maxLength: 4 });
+  const time = fc.integer({ min: 990, max: 3200 });
+  fc.assert(
+    fc.property(fc.array(shape, { maxLength: 3 }), time, fc.nat(300), (shapes, cutoffMs, laterMs) => {
+      const all = shapes.map((bases, index) =>
+        createGeneration(
+          index + 1,
+          bases.toSorted((a, b) => a - b),
+          9,
+        ),
+      );
+      const expired = new Set(findExpiredPaths(all, cutoffMs));
+      const remaining = all.filter(({ folder }) => !expired.has(folder));
+
+      for (const timeMs of [cutoffMs + laterMs, 9999]) {
+        const before = findRouteTo(listRoutes(all, new Set()), timeMs);
+        expect(findRouteTo(listRoutes(remaining, expired), timeMs)).toEqual(before);
+      }
+    }),
+  );
+});
+
+test('the files before the base of the cutoff expire', () => {
+  expect(findExpiredPaths(generations, 1060)).toEqual(['1/base-1', '1/1', '1/2', '1/3', '1/4']);
+  expect(findExpiredPaths(generations, 1500)).toEqual(['1/']);
+});
