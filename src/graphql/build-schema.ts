@@ -16,6 +16,7 @@ import {
   type PubSub,
 } from 'type-graphql';
 import { subgraphPermission } from '../auth/field-permissions.js';
+import { printArchiveTypes } from '../leadership/archive.type.js';
 import { printHealthTypes } from '../leadership/health.type.js';
 import { LeadershipResolver } from '../leadership/leadership.resolver.js';
 import { TopologySnapshot } from '../leadership/leadership.type.js';
@@ -86,7 +87,7 @@ export function buildGatewaySchema(
   schema = addOperations(schema, operations);
   schema = addFeatures(schema, spaces, laterFeatures);
   schema = addFormerNames(schema);
-  schema = addHealthTypes(schema);
+  schema = addMonitoringTypes(schema);
   if (!federation) return schema;
 
   // A subgraph serves the text of its schema, which needs a permission unless the schema is public.
@@ -103,10 +104,11 @@ function listProjectTypeNames(spaces: readonly Space[], operations: readonly Cus
   return [...rowTypeNames, ...operationTypeNames];
 }
 
-/** Adds the types for the health of nodes, under names that are still free: their usual names are not reserved. */
-function addHealthTypes(schema: GraphQLSchema): GraphQLSchema {
+/** Adds the types for the health of nodes and for the archive, under names that are still free: their usual names are not reserved. */
+function addMonitoringTypes(schema: GraphQLSchema): GraphQLSchema {
   const takenNames = Object.keys(schema.getTypeMap());
-  const typeDefs = printHealthTypes((wantedName) => avoidTakenNames(wantedName, takenNames));
+  const allocateName = (wantedName: string) => avoidTakenNames(wantedName, takenNames);
+  const typeDefs = printHealthTypes(allocateName) + printArchiveTypes(allocateName);
   return applySchemaAdditions(schema, [{ typeDefs, members: {} }], { assumeValidSDL: true });
 }
 

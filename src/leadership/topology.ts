@@ -1,5 +1,10 @@
 /** Converts a view, which is what the gateway knows about a replica set from its status polls, to the values of the GraphQL API. */
-import { findBucketStatus, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
+import {
+  findArchiveStatus,
+  findBucketStatus,
+  type NodeView,
+  type ReplicaSetView,
+} from '../replicaset/view.js';
 import { isHomeShard } from '../shards/bucket-report.js';
 import type { ReplicationStreamStatus as StreamStatus } from '../tarantool/node-status.js';
 import { toClusterNodeHealth } from './health.js';
@@ -21,6 +26,7 @@ export function toTopology(view: ReplicaSetView, shard: string | null = null): T
     quorum: view.quorum,
     nodes,
     declarationProblems: view.declarationProblems ?? [],
+    archive: findArchiveStatus(view),
     observedAt: view.observedAt,
   };
 }
@@ -41,6 +47,7 @@ export function computeTopologyDigest({
   nodes,
   declarationProblems,
   buckets,
+  archive,
 }: Topology): string {
   const nodeFacts = nodes.map((node) => [
     node.name,
@@ -58,7 +65,7 @@ export function computeTopologyDigest({
     node.health?.resignation?.term,
     node.replication.map(({ peer, upstream, downstream }) => [peer, upstream?.status, downstream?.status]),
   ]);
-  return JSON.stringify([term, leader?.name, nodeFacts, declarationProblems, buckets]);
+  return JSON.stringify([term, leader?.name, nodeFacts, declarationProblems, buckets, archive?.isRunning]);
 }
 
 function toClusterNode(

@@ -2,6 +2,7 @@
 import 'reflect-metadata';
 import { GraphQLDateTime } from 'graphql-scalars';
 import { Field, Float, Int, ObjectType, registerEnumType } from 'type-graphql';
+import type { ArchiveStatus } from '../tarantool/archive-status.js';
 import type { ClusterNodeHealth } from './health.type.js';
 
 export const NodeRole = {
@@ -242,6 +243,9 @@ export class Topology {
     description: 'Declarations that the cluster cannot apply. Lists at most 20.',
   })
   readonly declarationProblems!: readonly DeclarationProblem[];
+
+  /** The state of the continuous backup, or null. The field has no decorator, because archive.type.ts adds it to the schema. */
+  readonly archive!: ArchiveStatus | null;
 
   @Field(() => GraphQLDateTime)
   readonly observedAt!: Date;

@@ -2,6 +2,7 @@
  * The view is what this gateway knows about one replica set, from polling the status of its nodes. The nodes elect their leader
  * with Raft, and a term is the number of an election.
  */
+import type { ArchiveStatus } from '../tarantool/archive-status.js';
 import type { SicknessReason } from '../tarantool/node-health.js';
 import type {
   BucketStatus,
@@ -102,6 +103,17 @@ export function findBucketStatus({
   const reportingNodes = nodes.filter((node) => getCurrentStatus(node)?.buckets);
   const source = reportingNodes.find(({ name }) => name === leader) ?? reportingNodes[0];
   return source?.status?.buckets ?? null;
+}
+
+/**
+ * Returns the state of the archive as the leader reports it; null without an archive, or without a leader. A follower is no
+ * substitute: while it lags or has no leader, it gets no marks, and takes a running archive for stopped.
+ */
+export function findArchiveStatus({
+  leader,
+  nodes,
+}: Pick<ReplicaSetView, 'leader' | 'nodes'>): ArchiveStatus | null {
+  return nodes.find(({ name }) => name === leader)?.status?.archive ?? null;
 }
 
 /** Tells an operator why a node that is not reachable cannot be used. */

@@ -4,6 +4,7 @@
  * not run the application at all, so the gateway assembles its status.
  */
 import { z } from 'zod';
+import { type ArchiveStatus, archiveStatusSchema } from './archive-status.js';
 import { nodeHealthSchema, type NodeHealth } from './node-health.js';
 
 /** The result of the Lua function `replicaset.status`. */
@@ -40,6 +41,8 @@ export interface NodeStatus {
    * Absent from older nodes, and on systems other than Linux.
    */
   readonly disk?: { readonly directory: string; readonly free: number; readonly needed: number } | undefined;
+  /** Absent if the cluster has no archive, and from older nodes. */
+  readonly archive?: ArchiveStatus | undefined;
   /** The members of the replica set; absent from older nodes. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
   readonly membership?:
     { readonly members: readonly RegisteredMember[]; readonly quorum: number | null } | undefined;
@@ -271,6 +274,7 @@ const statusSchema = z
     wall_time: orNull(z.number()),
     memory: orNull(memorySchema),
     disk: z.object({ directory: text, free: z.number(), needed: z.number() }).optional(),
+    archive: archiveStatusSchema.optional(),
     membership: z.object({ members: z.array(memberSchema).max(100), quorum: orNull(count) }).optional(),
     handover_term: term.optional(),
     package_version: text.optional(),

@@ -73,6 +73,7 @@ test('every type and query of a schema belongs to a space or to the gateway', ()
     'DeclarationProblem',
     'ShardBuckets',
     'TopologySnapshot',
+    'ArchiveStatus',
     'LeaderResignation',
     'NodeDelays',
     'NodeHealth',

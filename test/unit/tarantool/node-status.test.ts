@@ -78,6 +78,15 @@ describe('the status of a node', () => {
     }
   });
 
+  test.each([
+    ['is up to date', { age: 1.5, mark_age: 0.5 }, true],
+    ['makes its first copy', { age: 900, mark_age: 0.5 }, true],
+    ['has waited for a failover', { age: 5, mark_age: 4 }, true],
+    ['has stopped', { age: 17, mark_age: 16 }, false],
+  ])('tells whether an archive that %s is running', (_, archive, isRunning) => {
+    expect(parseNodeStatus({ ...answer, archive }).archive).toEqual({ ageSeconds: archive.age, isRunning });
+  });
+
   test('can have unknown fields: nodes are upgraded before gateways', () => {
     expect(parseNodeStatus({ ...answer, mood: 'good' })).toEqual(parseNodeStatus(answer));
   });

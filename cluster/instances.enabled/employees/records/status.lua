@@ -1,5 +1,6 @@
 -- replicaset.status(): the state of this node and of its replication. The gateway polls it on every node.
 local admission = require('replicaset.joins.admission')
+local archive_mark = require('records.storage.archive_mark')
 local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -103,6 +104,20 @@ local function declaration(caller)
     }
 end
 
+-- Never below 0: the time can come from an earlier leader, whose clock was ahead.
+local function seconds_since(microseconds)
+    return math.max(0, clock.time() - tonumber(microseconds) / 1e6)
+end
+
+-- Returns the seconds since the newest moment in the archive, and since the last mark; nil if the cluster has no archive.
+local function archive()
+    local mark = archive_mark.read()
+    if mark == nil then
+        return nil
+    end
+    return {age = seconds_since(mark.archived_until), mark_age = seconds_since(mark.at)}
+end
+
 -- A gateway says which declaration it has: releases/gateways.lua.
 -- Tunnels have no function of their own, because an existing config.yaml would not grant it.
 local function status(caller, tunnel_request)
@@ -141,6 +156,7 @@ local function status(caller, tunnel_request)
         wall_time = clock.time(),
         memory = capacity.memory(),
         disk = capacity.disk(),
+        archive = archive(),
         membership = membership(),
         replication = setmetatable(links(), {__serialize = 'seq'}),
     }

@@ -203,6 +203,19 @@ describe('topology changes', () => {
     expect((await second).declarationProblems).toEqual([]);
   });
 
+  test('arrive when the archive stops, not when its age changes', async () => {
+    const report = (ageSeconds: number, isRunning: boolean) =>
+      replicaSet.observeNode('instance001', {}, { archive: { ageSeconds, isRunning } });
+    report(1, true);
+    const topologies = feed.getShardFeed().topologyChanges();
+    await next(topologies);
+    const changed = next(topologies);
+    report(10, true);
+    report(20, false);
+    report(30, false);
+    expect((await changed).archive).toEqual({ ageSeconds: 20, isRunning: false });
+  });
+
   test('give a slow subscriber only the newest one', async () => {
     const topologies = feed.getShardFeed().topologyChanges();
     await next(topologies);

@@ -1,0 +1,19 @@
+/*
+ * The part of a node's status that describes the archive: the continuous backup that `employee-gateway archive` keeps. That command
+ * has the leader write a mark every second, which says how far the archive has come.
+ */
+import { z } from 'zod';
+
+export interface ArchiveStatus {
+  /** The time since the newest moment that the archive has. Up to about 2 s for a healthy archive. */
+  readonly ageSeconds: number;
+  /** True while the marks are fresh. A running archive can still be behind, as during its first copy. */
+  readonly isRunning: boolean;
+}
+
+/** Several times as long as a failover, during which a running archive cannot write its marks. */
+const maxMarkAgeSeconds = 15;
+
+export const archiveStatusSchema: z.ZodType<ArchiveStatus> = z
+  .object({ age: z.number(), mark_age: z.number() })
+  .transform(({ age, mark_age }) => ({ ageSeconds: age, isRunning: mark_age <= maxMarkAgeSeconds }));
