@@ -120,6 +120,16 @@ groups:
           {
             summary: 'Node {{ $labels.node }} is running out of disk space: {{ $value | humanize1024 }}B are left',
           }
+      # A page, because the nodes keep their logs for a stopped archive for only an hour. last_over_time() bridges a failover, during
+      # which the metric is absent.
+      - alert: ArchiveBehind
+        expr: min by (shard) (last_over_time(employee_gateway_archive_age_seconds[1m])) > 300
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          {
+            summary: 'The archive{{ with $labels.shard }} of {{ . }}{{ end }} is {{ $value | humanizeDuration }} behind: newer writes have no backup',
+          }
       - alert: NodeFiberFailed
         expr: max by (shard, node) (increase(employee_gateway_node_fiber_failures_total[15m])) > 0
         labels: { severity: ticket }

@@ -90,6 +90,12 @@ export interface ObservedHealth {
   readonly delays: NumberFields<'pauseSeconds' | 'diskSeconds' | 'longPauses'>;
 }
 
+/** See `ArchiveStatus` in src/tarantool/archive-status.ts. */
+export interface ObservedArchive {
+  readonly ageSeconds: number;
+  readonly isRunning: boolean;
+}
+
 export interface ObservedNode {
   readonly name: string;
   readonly reach: 'unknown' | 'reachable' | 'unreachable';
@@ -104,6 +110,7 @@ export interface ObservedNode {
       readonly outcomes?: number | undefined;
     } | null;
     readonly disk?: NumberFields<'free' | 'needed'> | undefined;
+    readonly archive?: ObservedArchive | undefined;
     readonly handoverTerm?: number | undefined;
     readonly packageVersion?: string | undefined;
     readonly declaration?: { readonly hash: string; readonly ofGateways: readonly string[] } | undefined;

@@ -1,7 +1,13 @@
 import type { Registry } from 'prom-client';
 import type { Clock } from '../base/clock.js';
 import { withDeprecatedKeys } from '../base/deprecated-names.js';
-import type { ClusterSource, ObservedNode, ReplicaSetSource, ShardLabel } from './cluster-source.js';
+import type {
+  ClusterSource,
+  ObservedArchive,
+  ObservedNode,
+  ReplicaSetSource,
+  ShardLabel,
+} from './cluster-source.js';
 import { countElections, type ElectionCounter } from './election-counter.js';
 import { healthMetrics } from './health-metrics.js';
 import { addCounter, addGauge, type MetricDescription, type MetricSample } from './prometheus.js';
@@ -81,6 +87,14 @@ function createStatusReader(
       const value = status === null ? undefined : getValue(status);
       return value === undefined ? [] : [{ value, labels: { node: name } }];
     });
+}
+
+/** Returns a `read` function with one sample while the leader reports an archive. The report of a follower can be outdated. */
+function createArchiveReader(getValue: (archive: ObservedArchive) => number): ReplicaSetMetric['read'] {
+  return ({ view }) => {
+    const archive = view.nodes.find(({ name }) => name === view.leader)?.status?.archive;
+    return archive === undefined ? [] : [{ value: getValue(archive) }];
+  };
 }
 
 /** Returns the replication streams from each peer into each reachable node, with their labels. */
@@ -228,6 +242,16 @@ const metrics: readonly ReplicaSetMetric[] = [
     read: createStatusReader(({ fiberFailures }) =>
       fiberFailures?.reduce((sum, { count }) => sum + count, 0),
     ),
+  },
+  {
+    name: 'archive_age_seconds',
+    help: 'Time since the newest moment that the archive has; absent without an archive or a leader',
+    read: createArchiveReader(({ ageSeconds }) => ageSeconds),
+  },
+  {
+    name: 'archive_running',
+    help: '1 while the archive reports to the leader, else 0; absent without an archive or a leader',
+    read: createArchiveReader(({ isRunning }) => Number(isRunning)),
   },
   ...healthMetrics,
   {

@@ -1,5 +1,6 @@
 import { joinItemNames } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
+import { archiveCheck } from './archive-check.js';
 import { type ClusterFacts, listDiagnosedNodes, groupNodesBy, listReachableNodes } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
@@ -28,6 +29,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
       return [...nodesByMode].map(([mode, nodes]) => checkWalMode(mode, joinItemNames(nodes)));
     },
   },
+  archive: archiveCheck,
   disk: {
     rule: 'Every node has disk space for its next snapshot, and for the logs until then.',
     run: (facts) => {

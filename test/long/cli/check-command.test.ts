@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { useCluster } from '../../support/cluster.js';
@@ -108,6 +108,42 @@ test('it reports a privilege that the gateway does not need', async () => {
       /^error: gateway has privileges that it does not need on .*: read and write on space employees/,
     ),
   ]);
+});
+
+/** Writes the mark of an archive with these ages in seconds, and removes the mark when the test ends. */
+async function writeArchiveMark(ages: { mark: number; archive: number }): Promise<void> {
+  const leader = await cluster().waitForLeader();
+  const key = "require('records.storage.archive_mark').KEY";
+  await cluster().evaluate(
+    leader,
+    `local ages = ...
+     local function ago(seconds) return require('fiber').time64() - seconds * 1000000LL end
+     box.space._schema:replace({${key}, {at = ago(ages.mark), archived_until = ago(ages.archive), declaration = 'any'}})`,
+    ages,
+  );
+  onTestFinished(async () => {
+    await cluster().evaluate(leader, `box.space._schema:delete(${key})`);
+  });
+}
+
+test.each([
+  ['is behind', { mark: -3_600, archive: 300 }, 0, /^warning: running, \d+ min behind: wait /],
+  ['has stopped', { mark: 7_200, archive: 7_200 }, 1, /^error: not running, 2 h behind: start /],
+  [
+    'was marked by a clock that is ahead',
+    { mark: -3_600, archive: -3_600 },
+    0,
+    /^ok: running, 0.0 ms behind$/,
+  ],
+])('it reports an archive that %s', async (_, ages, exitCode, line) => {
+  await writeArchiveMark(ages);
+  const { code, of } = await findings();
+  expect(of('archive')).toEqual([expect.stringMatching(line)]);
+  expect(code).toBe(exitCode);
+});
+
+test('it has no line for a cluster without an archive', async () => {
+  expect((await findings()).of('archive')).toEqual([]);
 });
 
 test('it reports a killed node and the remaining quorum', async () => {

@@ -177,6 +177,29 @@ describe('metrics of the cluster', () => {
     expect(lines).not.toHaveProperty('node_fiber_failures_total{node="instance001"}');
   });
 
+  test('have the archive of each shard as its leader reports it', async () => {
+    useSharding();
+    const readArchive = async () =>
+      Object.entries(await read()).filter(([name]) => name.startsWith('archive_'));
+    replicaSet.observeNode('instance002', {}, { archive: { ageSeconds: 900, isRunning: false } });
+    expect(await readArchive()).toEqual([]);
+
+    replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 1.5, isRunning: true } });
+    expect(await readArchive()).toEqual([
+      ['archive_age_seconds{shard="a"}', 1.5],
+      ['archive_running{shard="a"}', 1],
+    ]);
+
+    replicaSet.loseLeader();
+    expect(await readArchive()).toEqual([]);
+
+    replicaSet.elect('instance002');
+    expect(await readArchive()).toEqual([
+      ['archive_age_seconds{shard="a"}', 900],
+      ['archive_running{shard="a"}', 0],
+    ]);
+  });
+
   test('count failed calls by node and reason, and retries by function', async () => {
     const lost = new NodeError('CONNECTION_LOST', { outcome: 'unknown', node: 'instance001', message: '' });
     for (const listener of calls) {

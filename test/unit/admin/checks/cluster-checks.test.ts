@@ -53,6 +53,7 @@ const statusOf = (name: string, changes: Partial<NodeStatus>): NodeStatus => ({
   clocks: null,
   memory: { used: 1, limit: 100 },
   disk: { directory: 'var', free: 2, needed: 1 },
+  archive: { ageSeconds: 1, isRunning: true },
   fiberFailures: [],
   ...healthy(),
   pid: 1,
@@ -700,6 +701,38 @@ describe('the checks of health', () => {
     const tested = facts({ [first]: leader, [second]: follower(third), [third]: follower(second) });
     expect(findLevels(tested)).toEqual(['nodes error', 'leader error', 'quorum warning']);
     expect(problemsOf(tested)[1]).toContain('no writable leader');
+  });
+});
+
+describe('the check of the archive', () => {
+  const withArchive = (ageSeconds: number, isRunning: boolean) => ({
+    status: { archive: { ageSeconds, isRunning } },
+  });
+  const checkArchive = (tested: ClusterFacts) =>
+    runChecks(all, tested).filter(({ item }) => item === 'archive');
+
+  test.each([
+    [1.2, true, 'ok', 'running, 1 s behind', null],
+    [60, false, 'ok', 'not running, 60 s behind', null],
+    [61, true, 'warning', 'running, 61 s behind', expect.stringMatching(/^wait /)],
+    [600, false, 'warning', 'not running, 10 min behind', expect.stringMatching(/^start .* --retire /)],
+    [601, true, 'error', 'running, 10 min behind', expect.stringMatching(/^wait /)],
+    [86_400, false, 'error', 'not running, 24 h behind', expect.stringMatching(/^start .* --retire /)],
+  ])('judges an age of %d s, running: %s, as %s', (ageSeconds, isRunning, level, text, fix) => {
+    const tested = facts({ [first]: withArchive(ageSeconds, isRunning) });
+    expect(checkArchive(tested)).toEqual([{ item: 'archive', level, text, fix }]);
+  });
+
+  test('has no line without an archive', () => {
+    expect(checkArchive(facts({ [first]: { status: { archive: undefined } } }))).toEqual([]);
+  });
+
+  test('ignores the outdated mark of a follower, also while there is no leader', () => {
+    const follower = { [second]: withArchive(900, false) };
+    expect(checkArchive(facts({ ...follower, [first]: withArchive(1, true) }))).toMatchObject([
+      { level: 'ok' },
+    ]);
+    expect(checkArchive(facts({ ...follower, [first]: failure('TIMEOUT') }))).toEqual([]);
   });
 });
 
