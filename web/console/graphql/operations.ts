@@ -72,6 +72,13 @@ export interface BucketsState {
   readonly preparing: string | null;
 }
 
+/** The state of the continuous backup. */
+export interface ArchiveState {
+  /** The time since the newest moment that the archive has. */
+  readonly ageSeconds: number;
+  readonly isRunning: boolean;
+}
+
 /** The state of one replica set. */
 export interface TopologyState {
   /** The name of the shard; null without sharding. */
@@ -83,6 +90,8 @@ export interface TopologyState {
   readonly leader: { readonly name: string } | null;
   readonly nodes: readonly NodeState[];
   readonly declarationProblems: readonly { readonly path: string; readonly message: string }[];
+  /** Null without an archive, and while there is no leader. */
+  readonly archive: ArchiveState | null;
 }
 
 /** A change of leadership in a replica set, as the gateway has observed it. */
@@ -115,7 +124,7 @@ export interface Snapshot {
 const streamSelection = '{ status lagSeconds message }';
 const topologySelection = `{
   shard buckets { total active target sending receiving garbage isHome preparing }
-  term writable quorum leader { name } declarationProblems { path message }
+  term writable quorum leader { name } declarationProblems { path message } archive { ageSeconds isRunning }
   nodes {
     name uri role reachable writable readOnlyReason term version packageVersion declarationHash uptimeSeconds lastSeenAt
     via health { sickness { reason seconds obstacle } }

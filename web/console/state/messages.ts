@@ -1,4 +1,5 @@
 import type {
+  ArchiveState,
   LeadershipHistoryEntry,
   NodeState,
   NodeSicknessReason,
@@ -7,6 +8,7 @@ import type {
   TopologyState,
 } from '../graphql/operations.js';
 import type { ApiError } from '../graphql/response.js';
+import { describeArchive, findOldestArchive, isArchiveBehind, isArchiveFarBehind } from './archive.js';
 import { formatTimeSpan, formatUptime } from './format.js';
 import type { LiveState } from './live-state.js';
 
@@ -129,12 +131,12 @@ const obstacleLabels: Readonly<Record<NonNullable<SicknessState['obstacle']>, st
   COOLDOWN: 'the previous leader has just resigned too',
 };
 
-/** A warning about a sick node, or about a node that the gateway reaches only through another node (a detour). */
+/** A warning about a sick node, a node that the gateway reaches only through another node (a detour), or an archive that is behind. */
 export interface HealthNotice {
   /** A few words for the header. */
   readonly label: string;
   readonly explanation: string;
-  /** True if writes are held up. */
+  /** True if writes are held up, or have had no backup for long. */
   readonly isSevere: boolean;
 }
 
@@ -149,7 +151,23 @@ export function listHealthNotices(topologies: readonly TopologyState[]): readonl
         isSevere: false,
       });
   }
+
+  // One process archives all shards, so one notice is enough.
+  const archive = findOldestArchive(topologies);
+  if (archive !== null && isArchiveBehind(archive)) notices.push(describeLateArchive(archive));
   return notices;
+}
+
+function describeLateArchive(archive: ArchiveState): HealthNotice {
+  const label = describeArchive(archive);
+  const advice = archive.isRunning
+    ? 'If the age keeps growing, read the output of employee-gateway archive.'
+    : 'Start employee-gateway archive.';
+  return {
+    label,
+    explanation: `${label}. Newer writes have no backup. ${advice}`,
+    isSevere: isArchiveFarBehind(archive),
+  };
 }
 
 /** Builds the warning about a sick node. `obstacle` is null unless the node is a leader that cannot resign. */

@@ -1,7 +1,7 @@
 import type { TopologyState } from '../graphql/operations.js';
 import { listHealthNotices } from '../state/messages.js';
 
-/** Shows a label for each unhealthy node, and for each node that the gateway reaches only through another node. */
+/** Shows a label for each unhealthy node, each node that the gateway reaches only through another node, and an archive that is behind. */
 export function HealthLabels({ topologies }: { topologies: readonly TopologyState[] }) {
   return (
     <>

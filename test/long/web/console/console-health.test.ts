@@ -56,3 +56,24 @@ test.each([1280, 375])(
     expect(await page.getByTestId('leaderless-time').innerText()).toContain('600');
   },
 );
+
+test('the console shows the age of the archive, and warns when the archive has stopped', async () => {
+  const { replicaSet } = gateway;
+  const { page } = await visit(gateway.url, { width: 375, height: 1100 });
+  const panel = page.getByRole('region', { name: 'Topology' });
+  await untilLeader(page);
+  await showView(page, 'Cluster');
+
+  replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 1.2, isRunning: true } });
+  await panel.getByText('Archive: running, 1 s behind').waitFor();
+  expect(await page.locator('.health').count()).toBe(0);
+  await savePicture(page, 'archive-running');
+
+  replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 720, isRunning: false } });
+  await page.getByTestId('cluster-status').getByText('Archive: not running, 12 min behind').waitFor();
+  expect(await panel.getByText('Archive:').allInnerTexts()).toEqual([
+    'Archive: not running, 12 min behind. Newer writes have no backup. Start employee-gateway archive.',
+  ]);
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(375);
+  await savePicture(page, 'archive-stopped');
+});

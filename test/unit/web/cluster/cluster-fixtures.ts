@@ -96,6 +96,7 @@ export function topology(names: readonly string[], changes: Partial<TopologyStat
     buckets: null,
     quorum: Math.floor(names.length / 2) + 1,
     declarationProblems: [],
+    archive: null,
     leader: named(names[0] ?? null),
     nodes,
     ...changes,

@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
 import { actOnNode, type NodeProcessAction, type LocalNodeInfo } from '../../api/local-nodes.js';
 import { queryGateway } from '../../api/query.js';
-import { type NodeState, TransferLeadership } from '../../graphql/operations.js';
+import { type ArchiveState, type NodeState, TransferLeadership } from '../../graphql/operations.js';
 import { ApiError } from '../../graphql/response.js';
+import { describeArchive, isArchiveBehind } from '../../state/archive.js';
 import { findLeaderlessStart, type LiveState, type ShardSnapshot } from '../../state/live-state.js';
 import { describeError, listHealthNotices } from '../../state/messages.js';
 import { findDeviatingNodes } from '../../state/releases.js';
@@ -61,10 +62,17 @@ export function TopologyPanel({ live, allNodes, canManage, onAnnounce }: Props) 
           />
           <DeviationNotice deviating={deviating} />
           <StreamTable topology={snapshot.topology} />
+          <ArchiveLine archive={snapshot.topology.archive} />
         </>
       )}
     </section>
   );
+}
+
+/** Shows the age of the continuous backup. An archive that is behind has a notice above the nodes instead. */
+function ArchiveLine({ archive }: { archive: ArchiveState | null }) {
+  if (archive === null || isArchiveBehind(archive)) return null;
+  return <p class="notice muted">{describeArchive(archive)}</p>;
 }
 
 /** Fills the panel while there is no snapshot. `link` is the state of the connection to the gateway. */
