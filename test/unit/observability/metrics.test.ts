@@ -68,6 +68,8 @@ async function read(): Promise<Readonly<Record<string, number>>> {
   );
 }
 
+const readArchive = async () => Object.entries(await read()).filter(([name]) => name.startsWith('archive_'));
+
 describe('metrics of the cluster', () => {
   test('have the leader, the term and the time without a leader', async () => {
     expect(await read()).toMatchObject({
@@ -179,8 +181,6 @@ describe('metrics of the cluster', () => {
 
   test('have the archive of each shard as its leader reports it', async () => {
     useSharding();
-    const readArchive = async () =>
-      Object.entries(await read()).filter(([name]) => name.startsWith('archive_'));
     replicaSet.observeNode('instance002', {}, { archive: { ageSeconds: 900, isRunning: false } });
     expect(await readArchive()).toEqual([]);
 

@@ -704,13 +704,13 @@ describe('the checks of health', () => {
   });
 });
 
-describe('the check of the archive', () => {
-  const withArchive = (ageSeconds: number, isRunning: boolean) => ({
-    status: { archive: { ageSeconds, isRunning } },
-  });
-  const checkArchive = (tested: ClusterFacts) =>
-    runChecks(all, tested).filter(({ item }) => item === 'archive');
+const withArchive = (ageSeconds: number, isRunning: boolean) => ({
+  status: { archive: { ageSeconds, isRunning } },
+});
+const checkArchive = (tested: ClusterFacts) =>
+  runChecks(all, tested).filter(({ item }) => item === 'archive');
 
+describe('the check of the archive', () => {
   test.each([
     [1.2, true, 'ok', 'running, 1 s behind', null],
     [60, false, 'ok', 'not running, 60 s behind', null],

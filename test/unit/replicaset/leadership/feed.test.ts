@@ -204,15 +204,13 @@ describe('topology changes', () => {
   });
 
   test('arrive when the archive stops, not when its age changes', async () => {
-    const report = (ageSeconds: number, isRunning: boolean) =>
-      replicaSet.observeNode('instance001', {}, { archive: { ageSeconds, isRunning } });
-    report(1, true);
+    replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 1, isRunning: true } });
     const topologies = feed.getShardFeed().topologyChanges();
     await next(topologies);
     const changed = next(topologies);
-    report(10, true);
-    report(20, false);
-    report(30, false);
+    replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 10, isRunning: true } });
+    replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 20, isRunning: false } });
+    replicaSet.observeNode('instance001', {}, { archive: { ageSeconds: 30, isRunning: false } });
     expect((await changed).archive).toEqual({ ageSeconds: 20, isRunning: false });
   });
 
