@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { getErrorMessage, OperatorError } from '../../../base/errors.js';
 import type { TarantoolBinary } from '../../../node-setup/tarantool-binary.js';
 import type { NodeSteps } from '../../node-steps.js';
+import { explainFileError } from '../scratch-copy.js';
 import { formatTime } from './archive-text.js';
 import { ReplicaFollower } from './follow.js';
 import { GenerationWriter } from './generation-writer.js';
@@ -60,7 +61,9 @@ export class Archiver {
     const signal = AbortSignal.any([this.#options.nodes.signal, ended.signal]);
     const loops = [
       this.#repeat('marks', { pauseMs: markIntervalMs, signal }, () => this.#writeMark()),
-      this.#repeat('replica', { pauseMs: restartDelayMs, signal }, () => this.#runReplica(signal)),
+      this.#repeat('replica', { pauseMs: restartDelayMs, signal }, () =>
+        this.#runReplica(signal).catch(explainFileError),
+      ),
     ];
     try {
       await Promise.race(loops);
@@ -113,7 +116,8 @@ export class Archiver {
     signal.addEventListener('abort', stopReplica);
     try {
       signal.throwIfAborted();
-      report(hasData ? 'Continuing the log' : 'Copying the data for a new base');
+      const isRetry = this.#failures.has('replica');
+      if (!isRetry) report(hasData ? 'Continuing the log' : 'Copying the data for a new base');
       await this.#startReplica(replica, { hasData });
       await new ReplicaFollower({
         replica,

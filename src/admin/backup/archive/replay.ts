@@ -1,4 +1,4 @@
-import { join, normalize } from 'node:path';
+import { join, normalize, resolve } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../../base/json.js';
 import type { Terminal } from '../../../base/terminal.js';
@@ -48,7 +48,9 @@ export async function replayLogs(
   };
   const describeProgress = () => `Replaying the log: ${readLogs} of ${logs.length} files`;
 
-  const request = { memory: getMemoryLimit(), logs, stop: toStop(moment) };
+  // The script runs in another folder.
+  const absoluteLogs = logs.map((path) => resolve(path));
+  const request = { memory: getMemoryLimit(), logs: absoluteLogs, stop: toStop(moment) };
   const script = {
     name: 'archive/replay.lua',
     folder: target,

@@ -1,5 +1,5 @@
 import { cp, readdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { listGenerations } from '../../../../src/admin/backup/archive/layout.js';
 import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
@@ -24,7 +24,7 @@ const folder = (name = 'archive') => join(cluster().directory, name);
 const run = (...args: string[]) => commandFor(cluster(), args);
 const lua = (chunk: string) => cluster().evaluate(node, chunk);
 const evaluateAt = (moment: Moment, expression: string) =>
-  evaluateInArchive(cluster(), { folder: folder(), moment }, expression);
+  evaluateInArchive(cluster(), { folder: relative('.', folder()), moment }, expression);
 const readGenerations = (name?: string) => listGenerations({ folder: folder(name), shard: 'replicaset001' });
 
 test.runIf(isTarantool2)('an archive of Tarantool 2 is refused', async () => {
