@@ -169,14 +169,9 @@ function assertReached(moment: Moment, result: ReplayResult & { timeMs: number }
 }
 
 function describeMoment(moment: Moment): string {
-  switch (moment.kind) {
-    case 'newest':
-      return 'the newest state';
-    case 'time':
-      return formatTime(moment.timeMs);
-    case 'before':
-      return `the state before that transaction of ${formatTime(toMilliseconds(moment.at))}`;
-    case 'position':
-      return `the position ${formatPosition(moment)}`;
-  }
+  if (moment.kind === 'time') return formatTime(moment.timeMs);
+  if (moment.kind === 'before')
+    return `the state before that transaction of ${formatTime(toMilliseconds(moment.at))}`;
+  if (moment.kind === 'position') return `the position ${formatPosition(moment)}`;
+  return 'the newest state';
 }

@@ -66,14 +66,8 @@ export async function replayLogs(
 
 /** Converts a moment to the `Stop` of archive/replay.lua. */
 function toStop(moment: Moment): object {
-  switch (moment.kind) {
-    case 'newest':
-      return {};
-    case 'time':
-      return { time: 1000 * moment.timeMs + 999 };
-    case 'before':
-      return { transaction: { at: moment.at, number: moment.number } };
-    case 'position':
-      return { count: moment.count };
-  }
+  if (moment.kind === 'time') return { time: 1000 * moment.timeMs + 999 };
+  if (moment.kind === 'before') return { transaction: { at: moment.at, number: moment.number } };
+  if (moment.kind === 'position') return { count: moment.count };
+  return {};
 }

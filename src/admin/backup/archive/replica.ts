@@ -43,6 +43,8 @@ export interface ReplicaSettings {
   readonly replicationTimeout: number;
 }
 
+const createError = (reason: string) => new OperatorError('The replica of the archive has failed', [reason]);
+
 /** A Tarantool process that runs archive/replica.lua in a folder. All requests reject with OperatorError. */
 export class ArchiveReplica {
   readonly #child: ChildProcessWithoutNullStreams;
@@ -92,8 +94,6 @@ export class ArchiveReplica {
   }
 
   async #request(request: { name: string; argument?: object }, timeoutMs: number): Promise<unknown> {
-    const createError = (reason: string) =>
-      new OperatorError('The replica of the archive has failed', [reason]);
     if (this.#exitReason !== undefined) throw createError(this.#exitReason);
 
     this.#lastId += 1;

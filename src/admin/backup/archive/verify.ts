@@ -25,5 +25,5 @@ export async function verifyArchive(workspace: BackupWorkspace): Promise<Archive
 
   // The log of a running archive goes on after its last segment.
   const { timeMs } = await extractBackup({ ...workspace, moment: { kind: 'newest' } });
-  return { periods: periods.with(-1, { ...newestPeriod, untilMs: timeMs }), problems };
+  return { periods: [...periods.slice(0, -1), { ...newestPeriod, untilMs: timeMs }], problems };
 }

@@ -74,7 +74,7 @@ function findWrongTransfers(transfers: readonly Transfer[], numbers: readonly nu
 
 test.skipIf(isTarantool2)(
   'an archive restores 20 random moments of a run with faults, and then the destroyed cluster',
-  async () => {
+  async ({ annotate }) => {
     const cluster = await TestCluster.start({ adjust: withSettings({ spaces }) });
     onTestFinished(() => cluster.stop());
     const gateway = await startGateway(cluster, { RATE_LIMIT: '0' });
@@ -127,7 +127,9 @@ test.skipIf(isTarantool2)(
       await cluster.evaluate(await cluster.waitForLeader(), `return ${readState}`),
     );
     const { missing } = findWrongTransfers(load.transfers, numbers, Date.now());
-    console.info(`All nodes destroyed: ${missing.length} of ${load.transfers.length} transfers are missing`);
+    await annotate(
+      `All nodes destroyed: ${missing.length} of ${load.transfers.length} transfers are missing`,
+    );
     expect(missing.filter(({ acknowledgedAt }) => acknowledgedAt < endOfFaults)).toEqual([]);
     await gateway.ask(transferMutation(load.transfers.length));
 

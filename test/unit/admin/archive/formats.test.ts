@@ -44,7 +44,9 @@ test('the name of a segment is read as it was written', () => {
   const untilMs = fc.integer({ min: 0, max: Date.UTC(9999, 0) });
   const segment = fc.record({ number: fc.nat(), untilMs, checksum: fc.stringMatching(/^[\da-f]{16}$/) });
   fc.assert(
-    fc.property(segment, (value) => void expect(parseSegmentName(formatSegmentName(value))).toEqual(value)),
+    fc.property(segment, (value) => {
+      expect(parseSegmentName(formatSegmentName(value))).toEqual(value);
+    }),
   );
 });
 
@@ -56,6 +58,8 @@ test('the unfinished download of a segment is no segment', () => {
 test('a position is read as it was printed', () => {
   const position = fc.record({ generation: fc.nat(), base: fc.nat(), count: fc.nat() });
   fc.assert(
-    fc.property(position, (value) => void expect(parsePosition(formatPosition(value))).toEqual(value)),
+    fc.property(position, (value) => {
+      expect(parsePosition(formatPosition(value))).toEqual(value);
+    }),
   );
 });

@@ -1,0 +1,71 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
+import { findTestTarantool } from '../../../support/tarantool.js';
+
+/* archive/confirmed.lua: a restore has only the transactions that the cluster has committed. */
+
+const tarantool = await findTestTarantool();
+const isTarantool2 = tarantool.engine === 'tarantool2';
+
+/** Runs Lua that writes rows to the spaces `sync` and `async`. Returns the keys of the committed transactions in the log. */
+function findCommittedKeys(writes: string): unknown {
+  const cwd = mkdtempSync(join(tmpdir(), 'confirmed-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const script = `
+    box.cfg({log_level = 'fatal', replication_synchro_quorum = 1})
+    box.ctl.promote()
+    local sync, async = box.schema.space.create('sync', {is_sync = true}), box.schema.space.create('async')
+    sync:create_index('primary')
+    async:create_index('primary')
+    box.snapshot()
+    local log = ('%020d.xlog'):format(box.info.signature)
+    ${writes}
+    local keys = {}
+    for transaction in require('archive.confirmed').transactions({log}, function() end) do
+      table.insert(keys, transaction.rows[1].BODY.tuple[1])
+    end
+    io.write(require('json').encode(keys))
+    os.exit(0)`;
+  const env = { ...process.env, LUA_PATH: `${bundledApplicationDir}/?.lua` };
+  return JSON.parse(execFileSync(tarantool.path, ['-e', script], { cwd, env, encoding: 'utf8' }));
+}
+
+const writeWithoutQuorum = `
+  box.cfg({replication_synchro_quorum = 2})
+  box.begin() sync:insert({3}) box.commit({wait = 'submit'})
+  box.begin() async:insert({4}) box.commit({wait = 'submit'})
+  box.ctl.wal_sync()`;
+
+test.skipIf(isTarantool2)('a transaction without a quorum is left out, with those behind it', () => {
+  expect(findCommittedKeys(`async:insert({1}) sync:insert({2}) ${writeWithoutQuorum}`)).toEqual([1, 2]);
+});
+
+test.skipIf(isTarantool2)('a rolled back transaction is left out, although a later one is confirmed', () => {
+  const writes = `async:insert({1})
+    box.cfg({replication_synchro_quorum = 2, replication_synchro_timeout = 0.001})
+    pcall(sync.insert, sync, {2})
+    box.cfg({replication_synchro_quorum = 1, replication_synchro_timeout = 60})
+    sync:insert({3})`;
+  expect(findCommittedKeys(writes)).toEqual([1, 3]);
+});
+
+test.skipIf(isTarantool2)(
+  'a new leader keeps the asynchronous writes before the first write that it lacks',
+  () => {
+    // One process cannot elect another leader, so the entries of that leader are added to those of the log.
+    const writes = `sync:insert({1}) async:insert({2}) ${writeWithoutQuorum}
+    local xlog, key = require('xlog'), box.iproto.key
+    local rows = {}
+    for _, row in xlog.pairs(log) do table.insert(rows, row) end
+    local confirmed_lsn = rows[1].HEADER.lsn
+    table.insert(rows, {HEADER = {type = 'RAFT_PROMOTE'}, BODY = {[key.REPLICA_ID] = 1, [key.LSN] = confirmed_lsn, [key.TERM] = 9}})
+    table.insert(rows, {HEADER = {type = 'INSERT', replica_id = 2, lsn = 2}, BODY = {space_id = sync.id, tuple = {5}}})
+    table.insert(rows, {HEADER = {type = 'RAFT_CONFIRM'}, BODY = {[key.REPLICA_ID] = 2, [key.LSN] = 2}})
+    xlog.pairs = function() return ipairs(rows) end`;
+    expect(findCommittedKeys(writes)).toEqual([1, 2, 5]);
+  },
+);
