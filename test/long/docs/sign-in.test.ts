@@ -53,8 +53,8 @@ test.each(providers)('a user of $name gets a row, after a refresh of an expired 
   onTestFinished(() => issuer.close());
   issuer.signers.push(await createSigner('RS256', 'provider'));
 
-  const spaces = parse(findBlock('tenant_id').replaceAll('claim: tenant', `claim: ${provider.tenantClaim}`));
-  const project = await createProject({ adjust: withSettings({ spaces }) });
+  const config = parse(findBlock('tenant_id').replaceAll('claim: tenant', `claim: ${provider.tenantClaim}`));
+  const project = await createProject({ adjust: withSettings(config.roles_cfg['roles.records']) });
   const { url } = await start({ project, env: { ...parseEnv(provider.settings), JWT_JWKS_URL: issuer.url } });
 
   const getToken = ({ fresh }: { readonly fresh: boolean }) =>
