@@ -1,6 +1,7 @@
-# Two images, from a project with its installed package and a copy of deploy/, or from a clone:
+# Three images, from a project with its installed package and a copy of deploy/, or from a clone:
 #   docker build -f deploy/Dockerfile --target gateway -t employee-gateway .
 #   docker build -f deploy/Dockerfile --target node -t employee-node .
+#   docker build -f deploy/Dockerfile --target tools -t employee-tools .
 
 # Collects the package, which includes its dependencies, and the project with its files and installed packages.
 FROM node:24.21.0-bookworm-slim AS package
@@ -38,6 +39,24 @@ HEALTHCHECK --interval=5s --timeout=2s --start-period=10s --retries=3 \
   CMD ["node", "-e", "fetch(`http://127.0.0.1:${process.env.PORT}/livez`).then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
 ENTRYPOINT ["node", "dist/bundled/employee-gateway.js"]
 CMD ["serve"]
+
+# The commands of an operator, with the Tarantool of the nodes: `backup` and `restore` load the data.
+FROM tarantool/tarantool:3.3.5 AS tools
+ENV NODE_ENV=production \
+  CLUSTER_CONFIG=/etc/employees/config.yaml
+COPY --from=package /usr/local/bin/node /usr/local/bin/node
+COPY --from=package /package /opt/employee-gateway
+COPY --from=package /project /etc/employees
+# A volume that compose.yaml mounts at /backups inherits this owner.
+RUN chmod 755 /opt/employee-gateway/dist/bundled/employee-gateway.js \
+  && ln -s /opt/employee-gateway/dist/bundled/employee-gateway.js /usr/local/bin/employee-gateway \
+  && install -d -o 1000 -g 1000 -m 700 /backups
+WORKDIR /backups
+USER 1000:1000
+# The check of the base image asks a node, which this image does not run.
+HEALTHCHECK NONE
+ENTRYPOINT ["employee-gateway"]
+CMD ["--help"]
 
 # A node of the replica set: the same application for each, which one it is comes from TT_INSTANCE_NAME.
 FROM tarantool/tarantool:3.3.5 AS node

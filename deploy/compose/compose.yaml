@@ -1,7 +1,7 @@
-# Three nodes, two gateways and a balancer on one machine. In deploy/compose copy both examples, passwords.env.example and
-# gateway.env.example, to the same names without .example, and fill them in. From the project's folder:
+# Three nodes, two gateways and a balancer on one machine. `employee-gateway setup --platform compose` writes this file into a project,
+# with passwords.env and gateway.env. From the project's folder:
 #   docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build
-# On several hosts each service runs on one of its own: docs/operations.md tells what changes.
+# docs/containers.md has the commands to plan, release, back up and restore.
 name: employees
 
 x-node: &node
@@ -17,6 +17,8 @@ x-node: &node
   security_opt: ['no-new-privileges:true']
   # A leader hands over first, which takes milliseconds, and then finishes its log.
   stop_grace_period: 15s
+  # For the passwords of further users, such as the user of the shards.
+  env_file: passwords.env
 
 x-gateway: &gateway
   image: employee-gateway
@@ -49,6 +51,19 @@ x-node-passwords: &node-passwords
   ADMIN_PASSWORD: ${ADMIN_PASSWORD:?see passwords.env.example}
   REPLICATOR_PASSWORD: ${REPLICATOR_PASSWORD:?see passwords.env.example}
   GATEWAY_PASSWORD: ${GATEWAY_PASSWORD:?see passwords.env.example}
+
+x-tools: &tools
+  image: employee-tools
+  build:
+    context: ../..
+    dockerfile: deploy/Dockerfile
+    target: tools
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+  # Custom operations can need the variables of the gateways.
+  env_file: [gateway.env, passwords.env]
+  configs: [{ source: cluster, target: /etc/employees/config.yaml }]
 
 services:
   instance001:
@@ -99,6 +114,43 @@ services:
       gateway1: { condition: service_healthy }
       gateway2: { condition: service_healthy }
 
+  # Runs a command of employee-gateway beside the nodes: docker compose ... run --rm tools plan. With a profile, `up` skips it.
+  tools:
+    <<: *tools
+    profiles: [tools]
+    # /tmp is a volume, because the copy that verifies a backup would take memory in a tmpfs.
+    volumes: ['backups:/backups', /tmp]
+
+  # Restores a backup into the volumes of the stopped nodes: docker compose ... run --rm restore monday.
+  restore:
+    <<: *tools
+    profiles: [tools]
+    network_mode: none
+    volumes:
+      - backups:/backups
+      - /tmp
+      - instance001:/nodes/instance001
+      - instance002:/nodes/instance002
+      - instance003:/nodes/instance003
+    # The former data is moved away only after the backup has been accepted.
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        DATA_DIR=/tmp/restored employee-gateway restore "$$@"
+        former=lib-until-$$(date -u +%Y%m%dT%H%M%SZ)
+        for volume in /nodes/*; do
+          node=$${volume##*/}
+          if [ ! -d "/tmp/restored/$$node" ]; then continue; fi
+          if [ -e "$$volume/lib" ]; then
+            mv "$$volume/lib" "$$volume/$$former"
+            echo "The former data of $$node is in $$former of its volume"
+          fi
+          mkdir "$$volume/lib"
+          mv "/tmp/restored/$$node" "$$volume/lib/"
+        done
+      - restore
+
 configs:
   cluster: { file: ../config.yaml }
   balancer: { file: haproxy.cfg }
@@ -108,3 +160,4 @@ volumes:
   instance002:
   instance003:
   passwords:
+  backups:

@@ -10,6 +10,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: gateway
+  labels: { app: gateway }
 spec:
   replicas: 2
   strategy:

@@ -1,5 +1,6 @@
-# The whole of it: copy both examples, passwords.env.example and gateway.env.example, to the same names without .example,
-# fill them in, then kubectl apply -k deploy/kubernetes
+# `employee-gateway setup --platform kubernetes` writes this file into a project, with passwords.env and gateway.env. Then:
+#   kubectl apply -k deploy/kubernetes
+# docs/containers.md has the commands to plan, release, back up and restore.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: employees
@@ -7,6 +8,10 @@ resources:
   - namespace.yaml
   - nodes.yaml
   - gateway.yaml
+  - tools.yaml
+generatorOptions:
+  # `kubectl apply -l app=tools` gives changed files to the tools alone. The other pods keep theirs, which have other names.
+  labels: { app: tools }
 configMapGenerator:
   - name: cluster
     files: [config.yaml]
@@ -22,4 +27,7 @@ images:
     newTag: 0.6.0
   - name: employee-node
     newName: registry.example.com/employee-node
+    newTag: 0.6.0
+  - name: employee-tools
+    newName: registry.example.com/employee-tools
     newTag: 0.6.0

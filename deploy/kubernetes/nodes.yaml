@@ -14,6 +14,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: instance
+  # For `kubectl apply -l app=node`, which updates the nodes before the gateways.
+  labels: { app: node }
 spec:
   serviceName: nodes
   replicas: 3

@@ -25,7 +25,7 @@ const service = z.looseObject({
   configs: z.array(z.object({ source: z.string(), target: z.string() })).default([]),
   entrypoint: z.array(z.string()).default([]),
   working_dir: z.string().default('/'),
-  env_file: z.string().optional(),
+  env_file: z.union([z.string(), z.array(z.string())]).optional(),
   stop_grace_period: z.string().optional(),
   read_only: z.boolean(),
   depends_on: z.record(z.string(), z.unknown()).default({}),
@@ -93,7 +93,7 @@ describe('deploy/compose/compose.yaml', () => {
       const given = Object.entries(environment).map(([name, value]) => [name, String(value)]);
       const variables = {
         ...Object.fromEntries(given),
-        ...(await readEnvironment(`compose/${file}.example`)),
+        ...(await readEnvironment(`compose/${String(file)}.example`)),
       };
       expect(Object.keys(variables).filter((name) => !settingNames.has(name))).toEqual([]);
       const settings = parseSettings(variables, { cwd: '/', packageRoot });

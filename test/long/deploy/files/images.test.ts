@@ -43,12 +43,16 @@ const words = (text: string): string[] => JSON.parse(text);
 
 describe('deploy/Dockerfile', () => {
   test('is based on images of exact versions', () => {
-    expect([...stages.keys()]).toEqual(['package', 'gateway', 'node']);
+    expect([...stages.keys()]).toEqual(['package', 'gateway', 'tools', 'node']);
     for (const { image } of stages.values()) expect(image).toMatch(/:\d+\.\d+\.\d+/);
   });
 
   test('has a Tarantool that `check` does not warn about', () => {
     expect(checkVersion(stage('node').image.replace(/^.*:/, ''))).toMatchObject({ level: 'ok' });
+  });
+
+  test('loads backups with the Tarantool of the nodes', () => {
+    expect(stage('tools').image).toBe(stage('node').image);
   });
 
   test('has the vshard that the documentation names, in the working directory of a node', async () => {
