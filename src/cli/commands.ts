@@ -90,6 +90,38 @@ const developmentCommands: CommandDefinitions = {
 };
 
 const deploymentCommands: CommandDefinitions = {
+  setup: {
+    summary: 'Write the files for production into deploy/',
+    details:
+      'A repetition remembers the hosts and options, keeps the passwords, and overwrites no edit. Exit code 1: an edited file lacks a change.',
+    operands: { '[host...]': 'For systemd: the host of each node, in the order of config.yaml' },
+    options: {
+      '--gateway': {
+        placeholder: 'host',
+        description: 'Run a gateway on this host. Repeatable',
+        default: 'the first two hosts',
+      },
+      '--proxy': {
+        placeholder: 'host',
+        description: 'Run HAProxy on this host. Repeatable',
+        default: 'the hosts of the gateways',
+      },
+      '--certificate': {
+        placeholder: 'path',
+        description: 'Serve HTTPS with this PEM file, which is on the hosts of the proxies',
+        default: 'none',
+      },
+      '--platform': {
+        placeholder: 'name',
+        description: 'systemd, compose or kubernetes',
+        default: 'systemd',
+      },
+      '--new-passwords': { description: 'Generate passwords again if their file is missing' },
+      '--quiet': { description: 'Print only the written files and the problems' },
+    },
+    example: 'setup db1 db2 db3 --gateway web1 --gateway web2',
+    load: async () => (await import('./setup.js')).runSetupCommand,
+  },
   serve: {
     summary: 'Run only the gateway, until SIGTERM or Ctrl-C',
     details: 'Settings come from environment variables: see docs/configuration.md.',

@@ -1,0 +1,72 @@
+#!/bin/sh
+# Installs and starts the given units on this host, such as employee-node@instance001. It restarts no running service.
+# deploy.sh runs it as root, after it has put the project into /opt/employees and the secrets into /etc/employees.
+set -eu
+umask 022
+project=/opt/employees
+files=$project/deploy/systemd
+application=/opt/tarantool/employees
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+require_node_js() {
+  /usr/bin/node -e '
+    const [major, minor] = process.versions.node.split(".").map(Number);
+    process.exit(major >= 24 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19) ? 0 : 1);
+  ' 2>/dev/null || fail 'Install Node.js 20.19+, 22.12+ or 24+ as /usr/bin/node'
+}
+
+require_tarantool() {
+  /usr/bin/tarantool --version 2>/dev/null | grep -q '^Tarantool.* 3\.' || fail 'Install Tarantool 3 as /usr/bin/tarantool'
+  id tarantool >/dev/null 2>&1 || useradd --system --user-group --no-create-home --shell /usr/sbin/nologin tarantool
+}
+
+install_project() {
+  if [ -d /opt/employee-gateway ] && [ ! -L /opt/employee-gateway ]; then
+    fail 'Move /opt/employee-gateway away: it becomes a link to the package of the project'
+  fi
+  if [ -f /etc/employees/config.yaml ] && [ ! -L /etc/employees/config.yaml ]; then
+    fail 'Move /etc/employees/config.yaml away: it becomes a link to the file of the project'
+  fi
+  mkdir -p /etc/employees
+  # Unlike cp, rsync replaces the file atomically, so no service reads half of it.
+  rsync --checksum --perms "$project/deploy/config.yaml" "$project/config.yaml"
+  ln -sfT "$project/config.yaml" /etc/employees/config.yaml
+  ln -sfT "$project/node_modules/employee-gateway" /opt/employee-gateway
+  ln -sfT "$project/node_modules/.bin/employee-gateway" /usr/local/bin/employee-gateway
+}
+
+install_node() {
+  require_tarantool
+  mkdir -p "$application"
+  install -d -o tarantool -g tarantool -m 700 "$application/var"
+  rsync --recursive --checksum --exclude /var /opt/employee-gateway/cluster/instances.enabled/employees/ "$application/"
+  ln -sfT "$project/migrations" "$application/migrations"
+}
+
+install_proxy() {
+  [ -x /usr/sbin/haproxy ] || fail 'Install HAProxy as /usr/sbin/haproxy'
+  if cmp -s "$files/haproxy.cfg" /etc/employees/haproxy.cfg; then return; fi
+  /usr/sbin/haproxy -c -f "$files/haproxy.cfg" >/dev/null || fail 'HAProxy refuses deploy/systemd/haproxy.cfg'
+  cp "$files/haproxy.cfg" /etc/employees/haproxy.cfg
+  # A reload keeps the open connections.
+  if systemctl is-active --quiet employee-proxy; then systemctl reload employee-proxy; fi
+}
+
+require_node_js
+install_project
+for unit in "$@"; do
+  case $unit in
+    employee-node@*)
+      install_node
+      unit=employee-node@
+      ;;
+    employee-proxy) install_proxy ;;
+  esac
+  cp "$files/$unit.service" /etc/systemd/system/
+done
+systemctl daemon-reload
+systemctl enable --quiet --now "$@"

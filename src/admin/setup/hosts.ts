@@ -1,0 +1,127 @@
+/* The hosts of a deployment with systemd, and what runs on each of them. */
+import { isIPv4 } from 'node:net';
+import { isLoopbackHost } from '../../auth/loopback.js';
+import { ConfigError } from '../../base/errors.js';
+
+export interface Hosts {
+  /** The host of each node, by the name of the node. */
+  readonly nodes: Readonly<Record<string, string>>;
+  readonly gateways: readonly string[];
+  /** Empty if each host of a gateway also runs a proxy. */
+  readonly proxies: readonly string[];
+  /** The path of the TLS certificate on the hosts of the proxies; null for plain HTTP. */
+  readonly certificate: string | null;
+}
+
+/** What the command line says. An empty list or an undefined value keeps the choice of the previous run. */
+export interface HostChoices {
+  readonly nodes: readonly string[];
+  readonly gateways: readonly string[];
+  readonly proxies: readonly string[];
+  readonly certificate: string | undefined;
+}
+
+/** The value of `--certificate` that goes back to plain HTTP. */
+const noCertificate = 'none';
+/** With two gateways, one serves while the other restarts. */
+const defaultGatewayCount = 2;
+
+// Names and paths go into YAML, the configuration of HAProxy, and arguments of ssh. None of these gives a meaning to the characters
+// that the patterns allow.
+const hostLabel = /^[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?$/;
+const maxHostLength = 253;
+const certificatePath = /^(?:\/[\w.@+-]+)+$/;
+/** Tarantool's rule for the name of an instance. */
+const nodeName = /^[a-z][a-z\d_-]{0,62}$/;
+
+/**
+ * Combines the command line with the hosts of the previous run, and gives each node a host.
+ * @throws ConfigError with all problems
+ */
+export function decideHosts(nodeNames: readonly string[], choices: HostChoices, previous?: Hosts): Hosts {
+  const previousNodes = previous?.nodes ?? {};
+  const remainingHosts = nodeNames.flatMap((name) => previousNodes[name] ?? []);
+  const nodeHosts = chooseList(choices.nodes, remainingHosts);
+  const gateways = chooseList(
+    choices.gateways,
+    previous?.gateways ?? nodeHosts.slice(0, defaultGatewayCount),
+  );
+  const proxies = chooseList(choices.proxies, previous?.proxies ?? []);
+  const chosenCertificate = choices.certificate ?? previous?.certificate ?? noCertificate;
+  const certificate = chosenCertificate === noCertificate ? null : chosenCertificate;
+
+  const problems = [
+    ...checkNodes(nodeNames, nodeHosts),
+    ...checkHostList('node', nodeHosts),
+    ...checkHostList('gateway', gateways),
+    ...checkHostList('proxy', proxies),
+  ];
+  if (certificate !== null && !certificatePath.test(certificate))
+    problems.push(
+      `--certificate ${JSON.stringify(certificate)} must be an absolute path of letters, digits and _ . @ + -`,
+    );
+  if (problems.length > 0) throw new ConfigError('Invalid hosts', [...new Set(problems)]);
+
+  return { nodes: assignNodes(nodeNames, nodeHosts, previousNodes), gateways, proxies, certificate };
+}
+
+export const listProxyHosts = ({ proxies, gateways }: Hosts): readonly string[] =>
+  proxies.length > 0 ? proxies : gateways;
+
+/** A systemd unit on a host. */
+export interface Service {
+  readonly host: string;
+  readonly unit: string;
+}
+
+export function listServices(hosts: Hosts): readonly Service[] {
+  return [
+    ...Object.entries(hosts.nodes).map(([name, host]) => ({ host, unit: `employee-node@${name}` })),
+    ...hosts.gateways.map((host) => ({ host, unit: 'employee-gateway' })),
+    ...listProxyHosts(hosts).map((host) => ({ host, unit: 'employee-proxy' })),
+  ];
+}
+
+/** Returns the given hosts, or else the fallback. Host names are case-insensitive. */
+function chooseList(given: readonly string[], fallback: readonly string[]): readonly string[] {
+  const hosts = given.length > 0 ? given : fallback;
+  return hosts.map((host) => host.toLowerCase());
+}
+
+function checkNodes(names: readonly string[], hosts: readonly string[]): readonly string[] {
+  const problems = names
+    .filter((name) => !nodeName.test(name))
+    .map((name) => `rename the node ${JSON.stringify(name)}: use lower-case letters, digits, - and _`);
+  if (hosts.length !== names.length)
+    problems.push(
+      `name one host for each node (${names.join(', ')}): ${names.length}, not ${hosts.length}. deploy/overrides.yaml can add or remove nodes`,
+    );
+  return problems;
+}
+
+function checkHostList(service: string, hosts: readonly string[]): readonly string[] {
+  return hosts.flatMap((host, index) => {
+    if (!isHostName(host))
+      return [`${JSON.stringify(host)} is no host: use a DNS name or an IPv4 address, without user and port`];
+    if (isLoopbackHost(host)) return [`other hosts cannot connect to ${host}: use its name in the network`];
+    if (hosts.indexOf(host) < index) return [`${host} is named twice: a host runs at most one ${service}`];
+    return [];
+  });
+}
+
+function isHostName(host: string): boolean {
+  const looksLikeAddress = /^[\d.]+$/.test(host);
+  if (looksLikeAddress) return isIPv4(host) && host !== '0.0.0.0';
+  return host.length <= maxHostLength && host.split('.').every((label) => hostLabel.test(label));
+}
+
+/** A node stays on its previous host, which has its data, in whatever order the hosts are named. The other nodes get the other hosts. */
+function assignNodes(
+  names: readonly string[],
+  hosts: readonly string[],
+  previous: Hosts['nodes'],
+): Hosts['nodes'] {
+  const keptHosts = names.map((name) => hosts.find((host) => host === previous[name]?.toLowerCase()));
+  const freeHosts = hosts.filter((host) => !keptHosts.includes(host));
+  return Object.fromEntries(names.map((name, index) => [name, keptHosts[index] ?? freeHosts.shift() ?? '']));
+}

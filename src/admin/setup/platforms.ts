@@ -1,0 +1,115 @@
+/* What differs between systemd, Docker Compose and Kubernetes: the addresses of the nodes, and the files. */
+import { ConfigError } from '../../base/errors.js';
+import { parseGatewayPort } from './gateway-settings.js';
+import { decideHosts, type HostChoices, type Hosts } from './hosts.js';
+import type { ProductionConfig } from './production-config.js';
+import { type GeneratedFile, readShippedFile } from './project-files.js';
+import type { Platform } from './state.js';
+import { buildSystemdFiles, describeHosts } from './systemd-files.js';
+
+interface PlatformInput {
+  /** Gets the names and addresses of the nodes. */
+  readonly config: ProductionConfig;
+  readonly choices: HostChoices;
+  readonly previousHosts: Hosts | undefined;
+  readonly gatewaySettings: GeneratedFile;
+}
+
+export interface Deployment {
+  readonly configPath: string;
+  /** All generated files except config.yaml. */
+  readonly files: readonly GeneratedFile[];
+  /** Only for systemd. */
+  readonly hosts?: Hosts;
+  /** Lines for the user. */
+  readonly notes: readonly string[];
+  /** What starts the deployment. */
+  readonly nextStep: string;
+}
+
+const imageFiles = ['Dockerfile', 'Dockerfile.dockerignore'];
+const composeFiles = ['compose/compose.yaml', 'compose/haproxy.cfg'];
+const kubernetesFiles = [
+  'kubernetes/kustomization.yaml',
+  'kubernetes/namespace.yaml',
+  'kubernetes/nodes.yaml',
+  'kubernetes/gateway.yaml',
+  'kubernetes/tools.yaml',
+  'kubernetes/hold-nodes.yaml',
+];
+
+/** The services of compose.yaml. */
+const composeNodes = ['instance001', 'instance002', 'instance003'];
+
+/** For each platform, the function that plans its deployment. Each rejects with ConfigError. */
+export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput) => Promise<Deployment>>> = {
+  systemd: planSystemd,
+  compose: planCompose,
+  kubernetes: planKubernetes,
+};
+
+async function planSystemd({ config, choices, previousHosts, gatewaySettings }: PlatformInput) {
+  const hosts = decideHosts(config.listNodeNames(), choices, previousHosts);
+  config.advertise((node) => hosts.nodes[node] ?? node);
+  return {
+    configPath: 'deploy/config.yaml',
+    files: await buildSystemdFiles(hosts, parseGatewayPort(gatewaySettings)),
+    hosts,
+    notes: describeHosts(hosts, previousHosts),
+    nextStep: 'deploy/systemd/deploy.sh install',
+  };
+}
+
+async function planCompose({ config, choices }: PlatformInput): Promise<Deployment> {
+  assertNoHosts(choices);
+  config.advertise((node) => node);
+  const nodes = config.listNodeNames().join(', ');
+  const hasOtherNodes = nodes !== composeNodes.join(', ');
+  return {
+    configPath: 'deploy/config.yaml',
+    files: await readDeployFiles([...imageFiles, ...composeFiles]),
+    notes: hasOtherNodes
+      ? [`Edit deploy/compose/compose.yaml: it needs a service and a volume for each of ${nodes}`]
+      : [],
+    nextStep:
+      'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
+  };
+}
+
+async function planKubernetes({ config, choices }: PlatformInput): Promise<Deployment> {
+  assertNoHosts(choices);
+  if (config.countReplicaSets() > 1)
+    throw new ConfigError('The files for Kubernetes have one replica set', [
+      'use systemd or Compose for shards, or write a StatefulSet for each shard yourself',
+    ]);
+
+  // The names of the pods in the StatefulSet of nodes.yaml, and their DNS names in its headless service.
+  config.renameNodes((index) => `instance-${index}`);
+  config.advertise((node) => `${node}.nodes`);
+
+  const shippedFiles = await readDeployFiles([...imageFiles, ...kubernetesFiles]);
+  const replicas = `  replicas: ${config.listNodeNames().length}`;
+  const files = shippedFiles.map(({ path, text }) => ({
+    path,
+    text: path.endsWith('nodes.yaml') ? text.replace(/^ {2}replicas: \d+$/m, replicas) : text,
+  }));
+  return {
+    configPath: 'deploy/kubernetes/config.yaml',
+    files,
+    notes: [],
+    nextStep:
+      'push the images, name them in deploy/kubernetes/kustomization.yaml, and run kubectl apply -k deploy/kubernetes',
+  };
+}
+
+function readDeployFiles(names: readonly string[]): Promise<readonly GeneratedFile[]> {
+  return Promise.all(names.map((name) => readShippedFile(`deploy/${name}`)));
+}
+
+function assertNoHosts({ nodes, gateways, proxies, certificate }: HostChoices): void {
+  const namesHosts = [...nodes, ...gateways, ...proxies].length > 0;
+  if (namesHosts || certificate !== undefined)
+    throw new ConfigError('Hosts and --certificate are only for systemd', [
+      'omit them, or give --platform systemd',
+    ]);
+}

@@ -1,0 +1,181 @@
+import { type Document, isMap, type YAMLMap } from 'yaml';
+import { ConfigError } from '../../base/errors.js';
+import { hasTemplate, isMap as isPlainMap } from '../../config/scopes.js';
+import { parseTarantoolYaml } from '../../config/tarantool-yaml.js';
+import {
+  ensureMap,
+  listChildMaps,
+  mergePatch,
+  parseEditable,
+  removePath,
+  renameKeys,
+  setString,
+} from './yaml-edits.js';
+
+/** The first line of a config.yaml that `setup` has written. */
+export const generatedConfigMark = '# Written by `employee-gateway setup`';
+
+const header = `${generatedConfigMark}: the config.yaml of the project, with the addresses and passwords of production.
+# Change the spaces in the project's file, and options of production alone in deploy/overrides.yaml. Then run setup again.
+`;
+
+/** The comment that `init` writes above the passwords, which is wrong in production. */
+const developmentComment = /^# These passwords are for development.*\n/m;
+
+/** The port that the images expose. Each node has a host or a container of its own, so all nodes use the same port. */
+const nodePort = 3301;
+
+/** The options that tie the project's config.yaml to one machine. */
+const localOptions = [
+  'iproto.listen',
+  'iproto.advertise.client',
+  'iproto.advertise.peer.uri',
+  'iproto.advertise.peer.password',
+  'iproto.advertise.sharding.uri',
+  'iproto.advertise.sharding.password',
+  'replication.peers',
+  'wal.mode',
+];
+
+const productionOptions = `
+iproto:
+  listen:
+    - uri: '0.0.0.0:${nodePort}'
+wal:
+  mode: fsync
+`;
+
+/** The config.yaml for production, while it is derived from the config.yaml of the project. */
+export class ProductionConfig {
+  readonly #document: Document;
+  readonly #root: YAMLMap;
+
+  /**
+   * Takes a valid config.yaml, and the content of deploy/overrides.yaml.
+   * @throws ConfigError for invalid overrides
+   */
+  constructor(projectText: string, overridesText: string) {
+    this.#document = parseEditable(projectText.replace(developmentComment, ''));
+    this.#root = getRoot(this.#document);
+
+    for (const scope of this.#listScopes()) {
+      for (const option of localOptions) removePath(scope, option.split('.'));
+    }
+    mergePatch(this.#root, getRoot(parseEditable(productionOptions)));
+    const overrides = parseOverrides(overridesText);
+    if (overrides !== null) mergePatch(this.#root, overrides);
+    this.#readPasswordsFromEnvironment();
+  }
+
+  /** The names of the nodes, in the order of the file. */
+  listNodeNames(): readonly string[] {
+    return [...this.#listInstances().keys()];
+  }
+
+  countReplicaSets(): number {
+    return this.#listReplicaSets().length;
+  }
+
+  /** Names the nodes by their position in their replica set. */
+  renameNodes(chooseName: (index: number) => string): void {
+    for (const replicaSet of this.#listReplicaSets())
+      renameKeys(ensureMap(replicaSet, 'instances'), chooseName);
+  }
+
+  /** Sets the addresses at which gateways, nodes and shards connect to each node. An address that the overrides give a node stays. */
+  advertise(findHost: (node: string) => string): void {
+    // A login for shards without an address would make Tarantool use the address of `listen`, which names no host.
+    const hasShardLogin = this.#listScopes().some((scope) =>
+      scope.hasIn(['iproto', 'advertise', 'sharding']),
+    );
+    for (const [name, instance] of this.#listInstances()) {
+      const uri = `${findHost(name)}:${nodePort}`;
+      instance.flow = false;
+      const advertise = ensureMap(instance, 'iproto', 'advertise');
+      if (!advertise.has('client')) setString(advertise, 'client', uri);
+      for (const kind of hasShardLogin ? ['peer', 'sharding'] : ['peer']) {
+        if (!advertise.hasIn([kind, 'uri'])) setString(ensureMap(advertise, kind), 'uri', uri);
+      }
+    }
+  }
+
+  /** The environment variables from which the nodes read the passwords of their users. */
+  listPasswordVariables(): readonly string[] {
+    const passwords = this.#listUsers().map(([, user]) => String(user.get('password')));
+    const usedNames = passwords.flatMap(
+      (password) => /\{\{ *context\.(\S+?) *\}\}/.exec(password)?.[1] ?? [],
+    );
+    const sources = this.#listScopes().flatMap((scope) => [...listChildMaps(scope, 'config', 'context')]);
+    const variables = sources
+      .filter(([name, source]) => usedNames.includes(name) && source.get('from') === 'env')
+      .map(([, source]) => String(source.get('env')));
+    return [...new Set(variables)];
+  }
+
+  toString(): string {
+    return header + this.#document.toString({ lineWidth: 0 });
+  }
+
+  /** Replaces each password that is written in the file by an environment variable. */
+  #readPasswordsFromEnvironment(): void {
+    const usersByVariable = new Map<string, string>();
+    for (const [name, user] of this.#listUsers()) {
+      const password = user.get('password');
+      if (typeof password !== 'string') continue;
+      if (hasTemplate(password) && password.includes('context.')) continue;
+
+      const contextName = `${name.toLowerCase().replaceAll(/\W/g, '_')}_password`;
+      const variable = contextName.toUpperCase();
+      const otherUser = usersByVariable.get(variable) ?? name;
+      if (otherUser !== name)
+        throw new ConfigError(`The users ${otherUser} and ${name} would share ${variable}`, [
+          'rename one user',
+        ]);
+      usersByVariable.set(variable, name);
+
+      const source = ensureMap(this.#root, 'config', 'context', contextName);
+      source.flow = true;
+      setString(source, 'from', 'env');
+      setString(source, 'env', variable);
+      setString(user, 'password', `{{ context.${contextName} }}`);
+    }
+  }
+
+  #listUsers(): readonly (readonly [name: string, user: YAMLMap])[] {
+    return this.#listScopes().flatMap((scope) => [...listChildMaps(scope, 'credentials', 'users')]);
+  }
+
+  /** All maps that can have options. */
+  #listScopes(): readonly YAMLMap[] {
+    return [this.#root, ...this.#listGroups(), ...this.#listReplicaSets(), ...this.#listInstances().values()];
+  }
+
+  #listGroups(): readonly YAMLMap[] {
+    return [...listChildMaps(this.#root, 'groups').values()];
+  }
+
+  #listReplicaSets(): readonly YAMLMap[] {
+    return this.#listGroups().flatMap((group) => [...listChildMaps(group, 'replicasets').values()]);
+  }
+
+  #listInstances(): ReadonlyMap<string, YAMLMap> {
+    return new Map(
+      this.#listReplicaSets().flatMap((replicaSet) => [...listChildMaps(replicaSet, 'instances')]),
+    );
+  }
+}
+
+function getRoot({ contents }: Document): YAMLMap {
+  if (!isMap(contents)) throw new Error('A valid config.yaml is a map');
+  return contents;
+}
+
+/** Returns null for a file that has only comments. */
+function parseOverrides(text: string): YAMLMap | null {
+  const title = 'Invalid deploy/overrides.yaml';
+  const { value, problems } = parseTarantoolYaml(text);
+  if (problems.length > 0) throw new ConfigError(title, problems);
+  if (value === null || value === '') return null;
+  if (!isPlainMap(value)) throw new ConfigError(title, ['write a map of options, as in config.yaml']);
+  return getRoot(parseEditable(text));
+}

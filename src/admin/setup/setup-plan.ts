@@ -1,0 +1,114 @@
+/* Decides all files that `employee-gateway setup` writes. Nothing is written here, so invalid input leaves the project as it was. */
+import { dirname } from 'node:path';
+import { ConfigError } from '../../base/errors.js';
+import { parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
+import { findNearestProject } from '../../config/project-config.js';
+import { buildGatewaySettings, choosesAuthentication } from './gateway-settings.js';
+import type { HostChoices } from './hosts.js';
+import { assertPortablePasswords, completePasswords } from './passwords.js';
+import { type Deployment, deploymentPlanners } from './platforms.js';
+import { generatedConfigMark, ProductionConfig } from './production-config.js';
+import { type GeneratedFile, ProjectFiles, readShippedFile } from './project-files.js';
+import { parseState, type Platform, type SetupState, statePath } from './state.js';
+
+export interface SetupChoices {
+  /** Undefined keeps the platform of the previous run. */
+  readonly platform: Platform | undefined;
+  readonly hosts: HostChoices;
+  /** Allows new passwords, although an earlier run has generated some. */
+  readonly allowsNewPasswords: boolean;
+}
+
+export interface SetupPlan {
+  readonly project: ProjectFiles;
+  readonly platform: Platform;
+  readonly previous: SetupState | null;
+  readonly deployment: Deployment;
+  readonly config: GeneratedFile;
+  /** The hash of the spaces and permissions of the project. */
+  readonly declarationHash: string;
+  readonly passwords: GeneratedFile;
+  readonly overrides: GeneratedFile;
+  readonly gatewaySettings: GeneratedFile;
+  readonly lacksAuthentication: boolean;
+}
+
+/** Plans the files for the project in `cwd` or above. Rejects with OperatorError. */
+export async function planSetup(cwd: string, choices: SetupChoices): Promise<SetupPlan> {
+  const source = await readProjectConfig(cwd);
+  const project = new ProjectFiles(dirname(source.path));
+  const stateText = await project.read(statePath);
+  const previous = stateText === null ? null : parseState(stateText);
+  const platform = choices.platform ?? previous?.platform ?? 'systemd';
+
+  const overrides = await preferExisting(project, await readShippedFile('deploy/overrides.yaml'));
+  const gatewaySettings = await preferExisting(project, await buildGatewaySettings(platform));
+  const productionConfig = new ProductionConfig(source.text, overrides.text);
+  const deployment = await deploymentPlanners[platform]({
+    config: productionConfig,
+    choices: choices.hosts,
+    previousHosts: previous?.hosts,
+    gatewaySettings,
+  });
+  const config = { path: deployment.configPath, text: productionConfig.toString() };
+  assertSameDeclaration(config, source.declarationHash);
+
+  const mustExist = previous?.platform === platform && !choices.allowsNewPasswords;
+  const variables = productionConfig.listPasswordVariables();
+  const passwords = await planPasswords(project, { platform, variables, mustExist });
+
+  const { declarationHash } = source;
+  const lacksAuthentication = !choosesAuthentication(gatewaySettings);
+  const files = { config, passwords, overrides, gatewaySettings };
+  return { project, platform, previous, deployment, declarationHash, lacksAuthentication, ...files };
+}
+
+/** Reads the config.yaml that the user edits. CLUSTER_CONFIG is ignored, because it often names the file of production. */
+async function readProjectConfig(cwd: string): Promise<GeneratedFile & { readonly declarationHash: string }> {
+  const { path, problem = 'run setup in the folder of your config.yaml' } = await findNearestProject(cwd);
+  if (path === undefined) throw new ConfigError(`No project is in ${cwd} or above`, [problem]);
+
+  const text = await readConfigText(path);
+  if (text.startsWith(generatedConfigMark))
+    throw new ConfigError(`${path} was written by setup`, ['run setup in the top folder of your project']);
+
+  const cluster = parseClusterConfig(path, text);
+  if (cluster.isSelectOnly)
+    throw new ConfigError('The nodes lack the role roles.records', [
+      'setup does not work in select-only mode. Run `employee-gateway serve` beside the existing nodes',
+    ]);
+  return { path, text, declarationHash: cluster.declaration.hash };
+}
+
+async function preferExisting(project: ProjectFiles, file: GeneratedFile): Promise<GeneratedFile> {
+  return { path: file.path, text: (await project.read(file.path)) ?? file.text };
+}
+
+/** Also rejects a file that the overrides have made invalid. */
+function assertSameDeclaration({ path, text }: GeneratedFile, declarationHash: string): void {
+  const cluster = parseClusterConfig(`${path} (config.yaml with deploy/overrides.yaml)`, text);
+  if (cluster.declaration.hash !== declarationHash)
+    throw new ConfigError('deploy/overrides.yaml changes spaces or access', [
+      'declare both only in the config.yaml of the project',
+    ]);
+}
+
+interface PasswordOptions {
+  readonly platform: Platform;
+  readonly variables: readonly string[];
+  readonly mustExist: boolean;
+}
+
+async function planPasswords(project: ProjectFiles, options: PasswordOptions): Promise<GeneratedFile> {
+  const path = `deploy/${options.platform}/passwords.env`;
+  const existingText = await project.read(path);
+  // A fresh clone lacks the file. With other passwords, restarted nodes could not replicate with the running nodes.
+  if (existingText === null && options.mustExist)
+    throw new ConfigError(`${path} is missing`, [
+      'git ignores this file, so copy it from the machine that first ran setup. For a new cluster, give --new-passwords',
+    ]);
+
+  const text = completePasswords(existingText, options.variables);
+  if (options.platform === 'systemd') assertPortablePasswords(path, text);
+  return { path, text };
+}

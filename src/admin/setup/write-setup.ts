@@ -1,0 +1,73 @@
+import { OperatorError } from '../../base/errors.js';
+import { parseClusterConfig } from '../../config/cluster-config.js';
+import { computeChecksum, type FileOutcome, type ProjectFiles } from './project-files.js';
+import type { SetupPlan } from './setup-plan.js';
+import { formatState, statePath } from './state.js';
+
+export interface SetupResult {
+  /** What has happened to each file, by its path. */
+  readonly outcomes: ReadonlyMap<string, FileOutcome>;
+  /** What the user must do before the files can be deployed. */
+  readonly problems: readonly string[];
+}
+
+const gitignorePath = 'deploy/.gitignore';
+const ignoredPatterns = ['*.env', '*.new'];
+
+/** Writes the files of a plan, and overwrites no edit. Rejects with OperatorError. */
+export async function writeSetup(plan: SetupPlan): Promise<SetupResult> {
+  const { project, platform, deployment, config, passwords } = plan;
+  const outcomes = new Map<string, FileOutcome>();
+
+  // First, so that git never sees the passwords.
+  outcomes.set(gitignorePath, await completeGitignore(project));
+  outcomes.set(passwords.path, await project.write(passwords));
+  for (const file of [plan.gatewaySettings, plan.overrides])
+    outcomes.set(file.path, await project.create(file));
+
+  const checksums = { ...plan.previous?.checksums };
+  for (const file of [config, ...deployment.files]) {
+    outcomes.set(file.path, await project.update(file, checksums[file.path]));
+    checksums[file.path] = computeChecksum(file.text);
+  }
+  const hosts = deployment.hosts ?? plan.previous?.hosts;
+  const stateText = formatState({ platform, hosts, checksums });
+  outcomes.set(statePath, await project.write({ path: statePath, text: stateText }));
+
+  return { outcomes, problems: await findProblems(plan, outcomes) };
+}
+
+async function completeGitignore(project: ProjectFiles): Promise<FileOutcome> {
+  const text = (await project.read(gitignorePath)) ?? '';
+  const lines = text.split(/\r?\n/);
+  const missingLines = ignoredPatterns.filter((pattern) => !lines.includes(pattern));
+  if (missingLines.length === 0) return 'unchanged';
+
+  const separator = text === '' || text.endsWith('\n') ? '' : '\n';
+  return project.write({ path: gitignorePath, text: `${text}${separator}${missingLines.join('\n')}\n` });
+}
+
+async function findProblems(plan: SetupPlan, outcomes: SetupResult['outcomes']): Promise<readonly string[]> {
+  const configPath = plan.config.path;
+  const problems = [...outcomes]
+    .filter(([path, outcome]) => outcome === 'conflict' && path !== configPath)
+    .map(([path]) => `${path} has your edits: take over the changes of ${path}.new, and delete that file`);
+
+  if (outcomes.get(configPath) === 'conflict' || !(await hasDeclarationOfProject(plan)))
+    problems.push(
+      `${configPath} has your edits, and does not follow the project: move the edits to deploy/overrides.yaml, delete ${configPath}, and run setup again`,
+    );
+  return problems;
+}
+
+/** False if an edited config.yaml of production is invalid, or has other spaces than the project. */
+async function hasDeclarationOfProject({ project, config, declarationHash }: SetupPlan): Promise<boolean> {
+  const text = (await project.read(config.path)) ?? '';
+  if (text === config.text) return true;
+  try {
+    return parseClusterConfig(config.path, text).declaration.hash === declarationHash;
+  } catch (error) {
+    if (error instanceof OperatorError) return false;
+    throw error;
+  }
+}

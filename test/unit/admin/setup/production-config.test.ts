@@ -1,0 +1,118 @@
+import { expect, test } from 'vitest';
+import { findReplicaSets } from '../../../../src/config/instances.js';
+import { asMap } from '../../../../src/config/scopes.js';
+import { parseTarantoolYaml } from '../../../../src/config/tarantool-yaml.js';
+import { readDeployed } from '../../../support/hosts/deploy.js';
+import { createProject, exampleConfig, threeHosts } from './project.js';
+
+/** Returns the options that apply to each node. */
+function listNodeOptions(text: string) {
+  const replicaSets = findReplicaSets(asMap(parseTarantoolYaml(text).value));
+  return replicaSets.flatMap(({ instances }) => instances).map(({ options }) => options);
+}
+
+const secondShard = `
+sharding: { bucket_count: 30 }
+credentials: { users: { storage: { password: storage, roles: [sharding] } } }
+iproto: { advertise: { sharding: { login: storage } } }
+groups:
+  group001:
+    sharding: { roles: [storage] }
+    replicasets:
+      replicaset002: { instances: { instance004: {} } }
+`;
+
+test.each([
+  ['compose', 'config.yaml'],
+  ['kubernetes', 'kubernetes/config.yaml'],
+] as const)('for %s, the nodes get the options of the shipped deploy/%s', async (platform, path) => {
+  const project = await createProject();
+  await project.setUp({ platform });
+  const [options] = listNodeOptions(await project.read(`deploy/${path}`));
+  const firstName = platform === 'compose' ? 'instance001' : 'instance-0';
+  const shipped = (await readDeployed(path)).replaceAll('{{ instance_name }}', firstName);
+  expect(options).toEqual(listNodeOptions(shipped)[0]);
+});
+
+test('a changed space reaches production with the spelling of its values', async () => {
+  const project = await createProject();
+  await project.setUp(threeHosts);
+  const fields = `- { name: price, type: decimal, default: '1.10' }
+          - &flag { name: open, type: boolean, default: yes }
+          - { name: code, type: string, default: '007' }
+          - name: salary`;
+  await project.edit('config.yaml', '- name: salary', fields);
+  await project.edit(
+    'config.yaml',
+    /^ +rows:\n(?: +- .*\n)+/m,
+    '      shops: { fields: [{ name: id, type: unsigned }, *flag] }\n',
+  );
+  await project.setUp();
+  const production = await project.readCluster();
+  expect(production.declaration).toEqual((await project.readCluster('config.yaml')).declaration);
+  expect(production.spaces.map(({ name }) => name)).toContain('shops');
+});
+
+test('overrides change and remove options, and give a node another address', async () => {
+  const project = await createProject();
+  await project.setUp(threeHosts);
+  await project.write(
+    'deploy/overrides.yaml',
+    `memtx: { memory: 4294967296 }
+feedback: null
+groups: { group001: { replicasets: { replicaset001: { instances: { instance001: { iproto: { advertise: { client: 'outer:3301' } } } } } } } }`,
+  );
+  await project.setUp();
+  const [options] = listNodeOptions(await project.read('deploy/config.yaml'));
+  expect(options).toMatchObject({
+    memtx: { memory: 4_294_967_296 },
+    iproto: { advertise: { client: 'outer:3301', peer: { login: 'replicator', uri: 'db1:3301' } } },
+  });
+  expect(options).not.toHaveProperty('feedback');
+});
+
+test('overrides add a shard, whose login gets an address and a password', async () => {
+  const project = await createProject();
+  await project.setUp(threeHosts);
+  await project.write('deploy/overrides.yaml', secondShard);
+  await project.setUp({ nodes: ['db4', ...threeHosts.nodes] });
+  expect(listNodeOptions(await project.read('deploy/config.yaml'))[3]).toMatchObject({
+    iproto: { advertise: { sharding: { login: 'storage', uri: 'db4:3301' } } },
+  });
+  expect(await project.read('deploy/systemd/passwords.env')).toMatch(/^STORAGE_PASSWORD=\w{48}$/m);
+  await expect(project.setUp({ platform: 'kubernetes' })).rejects.toThrow('have one replica set');
+});
+
+test.each([
+  [
+    'roles_cfg: { roles.records: { spaces: { employees: { description: Other } } } }',
+    'changes spaces or access',
+  ],
+  ['replication: { failover: manual }', 'replication.failover must be "election"'],
+  ['memtx: [', 'Invalid deploy/overrides.yaml'],
+  ['- memtx', 'write a map of options'],
+])('the overrides %s are refused', async (text, message) => {
+  const project = await createProject();
+  await project.setUp(threeHosts);
+  await project.write('deploy/overrides.yaml', text);
+  await expect(project.setUp()).rejects.toThrow(message);
+});
+
+test('a config.yaml that reads its passwords from the environment keeps its variables', async () => {
+  const project = await createProject(
+    (await readDeployed('config.yaml')).replace('env: ADMIN_PASSWORD', 'env: ROOT'),
+  );
+  await project.setUp(threeHosts);
+  const names = (await project.read('deploy/systemd/passwords.env')).match(/^\w+(?==)/gm);
+  expect(names).toEqual(['ROOT', 'REPLICATOR_PASSWORD', 'GATEWAY_PASSWORD']);
+});
+
+test('the StatefulSet has a pod for each node', async () => {
+  const project = await createProject(
+    `${exampleConfig}          fourth: { iproto: { listen: [{ uri: '127.0.0.1:3304' }] } }\n`,
+  );
+  await project.setUp({ platform: 'kubernetes' });
+  const { nodes } = await project.readCluster('deploy/kubernetes/config.yaml');
+  expect(nodes.at(-1)).toMatchObject({ name: 'instance-3', host: 'instance-3.nodes' });
+  expect(await project.read('deploy/kubernetes/nodes.yaml')).toContain('  replicas: 4\n');
+});
