@@ -116,3 +116,12 @@ test('the StatefulSet has a pod for each node', async () => {
   expect(nodes.at(-1)).toMatchObject({ name: 'instance-3', host: 'instance-3.nodes' });
   expect(await project.read('deploy/kubernetes/nodes.yaml')).toContain('  replicas: 4\n');
 });
+
+test('the project gets each file that kustomization.yaml names', async () => {
+  const project = await createProject();
+  const { outcomes } = await project.setUp({ platform: 'kubernetes' });
+  const kustomization = await project.read('deploy/kubernetes/kustomization.yaml');
+  const names = kustomization.replaceAll(/#.*/g, '').match(/\w+\.(?:yaml|env)\b/g) ?? [];
+  expect(names).toContain('tools.yaml');
+  expect(names.filter((name) => !outcomes.has(`deploy/kubernetes/${name}`))).toEqual([]);
+});
