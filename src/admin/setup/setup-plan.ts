@@ -53,7 +53,9 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
   const config = { path: deployment.configPath, text: productionConfig.toString() };
   assertSameDeclaration(config, source.declarationHash);
 
-  const mustExist = previous?.platform === platform && !choices.allowsNewPasswords;
+  const generatedPaths = Object.keys(previous?.checksums ?? {});
+  const hasRunForPlatform = generatedPaths.some((path) => path.startsWith(`deploy/${platform}/`));
+  const mustExist = hasRunForPlatform && !choices.allowsNewPasswords;
   const variables = productionConfig.listPasswordVariables();
   const passwords = await planPasswords(project, { platform, variables, mustExist });
 

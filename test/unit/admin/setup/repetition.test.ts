@@ -52,6 +52,14 @@ test('a clone without the passwords gets new ones only on request', async () => 
   expect((await project.setUp({ allowsNewPasswords: true })).outcomes.get(passwordsPath)).toBe('written');
 });
 
+test('missing passwords are noticed after a run for another platform', async () => {
+  const project = await createProject();
+  await project.setUp(threeHosts);
+  await project.setUp({ platform: 'compose' });
+  await rm(project.locate(passwordsPath));
+  await expect(project.setUp({ platform: 'systemd' })).rejects.toThrow('passwords.env is missing');
+});
+
 test('a password that nodes and gateways would read differently is refused, and not printed', async () => {
   const project = await createProject();
   await project.setUp(threeHosts);
