@@ -47,10 +47,10 @@ ENV NODE_ENV=production \
 COPY --from=package /usr/local/bin/node /usr/local/bin/node
 COPY --from=package /package /opt/employee-gateway
 COPY --from=package /project /etc/employees
-# A volume that compose.yaml mounts at /backups inherits this owner.
+# A volume that compose.yaml mounts at /backups or /archive inherits this owner.
 RUN chmod 755 /opt/employee-gateway/dist/bundled/employee-gateway.js \
   && ln -s /opt/employee-gateway/dist/bundled/employee-gateway.js /usr/local/bin/employee-gateway \
-  && install -d -o 1000 -g 1000 -m 700 /backups
+  && install -d -o 1000 -g 1000 -m 700 /backups /archive
 WORKDIR /backups
 USER 1000:1000
 # The check of the base image asks a node, which this image does not run.

@@ -114,12 +114,20 @@ services:
       gateway1: { condition: service_healthy }
       gateway2: { condition: service_healthy }
 
+  # The continuous backup. Its folder is below the volume, so that it can be moved away after a restore.
+  archive:
+    <<: *tools
+    command: [archive, /archive/current, --keep, 7d]
+    restart: unless-stopped
+    stop_grace_period: 60s
+    volumes: ['archive:/archive', /tmp]
+
   # Runs a command of employee-gateway beside the nodes: docker compose ... run --rm tools plan. With a profile, `up` skips it.
   tools:
     <<: *tools
     profiles: [tools]
     # /tmp is a volume, because the copy that verifies a backup would take memory in a tmpfs.
-    volumes: ['backups:/backups', /tmp]
+    volumes: ['backups:/backups', 'archive:/archive', /tmp]
 
   # Restores a backup into the volumes of the stopped nodes: docker compose ... run --rm restore monday.
   restore:
@@ -128,6 +136,7 @@ services:
     network_mode: none
     volumes:
       - backups:/backups
+      - archive:/archive
       - /tmp
       - instance001:/nodes/instance001
       - instance002:/nodes/instance002
@@ -161,3 +170,4 @@ volumes:
   instance003:
   passwords:
   backups:
+  archive:

@@ -9,6 +9,7 @@ resources:
   - nodes.yaml
   - gateway.yaml
   - tools.yaml
+  - archive.yaml
 generatorOptions:
   # `kubectl apply -l app=tools` gives changed files to the tools alone. The other pods keep theirs, which have other names.
   labels: { app: tools }

@@ -11,8 +11,14 @@ spec:
   selector: { matchLabels: { app: tools } }
   template:
     metadata:
-      labels: { app: tools }
+      labels: { app: tools, volume: archive }
     spec:
+      affinity:
+        # Only one host can mount the volume of the archive, so its users share a host.
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: { matchLabels: { volume: archive } }
       # As the first process of a container, `sleep` ignores SIGTERM.
       terminationGracePeriodSeconds: 1
       automountServiceAccountToken: false
@@ -39,10 +45,12 @@ spec:
           volumeMounts:
             - { name: cluster, mountPath: /etc/employees/config.yaml, subPath: config.yaml, readOnly: true }
             - { name: backups, mountPath: /backups }
+            - { name: archive, mountPath: /archive }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: cluster, configMap: { name: cluster } }
         - { name: backups, persistentVolumeClaim: { claimName: backups } }
+        - { name: archive, persistentVolumeClaim: { claimName: archive } }
         - { name: tmp, emptyDir: {} }
 ---
 apiVersion: v1

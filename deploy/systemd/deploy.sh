@@ -8,7 +8,7 @@ usage='Usage: deploy/systemd/deploy.sh <command>
   install [host...]  Copy the project to the hosts, and start the services that do not run
   plan [option...]   Show what a release would change
   release            Plan, copy the project to the hosts, and release it without a restart
-  restart            Restart the nodes and then the gateways, one at a time
+  restart            Restart the nodes, the archive and the gateways, one at a time
   check              Check the nodes, and the settings of each gateway
   run <command...>   Run a command of employee-gateway on the host of a node
 
@@ -99,6 +99,8 @@ install_host() {
   copy_project "$1" /opt/employees
   if has_unit "$1" employee-node@; then
     print_node_settings | put_secret "$1" /etc/employees/node.env
+  fi
+  if has_unit "$1" employee-node@ || has_unit "$1" employee-archive; then
     print_operator_settings /opt/employees | put_secret "$1" /etc/employees/operator.env
     put_gateway_passwords "$1"
   fi
@@ -181,6 +183,10 @@ restart() {
     run_command transfer --from "${unit#*@}"
     on "$host" systemctl restart "$unit"
     run_command wait
+  done
+  for host in $(list_hosts employee-archive); do
+    echo "Restarting employee-archive on $host"
+    on "$host" systemctl restart employee-archive
   done
   for host in $(list_hosts employee-gateway); do
     echo "Restarting employee-gateway on $host"

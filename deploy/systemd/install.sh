@@ -65,6 +65,7 @@ for unit in "$@"; do
       unit=employee-node@
       ;;
     employee-proxy) install_proxy ;;
+    employee-archive) require_tarantool ;;
   esac
   cp "$files/$unit.service" /etc/systemd/system/
 done

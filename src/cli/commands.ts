@@ -106,6 +106,11 @@ const deploymentCommands: CommandDefinitions = {
         description: 'Run HAProxy on this host. Repeatable',
         default: 'the hosts of the gateways',
       },
+      '--archive': {
+        placeholder: 'host',
+        description: 'Keep the archive on this host, or none',
+        default: 'the last host',
+      },
       '--certificate': {
         placeholder: 'path',
         description: 'Serve HTTPS with this PEM file, which is on the hosts of the proxies',
@@ -119,7 +124,7 @@ const deploymentCommands: CommandDefinitions = {
       '--new-passwords': { description: 'Generate passwords again if their file is missing' },
       '--quiet': { description: 'Print only the written files and the problems' },
     },
-    example: 'setup db1 db2 db3 --gateway web1 --gateway web2',
+    example: 'setup db1 db2 db3 --gateway web1 --gateway web2 --archive vault',
     load: async () => (await import('./setup.js')).runSetupCommand,
   },
   serve: {

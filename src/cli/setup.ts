@@ -29,6 +29,7 @@ function parseChoices(args: CommandArguments): SetupChoices {
       nodes: args.operands,
       gateways: args.getValues('--gateway'),
       proxies: args.getValues('--proxy'),
+      archive: args.getValue('--archive'),
       certificate: args.getValue('--certificate'),
     },
     allowsNewPasswords: args.has('--new-passwords'),

@@ -11,6 +11,8 @@ export interface Hosts {
   readonly proxies: readonly string[];
   /** The path of the TLS certificate on the hosts of the proxies; null for plain HTTP. */
   readonly certificate: string | null;
+  /** The host of the archive; null without an archive. */
+  readonly archive: string | null;
 }
 
 /** What the command line says. An empty list or an undefined value keeps the choice of the previous run. */
@@ -19,10 +21,11 @@ export interface HostChoices {
   readonly gateways: readonly string[];
   readonly proxies: readonly string[];
   readonly certificate: string | undefined;
+  readonly archive: string | undefined;
 }
 
-/** The value of `--certificate` that goes back to plain HTTP. */
-const noCertificate = 'none';
+/** The value of `--certificate` and `--archive` that turns the feature off. */
+export const none = 'none';
 /** With two gateways, one serves while the other restarts. */
 const defaultGatewayCount = 2;
 
@@ -47,14 +50,16 @@ export function decideHosts(nodeNames: readonly string[], choices: HostChoices, 
     previous?.gateways ?? nodeHosts.slice(0, defaultGatewayCount),
   );
   const proxies = chooseList(choices.proxies, previous?.proxies ?? []);
-  const chosenCertificate = choices.certificate ?? previous?.certificate ?? noCertificate;
-  const certificate = chosenCertificate === noCertificate ? null : chosenCertificate;
+  const chosenCertificate = choices.certificate ?? previous?.certificate ?? none;
+  const certificate = chosenCertificate === none ? null : chosenCertificate;
+  const archive = chooseArchiveHost(choices.archive?.toLowerCase(), { previous, nodeHosts });
 
   const problems = [
     ...checkNodes(nodeNames, nodeHosts),
     ...checkHostList('node', nodeHosts),
     ...checkHostList('gateway', gateways),
     ...checkHostList('proxy', proxies),
+    ...checkHostList('archive', archive === null ? [] : [archive]),
   ];
   if (certificate !== null && !certificatePath.test(certificate))
     problems.push(
@@ -62,7 +67,7 @@ export function decideHosts(nodeNames: readonly string[], choices: HostChoices, 
     );
   if (problems.length > 0) throw new ConfigError('Invalid hosts', [...new Set(problems)]);
 
-  return { nodes: assignNodes(nodeNames, nodeHosts, previousNodes), gateways, proxies, certificate };
+  return { nodes: assignNodes(nodeNames, nodeHosts, previousNodes), gateways, proxies, certificate, archive };
 }
 
 export const listProxyHosts = ({ proxies, gateways }: Hosts): readonly string[] =>
@@ -79,6 +84,7 @@ export function listServices(hosts: Hosts): readonly Service[] {
     ...Object.entries(hosts.nodes).map(([name, host]) => ({ host, unit: `employee-node@${name}` })),
     ...hosts.gateways.map((host) => ({ host, unit: 'employee-gateway' })),
     ...listProxyHosts(hosts).map((host) => ({ host, unit: 'employee-proxy' })),
+    ...(hosts.archive === null ? [] : [{ host: hosts.archive, unit: 'employee-archive' }]),
   ];
 }
 
@@ -86,6 +92,16 @@ export function listServices(hosts: Hosts): readonly Service[] {
 function chooseList(given: readonly string[], fallback: readonly string[]): readonly string[] {
   const hosts = given.length > 0 ? given : fallback;
   return hosts.map((host) => host.toLowerCase());
+}
+
+/** The default is the host of a node, because only those hosts are known to have Tarantool. */
+function chooseArchiveHost(
+  given: string | undefined,
+  { previous, nodeHosts }: { previous: Hosts | undefined; nodeHosts: readonly string[] },
+): string | null {
+  if (given !== undefined) return given === none ? null : given;
+  if (previous !== undefined) return previous.archive;
+  return nodeHosts.at(-1) ?? null;
 }
 
 function checkNodes(names: readonly string[], hosts: readonly string[]): readonly string[] {

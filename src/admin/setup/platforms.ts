@@ -1,7 +1,7 @@
 /* What differs between systemd, Docker Compose and Kubernetes: the addresses of the nodes, and the files. */
 import { ConfigError } from '../../base/errors.js';
 import { parseGatewayPort } from './gateway-settings.js';
-import { decideHosts, type HostChoices, type Hosts } from './hosts.js';
+import { decideHosts, type HostChoices, type Hosts, none } from './hosts.js';
 import type { ProductionConfig } from './production-config.js';
 import { type GeneratedFile, readShippedFile } from './project-files.js';
 import type { Platform } from './state.js';
@@ -35,11 +35,14 @@ const kubernetesFiles = [
   'kubernetes/nodes.yaml',
   'kubernetes/gateway.yaml',
   'kubernetes/tools.yaml',
+  'kubernetes/archive.yaml',
   'kubernetes/hold-nodes.yaml',
 ];
 
 /** The services of compose.yaml. */
 const composeNodes = ['instance001', 'instance002', 'instance003'];
+
+const noArchiveForShards = 'A sharded cluster cannot have an archive';
 
 /** For each platform, the function that plans its deployment. Each rejects with ConfigError. */
 export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput) => Promise<Deployment>>> = {
@@ -49,13 +52,18 @@ export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput
 };
 
 async function planSystemd({ config, choices, previousHosts, gatewaySettings }: PlatformInput) {
-  const hosts = decideHosts(config.listNodeNames(), choices, previousHosts);
+  const isSharded = config.isSharded();
+  if (isSharded && (choices.archive ?? none) !== none)
+    throw new ConfigError(noArchiveForShards, ['omit --archive']);
+
+  const archive = isSharded ? none : choices.archive;
+  const hosts = decideHosts(config.listNodeNames(), { ...choices, archive }, previousHosts);
   config.advertise((node) => hosts.nodes[node] ?? node);
   return {
     configPath: 'deploy/config.yaml',
     files: await buildSystemdFiles(hosts, parseGatewayPort(gatewaySettings)),
     hosts,
-    notes: describeHosts(hosts, previousHosts),
+    notes: [...describeHosts(hosts, previousHosts), ...warnOfShards(config, 'run backup from a timer')],
     nextStep: 'deploy/systemd/deploy.sh install',
   };
 }
@@ -65,12 +73,13 @@ async function planCompose({ config, choices }: PlatformInput): Promise<Deployme
   config.advertise((node) => node);
   const nodes = config.listNodeNames().join(', ');
   const hasOtherNodes = nodes !== composeNodes.join(', ');
+  const serviceNotes = hasOtherNodes
+    ? [`Edit deploy/compose/compose.yaml: it needs a service and a volume for each of ${nodes}`]
+    : [];
   return {
     configPath: 'deploy/config.yaml',
     files: await readDeployFiles([...imageFiles, ...composeFiles]),
-    notes: hasOtherNodes
-      ? [`Edit deploy/compose/compose.yaml: it needs a service and a volume for each of ${nodes}`]
-      : [],
+    notes: [...serviceNotes, ...warnOfShards(config, 'remove the service archive from compose.yaml')],
     nextStep:
       'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
   };
@@ -96,18 +105,22 @@ async function planKubernetes({ config, choices }: PlatformInput): Promise<Deplo
   return {
     configPath: 'deploy/kubernetes/config.yaml',
     files,
-    notes: [],
+    notes: warnOfShards(config, 'remove the Deployment of deploy/kubernetes/archive.yaml'),
     nextStep:
       'push the images, name them in deploy/kubernetes/kustomization.yaml, and run kubectl apply -k deploy/kubernetes',
   };
+}
+
+function warnOfShards(config: ProductionConfig, fix: string): readonly string[] {
+  return config.isSharded() ? [`${noArchiveForShards}: ${fix}`] : [];
 }
 
 function readDeployFiles(names: readonly string[]): Promise<readonly GeneratedFile[]> {
   return Promise.all(names.map((name) => readShippedFile(`deploy/${name}`)));
 }
 
-function assertNoHosts({ nodes, gateways, proxies, certificate }: HostChoices): void {
-  const namesHosts = [...nodes, ...gateways, ...proxies].length > 0;
+function assertNoHosts({ nodes, gateways, proxies, certificate, archive }: HostChoices): void {
+  const namesHosts = [...nodes, ...gateways, ...proxies].length > 0 || archive !== undefined;
   if (namesHosts || certificate !== undefined)
     throw new ConfigError('Hosts and --certificate are only for systemd', [
       'omit them, or give --platform systemd',

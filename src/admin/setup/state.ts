@@ -14,6 +14,7 @@ const stateSchema = z.strictObject({
       gateways: z.array(z.string()).min(1).readonly(),
       proxies: z.array(z.string()).readonly(),
       certificate: z.string().nullable(),
+      archive: z.string().nullable().default(null),
     })
     .optional(),
   /** The SHA-256 of each file as `setup` has last generated it, by its path. A file with another checksum has been edited. */

@@ -8,6 +8,7 @@ const copiedFiles = [
   'employee-node@.service',
   'employee-gateway.service',
   'employee-proxy.service',
+  'employee-archive.service',
 ];
 
 const httpPort = 8080;
@@ -35,6 +36,10 @@ export function describeHosts(hosts: Hosts, previous: Hosts | undefined): readon
   lines.push(`API: ${urls.join(', ')}`);
   if (hosts.certificate === null)
     lines.push('The proxy has no TLS: give --certificate, or put your own TLS in front');
+  if (hosts.archive !== null && Object.values(hosts.nodes).includes(hosts.archive))
+    lines.push(
+      `The archive shares ${hosts.archive} with a node, and would be lost with it: give --archive another host`,
+    );
 
   for (const { host, unit } of previous === undefined ? [] : listServices(previous)) {
     if (unitsByHost.get(host)?.includes(unit) !== true)

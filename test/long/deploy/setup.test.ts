@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { BootedHosts } from '../../support/hosts/booted-hosts.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -91,6 +92,14 @@ describe.skipIf(obstacle !== null)(
       ).toEqual({
         data: { updateEmployee: { employee: { name: 'Ann' } } },
       });
+    });
+
+    test('the archive makes its first base', async () => {
+      const hasBase = async () => (await hosts.readLog('db3')).includes('New base of');
+      await waitFor('the archive has a base', hasBase, { timeoutMs: 60_000 });
+      expect(await hosts.run('db3', 'systemd-analyze verify --man=no employee-archive.service 2>&1')).toBe(
+        '',
+      );
     });
 
     test('systemd accepts every line of the units', async () => {

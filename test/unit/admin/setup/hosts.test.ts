@@ -10,6 +10,7 @@ test.each([
     (host) => [{ nodes: ['db1', 'db2', host] }, 'is no host'] as const,
   ),
   [{ ...threeHosts, gateways: ['web 1'] }, 'is no host'],
+  [{ ...threeHosts, archive: 'vault:/srv' }, 'is no host'],
   [{ ...threeHosts, proxies: ['$(id)'] }, 'is no host'],
   [{ ...threeHosts, certificate: '/etc/a.pem verify none' }, 'must be an absolute path'],
   [{ ...threeHosts, platform: 'compose' }, 'only for systemd'],
@@ -46,4 +47,17 @@ test('the proxy has the certificate, and the gateways at the port of gateway.env
 
   await project.setUp({ certificate: 'none' });
   expect(await project.read('deploy/systemd/haproxy.cfg')).toContain('  bind :8080\n');
+});
+
+test('the archive is on the host of a node, with a warning, until it gets another host or none', async () => {
+  const project = await createProject();
+  const findArchive = async () =>
+    /^(\S+) employee-archive$/m.exec(await project.read('deploy/systemd/services'))?.[1];
+  const { notes } = await project.setUp(threeHosts);
+  expect(notes).toContainEqual(expect.stringContaining('The archive shares db3 with a node'));
+  await project.setUp({ archive: 'vault' });
+  expect(await findArchive()).toBe('vault');
+  await project.setUp({ archive: 'none' });
+  await project.setUp();
+  expect(await findArchive()).toBeUndefined();
 });

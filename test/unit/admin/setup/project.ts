@@ -32,7 +32,14 @@ export async function createProject(config = exampleConfig) {
       write(path, (await read(path)).replace(from, to)),
     readCluster: (path = 'deploy/config.yaml') => readClusterConfig(locate(path)),
     async setUp({ platform, allowsNewPasswords = false, ...given }: Choices = {}) {
-      const hosts = { nodes: [], gateways: [], proxies: [], certificate: undefined, ...given };
+      const hosts = {
+        nodes: [],
+        gateways: [],
+        proxies: [],
+        certificate: undefined,
+        archive: undefined,
+        ...given,
+      };
       const plan = await planSetup(folder, { platform, allowsNewPasswords, hosts });
       return { ...(await writeSetup(plan)), notes: plan.deployment.notes };
     },
