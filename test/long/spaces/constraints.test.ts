@@ -100,10 +100,6 @@ describe('transitions', () => {
 
 describe('an immutable reference to a later line of an import', () => {
   const csv = 'id,parentId\n1,2\n2,\n3,\n';
-  const readParents = async () =>
-    (await send('{ folders { nodes { parentId } } }')).folders.nodes.map(
-      ({ parentId }: { parentId: unknown }) => parentId,
-    );
 
   test('is completed, and the same file can be imported again', async () => {
     expect(await importByRoute('folders.csv?upsert', csv)).toMatchObject({ added: 3, problems: [] });
@@ -200,3 +196,7 @@ test('a node evaluates random checks as SQL does', async () => {
     { numRuns: 200 },
   );
 });
+const readParents = async () =>
+  (await send('{ folders { nodes { parentId } } }')).folders.nodes.map(
+    ({ parentId }: { parentId: unknown }) => parentId,
+  );
