@@ -6,7 +6,7 @@ local fio = require('fio')
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 
 local archive_mark = require('records.storage.archive_mark')
-local fiber = require('fiber')
+local fibers = require('replicaset.fibers')
 local json = require('json')
 local socket = require('socket')
 
@@ -94,5 +94,5 @@ while true do
     if line == nil or line == '' then
         os.exit(0)
     end
-    fiber.new(reply_to, json.decode(line))
+    fibers.start('request', reply_to, json.decode(line))
 end
