@@ -21,11 +21,11 @@ export const takeLastLines = (output: string): string[] => output.trim().split('
 
 /** A Lua script that opens a copy of data in a Tarantool process of its own. */
 interface TarantoolScript {
-  /** Its path in the Lua application. */
+  /** The path of the script in the Lua application. */
   readonly name: string;
   /** The folder with the data files. */
   readonly folder: string;
-  /** Its input, which it gets as JSON. */
+  /** The input of the script, which is sent as JSON. */
   readonly request: object;
   /** What an error calls the data, such as "the archive". */
   readonly subject: string;

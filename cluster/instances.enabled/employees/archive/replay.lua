@@ -8,11 +8,9 @@ local confirmed = require('archive.confirmed')
 local dating = require('archive.dating')
 local fiber = require('fiber')
 local json = require('json')
+local scratch = require('backup.scratch')
 local statements = require('archive.statements')
 local word_indexes = require('records.catalog.word_indexes')
-
--- High enough for any stored row. The real limit was enforced by the nodes when they wrote the rows.
-local MAX_TUPLE_BYTES = 2 ^ 30
 
 ---@class Stop Where the replay ends. Without a field, it ends with the log. Times are microseconds since 1970.
 ---@field time integer? After the last transaction that ran at this time or earlier.
@@ -95,15 +93,7 @@ local function carry_over_word_indexes(last_term)
 end
 
 local function replay(request)
-    box.cfg({
-        memtx_memory = request.memory,
-        memtx_max_tuple_size = MAX_TUPLE_BYTES,
-        vinyl_max_tuple_size = MAX_TUPLE_BYTES,
-        replication_synchro_quorum = 1,
-        checkpoint_interval = 0,
-        feedback_enabled = false,
-        log_level = 'error',
-    })
+    scratch.load(request.memory)
     local progress = {count = 0, term = box.info.synchro.queue.term}
     box.ctl.promote()
     -- Nothing else runs in this process, so a long time without a yield is no error.

@@ -8,10 +8,9 @@ package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 local archive_mark = require('records.storage.archive_mark')
 local fibers = require('replicaset.fibers')
 local json = require('json')
+local scratch = require('backup.scratch')
 local socket = require('socket')
 
--- High enough for any stored row. The real limit was enforced by the nodes when they wrote the rows.
-local MAX_TUPLE_BYTES = 2 ^ 30
 -- The command reads a whole log file into its memory.
 local MAX_LOG_BYTES = 32 * 2 ^ 20
 -- How long the start waits for a node that is down.
@@ -29,8 +28,8 @@ function requests.start(settings)
         replication_timeout = settings.replicationTimeout,
         replication_connect_timeout = CONNECT_TIMEOUT_SECONDS,
         memtx_memory = settings.memory,
-        memtx_max_tuple_size = MAX_TUPLE_BYTES,
-        vinyl_max_tuple_size = MAX_TUPLE_BYTES,
+        memtx_max_tuple_size = scratch.MAX_TUPLE_BYTES,
+        vinyl_max_tuple_size = scratch.MAX_TUPLE_BYTES,
         -- Hides a mark until it is confirmed.
         memtx_use_mvcc_engine = true,
         -- After a power failure, the log must not be shorter than the segments that were copied from it.

@@ -12,11 +12,8 @@ local id_gap = require('backup.id_gap')
 local json = require('json')
 local new_replica_set = require('backup.new_replica_set')
 local ownership = require('records.catalog.ownership')
+local scratch = require('backup.scratch')
 local vshard = require('records.catalog.vshard')
-
--- High enough for any stored row. The real limit was enforced by the nodes when they wrote the rows.
-local MAX_TUPLE_BYTES = 2 ^ 30
-local LOG_LEVEL_ERROR = 2
 
 -- True for a space that has bookkeeping, and no rows of users.
 local function is_internal(name)
@@ -92,15 +89,7 @@ local function open_backup(request)
     if request.target then
         complete_conversion = new_replica_set.begin(request.target)
     end
-    box.cfg({
-        memtx_memory = request.memory,
-        memtx_max_tuple_size = MAX_TUPLE_BYTES,
-        vinyl_max_tuple_size = MAX_TUPLE_BYTES,
-        replication_synchro_quorum = 1,
-        checkpoint_interval = 0,
-        feedback_enabled = false,
-        log_level = LOG_LEVEL_ERROR,
-    })
+    scratch.load(request.memory)
 
     local backup_declarations = declarations.find_in_use(request.likelyHashes)
     local result = {}

@@ -9,11 +9,11 @@ export interface WrittenMark {
 }
 
 export type ReplicaHealth =
-  /** It receives the log, or it will when the nodes are reachable. */
+  /** The replica receives the log, or will when the nodes are reachable. */
   | { readonly kind: 'healthy' }
-  /** It must be restarted, and can then go on. */
+  /** The replica must be restarted, and can then continue its log. */
   | { readonly kind: 'stopped'; readonly reason: string }
-  /** It can never go on with this log. */
+  /** The replica can never continue its log, so the archive needs a new generation. */
   | { readonly kind: 'broken'; readonly reason: string };
 
 const diskErrorPattern = /Failed to write to disk|No space left/;

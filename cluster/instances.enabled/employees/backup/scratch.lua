@@ -1,0 +1,21 @@
+-- Loads the data files in the working directory, for a script that works on a scratch copy of a backup or an archive.
+local scratch = {}
+
+-- High enough for any stored row. The real limit was enforced by the nodes when they wrote the rows.
+scratch.MAX_TUPLE_BYTES = 2 ^ 30
+local LOG_LEVEL_ERROR = 2
+
+---@param memory integer The limit for the rows of memtx, in bytes.
+function scratch.load(memory)
+    box.cfg({
+        memtx_memory = memory,
+        memtx_max_tuple_size = scratch.MAX_TUPLE_BYTES,
+        vinyl_max_tuple_size = scratch.MAX_TUPLE_BYTES,
+        replication_synchro_quorum = 1,
+        checkpoint_interval = 0,
+        feedback_enabled = false,
+        log_level = LOG_LEVEL_ERROR,
+    })
+end
+
+return scratch
