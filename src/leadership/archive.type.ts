@@ -5,7 +5,7 @@
 export function printArchiveTypes(allocateName: (wanted: string) => string): string {
   const status = allocateName('ArchiveStatus');
   return `
-    "The state of the continuous backup that the command \`employee-gateway archive\` keeps."
+    "The state of the continuous backup that the command \`archive\` keeps."
     type ${status} {
       "Time since the newest moment that the archive has. Up to about 2 s for a healthy archive."
       ageSeconds: Float!
