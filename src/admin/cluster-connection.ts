@@ -4,9 +4,10 @@ import { once } from 'node:events';
 import type { Address } from '../base/address.js';
 import { systemClock, createTimeoutSignal } from '../base/clock.js';
 import { getErrorMessage, OperatorError } from '../base/errors.js';
-import type { Login } from '../config/cluster-config.js';
+import type { ClusterDefinition, Login } from '../config/cluster-config.js';
+import { ConfigWatcher } from '../config/config-watcher.js';
 import type { Configuration } from '../config/configuration.js';
-import { silentLog } from '../observability/log.js';
+import { type Log, silentLog } from '../observability/log.js';
 import { buildPollArguments } from '../records/protocol/declaration.js';
 import type { ReplicaSetView } from '../replicaset/view.js';
 import { createNodeOpener } from '../select-only/select-only-node.js';
@@ -33,10 +34,12 @@ export class ClusterConnection {
   readonly configuration: Configuration;
   /** The replica sets. A cluster without sharding has one. */
   readonly shards: OpenShards;
+  #cluster: ClusterDefinition;
 
   constructor(configuration: Configuration, { accessesRows = false }: ClusterConnectionOptions = {}) {
     const { settings, cluster, login } = configuration;
     this.configuration = configuration;
+    this.#cluster = cluster;
     this.shards = new OpenShards({
       ...settings,
       ...login,
@@ -46,6 +49,23 @@ export class ClusterConnection {
       clock: systemClock,
       log: silentLog,
     });
+  }
+
+  /** The replica sets and nodes that the connection has now. They change only after `followNodes`. */
+  get cluster(): Pick<ClusterDefinition, 'replicaSets' | 'nodes'> {
+    return this.#cluster;
+  }
+
+  /** For a command that runs for long: follows the shards and nodes of config.yaml. Returns a function that ends this. */
+  followNodes(log: Log): () => Promise<void> {
+    const { cluster, login, settings } = this.configuration;
+    const onNodes = (next: ClusterDefinition) => {
+      this.#cluster = next;
+      this.shards.changeShards(next.replicaSets);
+    };
+    const watcher = new ConfigWatcher({ cluster, login, settings, log, onNodes });
+    watcher.start();
+    return () => watcher.stop();
   }
 
   /** Begins to connect, runs `work`, and disconnects. */
@@ -72,7 +92,7 @@ export class ClusterConnection {
    */
   createEvaluator(login: Login): EvaluateOnNode {
     return async (name, expression, signal) => {
-      const address = this.configuration.cluster.nodes.find((node) => node.name === name);
+      const address = this.#cluster.nodes.find((node) => node.name === name);
       if (address === undefined) throw new Error(`There is no node ${name}`);
 
       try {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createTimeoutSignal } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
@@ -50,12 +51,19 @@ export class NodeSteps {
   constructor(shards: ObservedShards, options: NodeStepsOptions) {
     this.shards = shards;
     this.signal = options.signal;
+    // Each running call listens to the signal.
+    setMaxListeners(0, options.signal);
     this.#options = options;
     this.#timeoutMs = options.timeoutMs ?? defaultTimeoutMs;
   }
 
   withTimeout(timeoutMs: number): NodeSteps {
     return new NodeSteps(this.shards, { ...this.#options, timeoutMs });
+  }
+
+  /** Returns steps that also end when `signal` aborts. */
+  withSignal(signal: AbortSignal): NodeSteps {
+    return new NodeSteps(this.shards, { ...this.#options, signal: AbortSignal.any([this.signal, signal]) });
   }
 
   /** Creates a tracker that reports long waits to the operator. */
@@ -174,19 +182,20 @@ export class NodeSteps {
     if (!this.isReachable(node)) return { isDone: false, reasons: [`${node} is unreachable`] };
     this.#assertSupportsSteps(node);
 
-    const unreachable = new AbortController();
-    const abortIfUnreachable = () => {
-      if (!this.isReachable(node)) unreachable.abort();
-    };
+    const abandoned = new AbortController();
+    const abandonCall = () => abandoned.abort();
     const stopWatching = attachToShards(this.shards, ({ replicaSet }) =>
-      replicaSet.onView(abortIfUnreachable),
+      replicaSet.onView(() => {
+        if (!this.isReachable(node)) abandonCall();
+      }),
     );
-    const abandoned =
-      abandon === undefined ? unreachable.signal : AbortSignal.any([unreachable.signal, abandon]);
+    // AbortSignal.any() would leave a reference in the signal of the command for each call, and `archive` makes millions of calls.
+    const signals = abandon === undefined ? [this.signal] : [this.signal, abandon];
+    for (const signal of signals) signal.addEventListener('abort', abandonCall);
+    if (signals.some(({ aborted }) => aborted)) abandonCall();
 
     try {
-      const signal = AbortSignal.any([this.signal, abandoned]);
-      const output = await this.#options.evaluate(node, call.expression, signal);
+      const output = await this.#options.evaluate(node, call.expression, abandoned.signal);
       return { isDone: true, result: call.parseOutput(node, output) };
     } catch (error) {
       this.signal.throwIfAborted();
@@ -197,10 +206,11 @@ export class NodeSteps {
       // Any other error is final, unless the call was abandoned. The node can have died just now, so the pause first gives the
       // status polls time to find it unreachable.
       await this.pause();
-      if (!abandoned.aborted) throw error;
+      if (!abandoned.signal.aborted) throw error;
       return { isDone: false, reasons: [`${node} does not reply`] };
     } finally {
       stopWatching();
+      for (const signal of signals) signal.removeEventListener('abort', abandonCall);
     }
   }
 

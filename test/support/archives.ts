@@ -27,38 +27,51 @@ export function stopArchive(command: Launched): Promise<string> {
   return expectExit(command, 0);
 }
 
-/** Waits until the nodes know that the archive has all that has happened so far. */
-export async function waitUntilArchived(cluster: TestCluster): Promise<void> {
+/** Waits until the nodes know that the archive has all that has happened so far. With shards, `node` must name one to ask. */
+export async function waitUntilArchived(cluster: TestCluster, node?: string): Promise<void> {
   const now = 1000 * (Date.now() + 1);
   const isArchived = async () =>
     cluster.evaluate(
-      await cluster.waitForLeader(),
+      node ?? (await cluster.waitForLeader()),
       `return require('records.storage.archive_mark').read().archived_until > ...`,
       now,
     );
   await waitFor('the archive has caught up', isArchived, { timeoutMs: 60_000 });
 }
 
-/** Opens a moment of an archive in a Tarantool process, and resolves to the value of a Lua expression there. */
-export function evaluateInArchive(
-  { tarantool }: TestCluster,
-  { folder, moment }: { folder: string; moment: Moment },
+interface ArchiveMoment {
+  readonly folder: string;
+  readonly moment: Moment;
+}
+
+/** Opens a moment of an archive without shards in a Tarantool process, and resolves to the value of a Lua expression there. */
+export async function evaluateInArchive(
+  cluster: TestCluster,
+  archiveMoment: ArchiveMoment,
   expression: string,
 ): Promise<unknown> {
+  const [value] = Object.values(await evaluateInShards(cluster, archiveMoment, expression));
+  return value;
+}
+
+/** Like `evaluateInArchive`, with a value for the name of each shard. */
+export function evaluateInShards(
+  { tarantool }: TestCluster,
+  { folder, moment }: ArchiveMoment,
+  expression: string,
+): Promise<Record<string, unknown>> {
   const terminal = openTerminal({ write: () => {} }, {});
+  const { signal } = new AbortController();
+  const script = `box.cfg({log_level = 'error'}) io.write(require('json').encode(${expression})) os.exit(0)`;
   return withScratch(async (scratch) => {
-    await extractBackup({
-      folder,
-      moment,
-      scratch,
-      tarantool,
-      terminal,
-      signal: new AbortController().signal,
-    });
-    const { shards } = await readManifest(scratch);
-    const script = `box.cfg({log_level = 'error'}) io.write(require('json').encode(${expression})) os.exit(0)`;
-    const cwd = join(scratch, shards[0]?.name ?? '');
-    const { stdout } = await promisify(execFile)(tarantool.path, ['-e', script], { cwd });
-    return JSON.parse(stdout);
+    await extractBackup({ folder, moment, scratch, tarantool, terminal, signal });
+    const values: Record<string, unknown> = {};
+    for (const { name } of (await readManifest(scratch)).shards) {
+      const { stdout } = await promisify(execFile)(tarantool.path, ['-e', script], {
+        cwd: join(scratch, name),
+      });
+      values[name] = JSON.parse(stdout);
+    }
+    return values;
   });
 }

@@ -26,9 +26,11 @@ export const dataFileSchema = z.object({
   sha256: z.string(),
 });
 
+/** The name of a shard, and of its subfolder. The pattern excludes paths. */
+export const shardNameSchema = z.string().regex(/^\w[\w.-]*$/);
+
 const shardSchema = z.object({
-  /** The name of the shard, and of its subfolder. The pattern excludes paths. */
-  name: z.string().regex(/^\w[\w.-]*$/),
+  name: shardNameSchema,
   /** The leader that has written the snapshot. */
   node: z.string(),
   /** The time of the snapshot, by the clock of the leader. */

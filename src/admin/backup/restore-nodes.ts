@@ -65,7 +65,7 @@ interface RestoreJob extends RestoreOptions {
   readonly targets: readonly ShardWithTarget[];
   /** The requested nodes that get data. */
   readonly restoredNodes: readonly string[];
-  /** The requested nodes that get no data, because they are anonymous replicas. */
+  /** The requested nodes that get no data, because they are anonymous replicas, or belong to a further shard. */
   readonly skippedNodes: readonly string[];
 }
 
@@ -142,8 +142,7 @@ async function planJob(
  */
 async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly string[]> {
   const { cluster, terminal, restoredNodes } = job;
-  for (const name of job.skippedNodes)
-    terminal.say(`Skipped ${name}: it has replication.anon, and copies the data when it starts`);
+  for (const name of job.skippedNodes) terminal.say(`Skipped ${name}: ${explainSkip(name, cluster)}`);
   if (restoredNodes.length === 0) return restoredNodes;
 
   // Only the command `backup` counts the rows.
@@ -161,6 +160,12 @@ async function restoreNodes(job: RestoreJob, scratch: string): Promise<readonly 
   const nextIds = shards.flatMap((shard) => shard.nextIds);
   terminal.say(describeNextIds(nextIds, job.idGap));
   return restoredNodes;
+}
+
+function explainSkip(nodeName: string, { nodes }: ClusterDefinition): string {
+  const isAnonymous = nodes.some((node) => node.name === nodeName && node.isAnonymous);
+  if (isAnonymous) return 'it has replication.anon, and copies the data when it starts';
+  return 'the backup has no shard for it. It starts empty, as a node of a new shard';
 }
 
 /** Rewrites each shard that has a node to restore, and lists the files to copy. */

@@ -13,6 +13,8 @@ import type { BackupManifest, ShardBackup } from './manifest.js';
 export interface RestoreTarget {
   readonly name: string;
   readonly uuid: string;
+  /** Identifies this restore. */
+  readonly origin: string;
   readonly members: readonly { readonly name: string; readonly uuid: string }[];
   readonly logins: ReturnType<typeof collectLogins>;
   /** The new name of each shard, by its name in the backup. */
@@ -51,14 +53,19 @@ interface TargetContext {
   readonly newShardNames: RestoreTarget['shards'];
 }
 
-/** Finds the target for each shard of a backup. Rejects with OperatorError if config.yaml has another sharding than the backup. */
+/**
+ * Finds the target for each shard of a backup. Further replica sets become new shards. Rejects with OperatorError if config.yaml
+ * has too few replica sets, or another sharding than the backup.
+ */
 export async function findRestoreTargets(
   manifest: BackupManifest,
   { cluster, idGap }: { cluster: ClusterDefinition; idGap: number },
 ): Promise<readonly ShardWithTarget[]> {
   const backupSharding = describeSharding(manifest.shards.length, manifest.bucketCount);
   const clusterSharding = describeSharding(cluster.replicaSets.length, cluster.bucketCount);
-  if (backupSharding !== clusterSharding)
+  const fits =
+    manifest.bucketCount === cluster.bucketCount && manifest.shards.length <= cluster.replicaSets.length;
+  if (!fits)
     throw new OperatorError(`The backup has ${backupSharding}, but ${cluster.path} has ${clusterSharding}`, [
       `give it a replica set for each of ${joinItemNames(manifest.shards)}, and the same sharding. One node each is enough`,
     ]);
@@ -120,6 +127,7 @@ function buildTarget(
   return {
     name: replicaSet.name,
     uuid: chooseUuid(valueAt(options, 'database', 'replicaset_uuid'), [replicaSet.name]),
+    origin: deriveUuid(uuidInputs),
     members,
     logins,
     shards: newShardNames,

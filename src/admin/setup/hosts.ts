@@ -25,7 +25,7 @@ export interface HostChoices {
 }
 
 /** The value of `--certificate` and `--archive` that turns the feature off. */
-export const none = 'none';
+const none = 'none';
 /** With two gateways, one serves while the other restarts. */
 const defaultGatewayCount = 2;
 

@@ -1,7 +1,7 @@
 /* What differs between systemd, Docker Compose and Kubernetes: the addresses of the nodes, and the files. */
 import { ConfigError } from '../../base/errors.js';
 import { parseGatewayPort } from './gateway-settings.js';
-import { decideHosts, type HostChoices, type Hosts, none } from './hosts.js';
+import { decideHosts, type HostChoices, type Hosts } from './hosts.js';
 import type { ProductionConfig } from './production-config.js';
 import { type GeneratedFile, readShippedFile } from './project-files.js';
 import type { Platform } from './state.js';
@@ -42,8 +42,6 @@ const kubernetesFiles = [
 /** The services of compose.yaml. */
 const composeNodes = ['instance001', 'instance002', 'instance003'];
 
-const noArchiveForShards = 'A sharded cluster cannot have an archive';
-
 /** For each platform, the function that plans its deployment. Each rejects with ConfigError. */
 export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput) => Promise<Deployment>>> = {
   systemd: planSystemd,
@@ -52,18 +50,13 @@ export const deploymentPlanners: Readonly<Record<Platform, (input: PlatformInput
 };
 
 async function planSystemd({ config, choices, previousHosts, gatewaySettings }: PlatformInput) {
-  const isSharded = config.isSharded();
-  if (isSharded && (choices.archive ?? none) !== none)
-    throw new ConfigError(noArchiveForShards, ['omit --archive']);
-
-  const archive = isSharded ? none : choices.archive;
-  const hosts = decideHosts(config.listNodeNames(), { ...choices, archive }, previousHosts);
+  const hosts = decideHosts(config.listNodeNames(), choices, previousHosts);
   config.advertise((node) => hosts.nodes[node] ?? node);
   return {
     configPath: 'deploy/config.yaml',
     files: await buildSystemdFiles(hosts, parseGatewayPort(gatewaySettings)),
     hosts,
-    notes: [...describeHosts(hosts, previousHosts), ...warnOfShards(config, 'run backup from a timer')],
+    notes: describeHosts(hosts, previousHosts),
     nextStep: 'deploy/systemd/deploy.sh install',
   };
 }
@@ -79,7 +72,7 @@ async function planCompose({ config, choices }: PlatformInput): Promise<Deployme
   return {
     configPath: 'deploy/config.yaml',
     files: await readDeployFiles([...imageFiles, ...composeFiles]),
-    notes: [...serviceNotes, ...warnOfShards(config, 'remove the service archive from compose.yaml')],
+    notes: serviceNotes,
     nextStep:
       'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
   };
@@ -105,14 +98,10 @@ async function planKubernetes({ config, choices }: PlatformInput): Promise<Deplo
   return {
     configPath: 'deploy/kubernetes/config.yaml',
     files,
-    notes: warnOfShards(config, 'remove the Deployment of deploy/kubernetes/archive.yaml'),
+    notes: [],
     nextStep:
       'push the images, name them in deploy/kubernetes/kustomization.yaml, and run kubectl apply -k deploy/kubernetes',
   };
-}
-
-function warnOfShards(config: ProductionConfig, fix: string): readonly string[] {
-  return config.isSharded() ? [`${noArchiveForShards}: ${fix}`] : [];
 }
 
 function readDeployFiles(names: readonly string[]): Promise<readonly GeneratedFile[]> {

@@ -72,10 +72,6 @@ export class ProductionConfig {
     return [...this.#listInstances().keys()];
   }
 
-  isSharded(): boolean {
-    return this.#listScopes().some((scope) => scope.hasIn(['sharding', 'roles']));
-  }
-
   countReplicaSets(): number {
     return this.#listReplicaSets().length;
   }

@@ -113,3 +113,27 @@ export const undoRejectionSchema = z.object({
   referrer: z.string().optional(),
 });
 export type UndoRejection = z.output<typeof undoRejectionSchema>;
+
+/** What an archive must know about a shard. */
+export const archivedShardSchema = z.object({
+  /** Differs between a replica set and one that was restored from its data. */
+  dataId: z.string(),
+  replicaSetUuid: z.string(),
+  /** `replication.timeout`, in seconds. */
+  replicationTimeout: z.number(),
+  /** True for the shard with the first bucket, which cannot be removed. Always true without sharding. */
+  isHome: z.boolean(),
+});
+export type ArchivedShard = z.infer<typeof archivedShardSchema>;
+
+/** A confirmed mark of an archive. The log of the node `nodeId` has it, with its confirmation, at `lsn` or before. */
+export const archiveMarkSchema = z.object({
+  /** Microseconds since 1970. */
+  at: z.number(),
+  nodeId: z.number(),
+  lsn: z.number(),
+  hasBuckets: z.boolean(),
+  /** The weight of each shard in the config.yaml of the leader, by its name. Absent without sharding. */
+  weights: z.record(z.string(), z.number()).optional(),
+});
+export type ArchiveMark = z.infer<typeof archiveMarkSchema>;

@@ -3,6 +3,8 @@ import type { Id } from '../../records/model/ids.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
 import { parseAs } from '../../tarantool/node-status.js';
 import {
+  archivedShardSchema,
+  archiveMarkSchema,
   leaderSnapshotSchema,
   registeredMemberSchema,
   releaseProgressSchema,
@@ -102,14 +104,11 @@ export const stepTable = {
   },
 
   // Nodes of version 0.5.0 lack the steps of `archive`. Times are microseconds since 1970.
-  'archive.identify': {
-    arguments: takesNothing,
-    result: z.object({ replicaSetUuid: z.string(), replicationTimeout: z.number() }),
-  },
-  /** Returns null if the node belongs to another replica set. */
+  'archive.identify': { arguments: takesNothing, result: archivedShardSchema },
+  /** Returns null if the node has other data. */
   'archive.mark': {
-    arguments: takes<{ replicaSetUuid: string; archivedUntil: number | undefined }>(),
-    result: z.object({ at: z.number(), nodeId: z.number(), lsn: z.number() }).nullable(),
+    arguments: takes<{ dataId: string; archivedUntil: number | undefined }>(),
+    result: archiveMarkSchema.nullable(),
   },
   'archive.retire': { arguments: takesNothing, result: success },
 

@@ -1,11 +1,13 @@
 import { realpath } from 'node:fs/promises';
 import { Archiver } from '../../admin/backup/archive/archiver.js';
 import { openArchive } from '../../admin/backup/archive/create-archive.js';
+import { ShardTracker } from '../../admin/backup/archive/shard-tracker.js';
 import { explainFileError } from '../../admin/backup/scratch-copy.js';
 import { formatAddress } from '../../base/address.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { ConfigError, OperatorError } from '../../base/errors.js';
 import { tryLock } from '../../local/locks.js';
+import { silentLog } from '../../observability/log.js';
 import { listAllNodes } from '../../shards/observed-shards.js';
 import { type OperatorSession, runAsOperator } from '../cluster-command.js';
 import type { CommandArguments } from '../command-arguments.js';
@@ -52,40 +54,26 @@ async function retireArchive({ nodes, terminal }: OperatorSession): Promise<numb
 
 async function keepArchive(
   session: OperatorSession,
-  options: LocalBackup & { keepMs: number },
+  { folder, tarantool, keepMs }: LocalBackup & { keepMs: number },
 ): Promise<number> {
-  const { nodes, terminal, login, connection } = session;
-  const { folder, tarantool, keepMs } = options;
-  const { cluster } = connection.configuration;
-  const shard = findSupportedShard(session, options);
-
-  const { result: replicaSet } = await nodes.runOnLeader(shard, 'archive.identify');
-  const manifest = await openArchive(folder, { name: shard.name, uuid: replicaSet.replicaSetUuid });
-  const sources = cluster.nodes.filter(({ isAnonymous }) => !isAnonymous);
-  const archiver = new Archiver({
-    location: { folder, shard: manifest.shard.name },
-    replicaSetUuid: replicaSet.replicaSetUuid,
-    shard,
-    nodes,
-    replication: {
-      nodes: sources.map((node) => ({
-        uri: formatAddress(node),
-        login: login.user,
-        password: login.password,
-      })),
-      replicationTimeout: replicaSet.replicationTimeout,
-    },
-    tarantool,
-    keepMs,
-    report: (text) => terminal.say(text),
-  });
+  const { nodes, terminal, connection } = session;
+  assertSupported(session, tarantool);
+  const { homeShard } = await openArchive(folder, nodes);
+  const report = (text: string) => terminal.say(text);
 
   const releases = new DisposeStack();
   try {
+    const { cluster } = connection.configuration;
     const isLocked = await tryLock(await realpath(folder), { cluster, releases });
     if (!isLocked)
       throw new OperatorError(`${folder} is in use`, ['another employee-gateway archive writes to it']);
-    await archiver.run();
+
+    // The warnings of the watcher are about what only a gateway must reload.
+    const log = { ...silentLog, error: (_details: object, message: string) => report(message) };
+    releases.push(connection.followNodes(log));
+    const tracker = await ShardTracker.open(folder, homeShard.name);
+    const listSources = (shard: string) => listReplicationSources(session, shard);
+    await new Archiver({ folder, homeShard, nodes, tracker, tarantool, keepMs, listSources, report }).run();
   } finally {
     await releases.releaseAll();
   }
@@ -93,17 +81,14 @@ async function keepArchive(
   return exitCodes.success;
 }
 
-/**
- * Returns the only replica set of the cluster.
- * @throws OperatorError if the cluster or this machine cannot have an archive
- */
-function findSupportedShard({ nodes, connection }: OperatorSession, { tarantool }: LocalBackup) {
-  const [shard] = nodes.shards.all;
-  if (shard === undefined || connection.configuration.cluster.bucketCount !== null)
-    throw new OperatorError('A sharded cluster cannot have an archive', [
-      'run employee-gateway backup from a timer',
-    ]);
+function listReplicationSources({ connection, login }: OperatorSession, shard: string) {
+  const replicaSet = connection.cluster.replicaSets.find(({ name }) => name === shard);
+  const members = replicaSet?.nodes.filter(({ isAnonymous }) => !isAnonymous) ?? [];
+  return members.map((node) => ({ uri: formatAddress(node), login: login.user, password: login.password }));
+}
 
+/** @throws OperatorError if the cluster or this machine cannot have an archive */
+function assertSupported({ nodes }: OperatorSession, tarantool: LocalBackup['tarantool']): void {
   for (const { name, status } of listAllNodes(nodes.shards)) {
     if (status === null) continue;
     if (status.version.startsWith('2.'))
@@ -120,5 +105,4 @@ function findSupportedShard({ nodes, connection }: OperatorSession, { tarantool 
     throw new OperatorError(`An archive needs Tarantool 3, but ${tarantool.path} is ${tarantool.version}`, [
       'install the version of the nodes on this machine, and set TARANTOOL to its path',
     ]);
-  return shard;
 }

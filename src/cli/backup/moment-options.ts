@@ -8,7 +8,10 @@ const transactionSyntax = {
   parse: parseTransactionId,
   expected: 'the id of a transaction that history shows',
 };
-const positionSyntax = { parse: parsePosition, expected: 'what restore has printed, such as 1/12/3456' };
+const positionSyntax = {
+  parse: parsePosition,
+  expected: 'what restore has printed, such as replicaset001/1/12/3456',
+};
 
 /**
  * Returns the state of an archive that `--at`, `--before` or `--position` chooses.
@@ -29,7 +32,7 @@ function parseGivenMoments(args: CommandArguments): readonly Moment[] {
   const moments: Moment[] = [];
   if (time !== undefined) moments.push({ kind: 'time', timeMs: time.getTime() });
   if (transaction !== undefined) moments.push({ kind: 'before', ...transaction });
-  if (position !== undefined) moments.push({ kind: 'position', ...position });
+  if (position !== undefined) moments.push({ kind: 'position', shards: position });
   return moments;
 }
 

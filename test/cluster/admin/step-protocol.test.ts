@@ -127,11 +127,11 @@ describe.each(versions)('a node of the %s version', (version) => {
       const file = { spaces: declareBooks('id:unsigned'), access: { users: ['*:read'] } };
       expect((await run('release.plan_with_options', file)).obstacles).toEqual([]);
 
-      const { replicaSetUuid } = await run('archive.identify');
-      expect(await run('archive.mark', { replicaSetUuid, archivedUntil: undefined })).toMatchObject({
+      const { dataId } = await run('archive.identify');
+      expect(await run('archive.mark', { dataId, archivedUntil: undefined })).toMatchObject({
         nodeId: 1,
       });
-      expect(await run('archive.mark', { replicaSetUuid: 'another', archivedUntil: undefined })).toBeNull();
+      expect(await run('archive.mark', { dataId: 'another', archivedUntil: undefined })).toBeNull();
       await run('archive.retire');
     }
 

@@ -37,6 +37,9 @@ function dating.of(transaction)
         local tuple = row.BODY.tuple
         if is_insert_into(row, changes) and tuple[CHANGE_KIND] == 'change' then
             return {at = tonumber(tuple[CHANGE_AT]), number = tonumber(tuple[CHANGE_TRANSACTION])}
+        elseif is_insert_into(row, changes) and tuple[CHANGE_KIND] == 'link' then
+            -- A bucket has left or arrived.
+            return {at = tonumber(tuple[CHANGE_AT])}
         elseif is_mark(row) then
             local mark = tuple[2]
             return {at = tonumber(mark.at), declaration = mark.declaration}

@@ -4,6 +4,7 @@ local fio = require('fio')
 
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 
+local buckets = require('records.catalog.buckets')
 local confirmed = require('archive.confirmed')
 local dating = require('archive.dating')
 local fiber = require('fiber')
@@ -92,6 +93,22 @@ local function carry_over_word_indexes(last_term)
     end
 end
 
+-- Lists all buckets that this shard knows, as {id, status, generation}. vshard raises the generation with each attempt to move a bucket.
+local function list_bucket_copies()
+    local copies = {}
+    for _, row in ipairs(box.space._bucket and box.space._bucket:select() or {}) do
+        local generation = row.opts ~= nil and row.opts.generation or 0
+        table.insert(copies, {id = row.id, status = row.status, generation = generation})
+    end
+    return copies
+end
+
+-- Returns nil for a replica set that has not joined a sharded cluster.
+local function read_bucket_count()
+    local row = box.space._schema:get(buckets.FOUNDED)
+    return row and row[2]
+end
+
 local function replay(request)
     scratch.load(request.memory)
     local progress = {count = 0, term = box.info.synchro.queue.term}
@@ -108,6 +125,8 @@ local function replay(request)
         count = progress.count,
         time = progress.time,
         declaration = progress.declaration,
+        bucketCount = read_bucket_count(),
+        bucketCopies = list_bucket_copies(),
         files = box.backup.start(),
     }
 end

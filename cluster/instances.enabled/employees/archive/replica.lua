@@ -51,6 +51,11 @@ function requests.start(settings)
     return box.info.replicaset.uuid
 end
 
+---@param settings {nodes: table[]}
+function requests.change_sources(settings)
+    box.cfg({replication = settings.nodes})
+end
+
 -- Returns the time of the newest confirmed mark, the received position of each node by its id, and the state of each connection.
 function requests.status()
     local positions = setmetatable({}, {__serialize = 'map'})

@@ -1,10 +1,11 @@
 -- Gives the data of a backup the names, UUIDs and passwords of another replica set: `RestoreTarget` in src/admin/backup/targets.ts.
 -- Each host runs this by itself, and all must arrive at the same rows and vclock: the writes depend only on backup and target.
+local archive_mark = require('records.storage.archive_mark')
 local context = require('tarantool2.context')
 local credentials = require('tarantool2.credentials')
 local entries = require('records.declaration.entries')
+local scratch = require('backup.scratch')
 local uuid = require('uuid')
-local word_indexes = require('records.catalog.word_indexes')
 
 local new_replica_set = {}
 
@@ -43,16 +44,6 @@ local function rename_during_recovery(target)
         end
         return build_cluster_row(row[KEY], {uuid = uuid.str()})
     end)
-end
-
--- Promotes this process, which begins a new term. The full-text indexes count as valid only in the term that `_schema` records for
--- them. If they were valid before the promotion, the new term is recorded, so that they need not be built again.
-local function become_writable()
-    local are_word_indexes_valid = word_indexes.stored_term() == box.info.synchro.queue.term
-    box.ctl.promote()
-    if are_word_indexes_valid then
-        box.space._schema:replace({word_indexes.TERM, box.info.synchro.queue.term})
-    end
 end
 
 -- Deletes the former members, and registers the new members. This process is already registered as members[1].
@@ -132,8 +123,9 @@ function new_replica_set.begin(target)
 
     return function()
         if IS_TARANTOOL_3 then
-            become_writable()
+            scratch.become_writable()
             box.space._schema:replace({'replicaset_name', target.name})
+            box.space._schema:replace({archive_mark.ORIGIN_KEY, target.origin})
         end
         replace_members(target.members)
         delete_log_consumers()

@@ -1,4 +1,4 @@
-import type { ExtractedState } from './moment.js';
+import { type ExtractedState, formatPosition, type Moment, toMilliseconds } from './moment.js';
 import type { Period } from './routes.js';
 
 export const formatTime = (timeMs: number): string => new Date(timeMs).toISOString();
@@ -15,3 +15,11 @@ export function describeArchive(periods: readonly Period[], problems: readonly s
 
 export const describeState = ({ timeMs, position }: ExtractedState): string =>
   `The state of ${formatTime(timeMs)}. To get exactly this state on other hosts, give --position ${position}`;
+
+export function describeMoment(moment: Moment): string {
+  if (moment.kind === 'time') return formatTime(moment.timeMs);
+  if (moment.kind === 'before')
+    return `the state before that transaction of ${formatTime(toMilliseconds(moment.at))}`;
+  if (moment.kind === 'position') return `the position ${formatPosition(moment.shards)}`;
+  return 'the newest state';
+}

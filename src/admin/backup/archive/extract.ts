@@ -1,23 +1,22 @@
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperatorError } from '../../../base/errors.js';
 import type { Terminal } from '../../../base/terminal.js';
-import { measureFile, writeManifest } from '../manifest.js';
+import { findBucketProblems, measureFile, type ShardBackup, writeManifest } from '../manifest.js';
 import { assertSameMajorVersion, type OpenBackupOptions } from '../scratch-copy.js';
-import { formatTime } from './archive-text.js';
-import { type Damage, describeMissingSegments, findAllDamage, findDamage } from './damage.js';
-
+import { describeMoment, formatTime } from './archive-text.js';
+import { decideSettlement } from './bucket-owners.js';
+import { chooseIntactRoutes, getTime, type ShardRoute } from './choose-routes.js';
+import { getReplicaFolder, readArchiveManifest } from './layout.js';
 import {
-  type Generation,
-  getReplicaFolder,
-  listGenerations,
-  readArchiveManifest,
-  type Segment,
-  type ShardLocation,
-} from './layout.js';
-import { type ExtractedState, formatPosition, type Moment, toMilliseconds } from './moment.js';
-import { replayLogs, type ReplayResult } from './replay.js';
-import { findNearestTime, findRouteTo, listPeriods, listRoutes, type Route } from './routes.js';
+  type ExtractedState,
+  findShardPosition,
+  formatPosition,
+  type Moment,
+  type ShardPosition,
+  toMilliseconds,
+} from './moment.js';
+import { replayLogs, type ReplayResult, settleBuckets } from './replay.js';
 import { BrokenLogError, readNewPieces } from './segments.js';
 
 /* Turns one moment of an archive into an ordinary backup in a temporary folder. From there on, a restore is that of any backup. */
@@ -27,6 +26,15 @@ export interface ExtractOptions extends OpenBackupOptions {
   /** The empty temporary folder that becomes the backup. */
   readonly scratch: string;
   readonly terminal: Terminal;
+}
+
+interface ReplayedShard extends ReplayResult {
+  readonly name: string;
+  readonly position: ShardPosition;
+  /** The time of the last transaction that has one. */
+  readonly timeMs: number;
+  /** False if the log ends before the moment. */
+  readonly hasReachedMoment: boolean;
 }
 
 /** @throws OperatorError if the operator has chosen a moment. For a folder that is no archive. */
@@ -40,109 +48,104 @@ export function assertNoMoment({ folder, moment }: Pick<ExtractOptions, 'folder'
 /** Rejects with OperatorError, which names the nearest time that works, if the archive cannot restore the moment. */
 export async function extractBackup(options: ExtractOptions): Promise<ExtractedState> {
   const { folder, moment, scratch, terminal } = options;
-  const { shard } = await readArchiveManifest(folder);
-  const location = { folder, shard: shard.name };
-  const generations = await listGenerations(location);
-  const route = await terminal.showProgress('Checking the archive', chooseIntactRoute(generations, options));
-  const { base } = route;
-  assertSameMajorVersion(options.tarantool, base.tarantool);
+  const { homeShard } = await readArchiveManifest(folder);
+  const routes = await terminal.showProgress('Checking the archive', chooseIntactRoutes(folder, moment));
+  const bases = routes.map(({ route }) => route.base);
+  for (const base of bases) assertSameMajorVersion(options.tarantool, base.tarantool);
 
-  const segments = selectSegments(route, moment);
-  const needsTail = route.isOpen && segments.length === route.segments.length;
-  const tail = needsTail ? await copyTail(route, location, scratch) : [];
-  const logs = [...segments.map(({ path }) => path), ...tail];
-  const target = join(scratch, shard.name);
-  const result = await replayLogs({ base, logs, moment, target }, options);
+  const replayedShards = await replayShards(routes, options);
+  const timeMs = Math.min(...replayedShards.map((shard) => shard.timeMs));
+  const refuse = (problems: readonly string[]) =>
+    new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
+      ...problems,
+      `the newest time that works is --at ${formatTime(timeMs)}`,
+    ]);
+  const shortShards = replayedShards.filter(({ hasReachedMoment }) => !hasReachedMoment);
+  if (shortShards.length > 0)
+    throw refuse(shortShards.map(({ name }) => `the log of ${name} ends without reaching it`));
 
-  const timeMs = result.time === undefined ? base.timeMs : toMilliseconds(result.time);
-  assertReached(moment, { ...result, timeMs }, folder);
-
-  const position = formatPosition({
-    generation: route.generation,
-    base: base.firstSegment,
-    count: result.count,
-  });
-  const files = [];
-  for (const name of result.files) files.push({ name, ...(await measureFile(join(target, name))) });
-  const { declaration } = result;
-  await writeManifest(scratch, {
-    format: 1,
+  const shards: ShardBackup[] = [];
+  for (const shard of replayedShards) shards.push(await completeShard(shard, replayedShards, options));
+  const position = formatPosition(replayedShards.map((shard) => shard.position));
+  const manifest = {
+    format: 1 as const,
     // The UUIDs of the restored nodes are derived from this, so that nodes from different positions cannot replicate.
-    id: `${shard.uuid}/${base.timeMs}/${position}`,
-    tarantool: base.tarantool,
-    bucketCount: null,
-    shards: [
-      {
-        name: shard.name,
-        node: 'the archive',
-        time: formatTime(timeMs),
-        declaration,
-        buckets: '',
-        rows: {},
-        files,
-      },
-    ],
-  });
+    id: [homeShard.dataId, ...bases.map((base) => base.timeMs), position].join('/'),
+    tarantool: bases[0]?.tarantool ?? options.tarantool.version,
+    bucketCount: replayedShards.find(({ bucketCount }) => bucketCount !== undefined)?.bucketCount ?? null,
+    shards,
+  };
+  const bucketProblems = findBucketProblems(manifest);
+  if (bucketProblems.length > 0) throw refuse(bucketProblems);
+
+  await writeManifest(scratch, manifest);
   return { timeMs, position };
 }
 
-/** Usually checks only the files that are needed. After finding damage, it checks all, and takes another route if there is one. */
-async function chooseIntactRoute(
-  generations: readonly Generation[],
+async function replayShards(
+  routes: readonly ShardRoute[],
   options: ExtractOptions,
-): Promise<Route> {
-  const route = chooseRoute(generations, new Map(), options);
-  const damage = await findDamage({ bases: [route.base], segments: selectSegments(route, options.moment) });
-  if (damage.size === 0) return route;
-  return chooseRoute(generations, await findAllDamage(generations), options);
+): Promise<readonly ReplayedShard[]> {
+  const { moment } = options;
+  if (moment.kind === 'before') return replayUntilTransaction(routes, options);
+
+  const shards: ReplayedShard[] = [];
+  for (const route of routes) shards.push(await replayShard(route, options));
+  return shards;
 }
 
-function chooseRoute(
-  generations: readonly Generation[],
-  damage: Damage,
-  { folder, moment }: ExtractOptions,
-): Route {
-  const routes = listRoutes(generations, new Set(damage.keys()));
-  const route = findRoute(routes, moment);
-  if (route !== undefined) return route;
+/** Stops the shard that has run a transaction just before it, and the other shards at its time. */
+async function replayUntilTransaction(
+  routes: readonly ShardRoute[],
+  options: ExtractOptions,
+): Promise<readonly ReplayedShard[]> {
+  const { folder, moment } = options;
+  const sameTime: Moment = { kind: 'time', timeMs: getTime(moment) ?? 0 };
+  for (const candidate of routes) {
+    const owner = await replayShard(candidate, options);
+    if (!owner.hasReachedMoment) continue;
 
-  const wantedMs = getTime(moment);
-  const periods = listPeriods(routes);
-  const nearestMs = wantedMs === undefined ? periods.at(-1)?.untilMs : findNearestTime(periods, wantedMs);
-  const advice =
-    nearestMs === undefined
-      ? 'it has no complete base. A new archive has one when `archive` prints "New base"'
-      : `the nearest time that works is --at ${formatTime(nearestMs)}`;
-  const problems = [...damage.values(), ...generations.flatMap(describeMissingSegments)];
-  throw new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [...problems, advice]);
+    const shards: ReplayedShard[] = [];
+    for (const route of routes)
+      shards.push(route === candidate ? owner : await replayShard(route, { ...options, moment: sameTime }));
+    return shards;
+  }
+  throw new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
+    'its log has no such transaction. `backup --verify` lists the times that it has',
+  ]);
 }
 
-function findRoute(routes: readonly Route[], moment: Moment): Route | undefined {
-  const timeMs = getTime(moment);
-  if (timeMs !== undefined) return findRouteTo(routes, timeMs);
-  if (moment.kind !== 'position') return routes.findLast(({ isOpen }) => isOpen);
-  return routes.find(
-    ({ generation, base }) => generation === moment.generation && base.firstSegment === moment.base,
-  );
-}
+async function replayShard(shardRoute: ShardRoute, options: ExtractOptions): Promise<ReplayedShard> {
+  const { shard, route, segments } = shardRoute;
+  const { moment, scratch } = options;
+  const { base, generation } = route;
+  const target = join(scratch, shard);
+  await rm(target, { recursive: true, force: true });
 
-/** Returns a time that the route to a moment must include, if that is known. */
-function getTime(moment: Moment): number | undefined {
-  if (moment.kind === 'time') return moment.timeMs;
-  // A base of the same millisecond can already have the transaction.
-  return moment.kind === 'before' ? toMilliseconds(moment.at) - 1 : undefined;
-}
+  const needsTail = route.isOpen && segments.length === route.segments.length;
+  const tail = needsTail ? await copyTail(shardRoute, options) : [];
+  const logs = [...segments.map(({ path }) => path), ...tail];
+  const result = await replayLogs({ shard, base, logs, moment, target }, options);
 
-/** Leaves out the segments after a time. Those until a later mark stay, which tells the replay that it has passed the time. */
-function selectSegments({ segments }: Route, moment: Moment): readonly Segment[] {
-  if (moment.kind !== 'time') return segments;
-  const lastNeeded = segments.findIndex(({ untilMs }) => untilMs > moment.timeMs);
-  return lastNeeded === -1 ? segments : segments.slice(0, lastNeeded + 1);
+  const { count } = result;
+  const timeMs = Math.max(base.timeMs, toMilliseconds(result.time ?? 0));
+  const endsAtTime = moment.kind === 'time' && moment.timeMs <= timeMs;
+  const endsAtPosition = findShardPosition(moment, shard)?.count === count;
+  return {
+    ...result,
+    name: shard,
+    position: { shard, generation, base: base.firstSegment, count },
+    timeMs,
+    hasReachedMoment: result.hasMetStop || moment.kind === 'newest' || endsAtTime || endsAtPosition,
+  };
 }
 
 /** Copies the part of the replica's log that is in no segment yet. Resolves to the paths of the copies. */
-async function copyTail(route: Route, location: ShardLocation, scratch: string): Promise<string[]> {
-  const replicaFolder = getReplicaFolder(location, route.generation);
+async function copyTail(
+  { shard, route }: ShardRoute,
+  { folder, scratch }: ExtractOptions,
+): Promise<string[]> {
+  const replicaFolder = getReplicaFolder({ folder, shard }, route.generation);
   const paths: string[] = [];
   try {
     for await (const { source, content } of readNewPieces(replicaFolder, route.segments.at(-1))) {
@@ -157,21 +160,25 @@ async function copyTail(route: Route, location: ShardLocation, scratch: string):
   return paths;
 }
 
-/** @throws OperatorError if the log has ended before the moment */
-function assertReached(moment: Moment, result: ReplayResult & { timeMs: number }, folder: string): void {
-  const endsAtTime = moment.kind === 'time' && moment.timeMs <= result.timeMs;
-  const endsAtPosition = moment.kind === 'position' && moment.count === result.count;
-  if (result.hasMetStop || moment.kind === 'newest' || endsAtTime || endsAtPosition) return;
+/** Ends the moves of the shard's buckets, and describes its files. */
+async function completeShard(
+  shard: ReplayedShard,
+  allShards: readonly ReplayedShard[],
+  options: ExtractOptions,
+): Promise<ShardBackup> {
+  const { name, timeMs, declaration } = shard;
+  const target = join(options.scratch, name);
+  const settlement = decideSettlement(shard, allShards);
+  const isSettled = settlement.activate.length === 0 && settlement.discard.length === 0;
+  const fileNames = isSettled
+    ? shard.files
+    : await options.terminal.showProgress(
+        `Ending the moves of buckets in ${name}`,
+        settleBuckets(target, settlement, options),
+      );
 
-  throw new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
-    `its log ends without reaching it. The newest time that works is --at ${formatTime(result.timeMs)}`,
-  ]);
-}
-
-function describeMoment(moment: Moment): string {
-  if (moment.kind === 'time') return formatTime(moment.timeMs);
-  if (moment.kind === 'before')
-    return `the state before that transaction of ${formatTime(toMilliseconds(moment.at))}`;
-  if (moment.kind === 'position') return `the position ${formatPosition(moment)}`;
-  return 'the newest state';
+  const files = [];
+  for (const file of fileNames) files.push({ name: file, ...(await measureFile(join(target, file))) });
+  const buckets = String(settlement.owned);
+  return { name, node: 'the archive', time: formatTime(timeMs), declaration, buckets, rows: {}, files };
 }

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { OperatorError } from '../../../base/errors.js';
 import type { GenerationWriter } from './generation-writer.js';
 import { toMilliseconds } from './moment.js';
-import type { ArchiveReplica } from './replica.js';
+import type { ArchiveReplica, ReplicaSettings } from './replica.js';
 import { decideReplicaHealth, type WrittenMark } from './replica-health.js';
 import { BrokenLogError } from './segments.js';
 
@@ -22,6 +22,8 @@ export interface FollowOptions {
   readonly tarantoolVersion: string;
   readonly keepMs: number;
   readonly signal: AbortSignal;
+  /** Returns the nodes that config.yaml has now. */
+  readonly listSources: () => ReplicaSettings['nodes'];
   /** Returns the last mark that the cluster has confirmed. */
   readonly getWrittenMark: () => WrittenMark | undefined;
   /** Gets the time, in microseconds, of each mark that can be restored. */
@@ -60,9 +62,10 @@ export class ReplicaFollower {
   }
 
   async #watchReplica(signal: AbortSignal): Promise<never> {
-    const { replica, getWrittenMark, onArchived } = this.#options;
+    const { replica, listSources, getWrittenMark, onArchived } = this.#options;
     let brokenPolls = 0;
     for (;;) {
+      await replica.useSources(listSources());
       const writtenMark = getWrittenMark();
       const status = await replica.readStatus();
       this.#markAt = status.markAt;

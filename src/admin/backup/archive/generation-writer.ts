@@ -103,7 +103,7 @@ export class GenerationWriter {
   }
 
   async #publishDraft(name: string): Promise<void> {
-    await mkdir(this.#folder, { recursive: true });
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     await rename(this.#draftPath, join(this.#folder, name));
     await flushToDisk(this.#folder);
   }

@@ -1,15 +1,16 @@
 import { existsSync } from 'node:fs';
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { OperatorError } from '../../../base/errors.js';
 import { asObject, parseJson } from '../../../base/json.js';
-import { dataFileSchema } from '../manifest.js';
+import { dataFileSchema, flushToDisk, shardNameSchema } from '../manifest.js';
 
 /*
  * The files of an archive:
  *
- *   archive.json                            names the replica set
+ *   archive.json                            identifies the cluster
+ *   shards-TIME.json                        lists the shards that a restore needs from TIME on
  *   SHARD/generation-1/base-7/              a base: a snapshot, and base.json. Its log begins with segment 7
  *   SHARD/generation-1/7-TIME-SHA256.xlog   a segment: a piece of the log. With the earlier ones, it has all writes until TIME
  *   .work/SHARD/generation-1/               the files of the anonymous replica, with the newest part of the log
@@ -19,7 +20,8 @@ import { dataFileSchema } from '../manifest.js';
 
 const archiveSchema = z.object({
   format: z.literal(1),
-  shard: z.object({ name: z.string().regex(/^\w[\w.-]*$/), uuid: z.string() }),
+  /** Other shards can come and go, so the shard with the first bucket stands for the cluster. */
+  homeShard: z.object({ name: shardNameSchema, dataId: z.string() }),
 });
 /** The content of archive.json. */
 export type ArchiveManifest = z.infer<typeof archiveSchema>;
@@ -58,7 +60,7 @@ export interface Generation {
   readonly segments: readonly Segment[];
 }
 
-/** The folder of an archive, and the name of its replica set. */
+/** The folder of an archive, and the name of a replica set in it. */
 export interface ShardLocation {
   readonly folder: string;
   readonly shard: string;
@@ -67,11 +69,13 @@ export interface ShardLocation {
 export const getManifestPath = (folder: string): string => join(folder, 'archive.json');
 export const isArchive = (folder: string): boolean => existsSync(getManifestPath(folder));
 
-export const getWorkFolder = ({ folder, shard }: ShardLocation): string => join(folder, '.work', shard);
+export const getWorkRoot = (folder: string): string => join(folder, '.work');
+export const getWorkFolder = ({ folder, shard }: ShardLocation): string => join(getWorkRoot(folder), shard);
+export const getShardFolder = ({ folder, shard }: ShardLocation): string => join(folder, shard);
 export const getReplicaFolder = (location: ShardLocation, generation: number): string =>
   join(getWorkFolder(location), `generation-${generation}`);
-export const getGenerationFolder = ({ folder, shard }: ShardLocation, generation: number): string =>
-  join(folder, shard, `generation-${generation}`);
+export const getGenerationFolder = (location: ShardLocation, generation: number): string =>
+  join(getShardFolder(location), `generation-${generation}`);
 
 /** Numbers are padded, so that a listing shows the files in their order. */
 const padNumber = (number: number): string => String(number).padStart(8, '0');
@@ -81,9 +85,10 @@ export const formatBaseName = (firstSegment: number): string => `base-${padNumbe
 export const checksumLength = 16;
 
 /** The time has no colons, which some file systems and services refuse. */
+export const formatFileTime = (timeMs: number): string => new Date(timeMs).toISOString().replaceAll(':', '.');
+
 export function formatSegmentName({ number, untilMs, checksum }: Omit<Segment, 'path'>): string {
-  const time = new Date(untilMs).toISOString().replaceAll(':', '.');
-  return `${padNumber(number)}-${time}-${checksum}.xlog`;
+  return `${padNumber(number)}-${formatFileTime(untilMs)}-${checksum}.xlog`;
 }
 
 const segmentNamePattern = /^(\d+)-([\d-]{10}T\d\d)\.(\d\d)\.(\d\d\.\d{3}Z)-([\da-f]+)\.xlog$/;
@@ -97,18 +102,30 @@ export function parseSegmentName(name: string): Omit<Segment, 'path'> | null {
 }
 
 /** Reads archive.json. Rejects with OperatorError if it is invalid. */
-export async function readArchiveManifest(folder: string): Promise<ArchiveManifest> {
-  const path = getManifestPath(folder);
-  const { data } = archiveSchema.safeParse(parseJson(await readFile(path, 'utf8')));
+export const readArchiveManifest = (folder: string): Promise<ArchiveManifest> =>
+  readJsonFile(getManifestPath(folder), archiveSchema);
+
+/** Rejects with OperatorError if the content does not match the schema. */
+export async function readJsonFile<Content>(path: string, schema: z.ZodType<Content>): Promise<Content> {
+  const { data } = schema.safeParse(parseJson(await readFile(path, 'utf8')));
   if (data !== undefined) return data;
   throw new OperatorError(`${path} is damaged, or from a later version`, [
     'use another copy, or that version',
   ]);
 }
 
+/** Adds a file to the folder of an archive. The file appears complete. */
+export async function publishJsonFile(path: string, content: object): Promise<void> {
+  const folder = dirname(path);
+  const draftPath = join(getWorkRoot(folder), '.draft.json');
+  await writeFile(draftPath, `${JSON.stringify(content, null, 2)}\n`, { flush: true });
+  await rename(draftPath, path);
+  await flushToDisk(folder);
+}
+
 /** Lists the generations, oldest first. */
 export async function listGenerations(location: ShardLocation): Promise<readonly Generation[]> {
-  const names = await listFolder(join(location.folder, location.shard));
+  const names = await listFolder(getShardFolder(location));
   const numbers = findNumbers(names, /^generation-(\d+)$/);
   return Promise.all(numbers.map((number) => readGeneration(location, number)));
 }

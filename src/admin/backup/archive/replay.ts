@@ -5,8 +5,11 @@ import type { Terminal } from '../../../base/terminal.js';
 import { selectSnapshotFiles } from '../manifest.js';
 import { copyDataFile, type OpenBackupOptions } from '../scratch-copy.js';
 import { getMemoryLimit, runScript } from '../tarantool-script.js';
+import type { Settlement } from './bucket-owners.js';
 import type { Base } from './layout.js';
-import type { Moment } from './moment.js';
+import { findShardPosition, type Moment } from './moment.js';
+
+const filesSchema = z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles);
 
 /** The last line that archive/replay.lua prints. */
 const outputSchema = z.object({
@@ -19,12 +22,16 @@ const outputSchema = z.object({
     time: z.number().optional(),
     /** The hash of the spaces that the leader served at the last mark. */
     declaration: z.string().optional(),
-    files: z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles),
+    /** Absent if the replica set was no shard at that moment. */
+    bucketCount: z.number().optional(),
+    bucketCopies: z.array(z.object({ id: z.number(), status: z.string(), generation: z.number() })),
+    files: filesSchema,
   }),
 });
 export type ReplayResult = z.infer<typeof outputSchema>['result'];
 
 interface ReplayRequest {
+  readonly shard: string;
   readonly base: Base;
   /** The paths of the segments to apply. */
   readonly logs: readonly string[];
@@ -35,7 +42,7 @@ interface ReplayRequest {
 
 /** Applies logs to a copy of a base, until a moment. Rejects with OperatorError. */
 export async function replayLogs(
-  { base, logs, moment, target }: ReplayRequest,
+  { shard, base, logs, moment, target }: ReplayRequest,
   options: OpenBackupOptions & { readonly terminal: Terminal },
 ): Promise<ReplayResult> {
   for (const { name } of base.files)
@@ -46,11 +53,11 @@ export async function replayLogs(
   const onOutputLine = () => {
     readLogs = Math.min(readLogs + 1, logs.length);
   };
-  const describeProgress = () => `Replaying the log: ${readLogs} of ${logs.length} files`;
+  const describeProgress = () => `Replaying the log of ${shard}: ${readLogs} of ${logs.length} files`;
 
   // The script runs in another folder.
   const absoluteLogs = logs.map((path) => resolve(path));
-  const request = { memory: getMemoryLimit(), logs: absoluteLogs, stop: toStop(moment) };
+  const request = { memory: getMemoryLimit(), logs: absoluteLogs, stop: toStop(moment, shard) };
   const script = {
     name: 'archive/replay.lua',
     folder: target,
@@ -64,10 +71,21 @@ export async function replayLogs(
   return outputSchema.parse(parseJson(lastLine)).result;
 }
 
+/** Changes the states of buckets in the result of a replay. Resolves to the files of the new snapshot. Rejects with OperatorError. */
+export async function settleBuckets(
+  target: string,
+  { activate, discard }: Settlement,
+  options: OpenBackupOptions,
+): Promise<string[]> {
+  const request = { memory: getMemoryLimit(), activate, discard };
+  const script = { name: 'archive/settle_buckets.lua', folder: target, request, subject: 'the archive' };
+  return filesSchema.parse(parseJson(await runScript(script, options)));
+}
+
 /** Converts a moment to the `Stop` of archive/replay.lua. */
-function toStop(moment: Moment): object {
+function toStop(moment: Moment, shard: string): object {
   if (moment.kind === 'time') return { time: 1000 * moment.timeMs + 999 };
   if (moment.kind === 'before') return { transaction: { at: moment.at, number: moment.number } };
-  if (moment.kind === 'position') return { count: moment.count };
+  if (moment.kind === 'position') return { count: findShardPosition(moment, shard)?.count };
   return {};
 }

@@ -1,12 +1,7 @@
+import type { ArchiveMark } from '../../steps/step-results.js';
 import type { ReplicaStatus } from './replica.js';
 
-/** A mark that the cluster has confirmed. The log of the node `nodeId` has it, with its confirmation, at `lsn` or before. */
-export interface WrittenMark {
-  /** Microseconds since 1970. */
-  readonly at: number;
-  readonly nodeId: number;
-  readonly lsn: number;
-}
+export type WrittenMark = Pick<ArchiveMark, 'at' | 'nodeId' | 'lsn'>;
 
 export type ReplicaHealth =
   /** The replica receives the log, or will when the nodes are reachable. */

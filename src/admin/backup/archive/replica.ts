@@ -1,6 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { join, normalize, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { runWithTimeout } from '../../../base/clock.js';
 import { OperatorError } from '../../../base/errors.js';
@@ -51,6 +52,7 @@ export class ArchiveReplica {
   readonly #exited: Promise<void>;
   /** What settles each open request, by its id. */
   readonly #requests = new Map<number, (reply: Omit<z.infer<typeof replySchema>, 'id'>) => void>();
+  #sources: ReplicaSettings['nodes'] = [];
   #lastId = 0;
   #errorOutput = '';
   #exitReason: string | undefined;
@@ -74,8 +76,16 @@ export class ArchiveReplica {
 
   /** Loads or copies the data, and begins to follow the nodes. Resolves to the UUID of the replica set. */
   async start(settings: ReplicaSettings): Promise<string> {
+    this.#sources = settings.nodes;
     const argument = { ...settings, memory: getMemoryLimit() };
     return z.string().parse(await this.#request({ name: 'start', argument }, loadTimeoutMs));
+  }
+
+  /** Replicates from these nodes of the same replica set. Does nothing if they have not changed. */
+  async useSources(nodes: ReplicaSettings['nodes']): Promise<void> {
+    if (isDeepStrictEqual(nodes, this.#sources)) return;
+    this.#sources = nodes;
+    await this.#request({ name: 'change_sources', argument: { nodes } }, statusTimeoutMs);
   }
 
   async readStatus(): Promise<ReplicaStatus> {

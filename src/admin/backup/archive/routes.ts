@@ -51,16 +51,20 @@ export function findRouteTo(routes: readonly Route[], timeMs: number): Route | u
   );
 }
 
-/** Joins the routes that overlap. Returns the periods that can be restored, oldest first. */
-export function listPeriods(routes: readonly Route[]): Period[] {
-  const periods: Period[] = [];
-  for (const { base, untilMs } of routes) {
-    const previous = periods.at(-1);
-    const overlaps = previous !== undefined && base.timeMs <= previous.untilMs;
-    if (overlaps) periods.splice(-1, 1, { ...previous, untilMs: Math.max(previous.untilMs, untilMs) });
-    else periods.push({ fromMs: base.timeMs, untilMs });
+/** Returns the periods that the routes can restore, oldest first. */
+export const listPeriods = (routes: readonly Route[]): Period[] =>
+  joinPeriods(routes.map(({ base, untilMs }) => ({ fromMs: base.timeMs, untilMs })));
+
+/** Joins the periods that overlap or touch. They must be ordered by their beginnings. */
+export function joinPeriods(periods: readonly Period[]): Period[] {
+  const joined: Period[] = [];
+  for (const period of periods) {
+    const previous = joined.at(-1);
+    const touches = previous !== undefined && period.fromMs <= previous.untilMs + 1;
+    if (touches) joined.splice(-1, 1, { ...previous, untilMs: Math.max(previous.untilMs, period.untilMs) });
+    else joined.push(period);
   }
-  return periods;
+  return joined;
 }
 
 /** Returns the time in the periods that is nearest to `timeMs`, or undefined if there are no periods. */

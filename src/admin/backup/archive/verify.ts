@@ -1,8 +1,14 @@
 import type { BackupWorkspace } from '../create-backup.js';
-import { describeMissingSegments, findAllDamage } from './damage.js';
+import {
+  listAllGenerations,
+  listProblems,
+  listRestorablePeriods,
+  listShardRoutes,
+  readContents,
+} from './contents.js';
+import { findAllDamage } from './damage.js';
 import { extractBackup } from './extract.js';
-import { listGenerations, readArchiveManifest } from './layout.js';
-import { listPeriods, listRoutes, type Period } from './routes.js';
+import type { Period } from './routes.js';
 
 export interface ArchiveVerdict {
   readonly periods: readonly Period[];
@@ -12,18 +18,22 @@ export interface ArchiveVerdict {
 /** Compares all files with their checksums, and proves that the newest state can be restored. Rejects with OperatorError. */
 export async function verifyArchive(workspace: BackupWorkspace): Promise<ArchiveVerdict> {
   const { folder, terminal } = workspace;
-  const { shard } = await readArchiveManifest(folder);
-  const generations = await listGenerations({ folder, shard: shard.name });
-  const damage = await terminal.showProgress('Checking the archive', findAllDamage(generations));
+  const files = await readContents(folder);
+  const damage = await terminal.showProgress(
+    'Checking the archive',
+    findAllDamage(listAllGenerations(files)),
+  );
+  const contents = { ...files, damage };
+  const problems = listProblems(contents);
 
-  const routes = listRoutes(generations, new Set(damage.keys()));
-  const periods = listPeriods(routes);
-  const problems = [...damage.values(), ...generations.flatMap(describeMissingSegments)];
-  const newestPeriod = periods.at(-1);
-  if (newestPeriod === undefined || !routes.some(({ isOpen }) => isOpen))
+  const hasWholeLog = (shard: string) => listShardRoutes(contents, shard).some(({ isOpen }) => isOpen);
+  const hasNewestState = contents.lists.at(-1)?.shards.every(hasWholeLog) ?? false;
+  if (!hasNewestState) {
+    const periods = listRestorablePeriods(contents);
     return { periods, problems: [...problems, 'The newest state cannot be restored'] };
+  }
 
-  // The log of a running archive goes on after its last segment.
+  // The logs of a running archive go on after their last segments.
   const { timeMs } = await extractBackup({ ...workspace, moment: { kind: 'newest' } });
-  return { periods: [...periods.slice(0, -1), { ...newestPeriod, untilMs: timeMs }], problems };
+  return { periods: listRestorablePeriods(contents, timeMs), problems };
 }

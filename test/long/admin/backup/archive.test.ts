@@ -1,5 +1,7 @@
-import { cp, readdir, rm, writeFile } from 'node:fs/promises';
+import { execFile, spawnSync } from 'node:child_process';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { listGenerations } from '../../../../src/admin/backup/archive/layout.js';
 import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
@@ -18,6 +20,7 @@ import { findTestTarantool } from '../../../support/tarantool.js';
 /* docs/archive.md. The tests share one archive, and build on each other. */
 
 const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
+const hasRclone = spawnSync('rclone', ['version']).status === 0;
 const node = 'n1';
 const cluster = useCluster({ names: [node] });
 const folder = (name = 'archive') => join(cluster().directory, name);
@@ -101,7 +104,7 @@ describe.skipIf(isTarantool2)('an archive', () => {
       `the nearest time that works is --at ${baseTime}`,
     );
     expect(await expectExit(restore('archive', '--at', '2999-01-01T00:00Z'), 1)).toContain(
-      'The newest time that works is',
+      'the newest time that works is',
     );
     expect(await expectExit(restore('archive', '--at', 'noon'), 2)).toContain(
       '--at must be a time with its zone',
@@ -120,6 +123,35 @@ describe.skipIf(isTarantool2)('an archive', () => {
     await rm(damaged);
     expect(await expectExit(run('backup', '--verify', folder('copy')), 1)).toContain('lacks segment');
     await expectExit(restore('copy', '--at', lastGoodTime), 0);
+  });
+
+  test.runIf(hasRclone)('that rclone has copied while it runs can be restored from the copy', async () => {
+    const archive = startArchive(cluster(), folder());
+    const recipe = /^rclone (.+) \/var\S+ remote:\S+$/m.exec(await readFile('docs/archive.md', 'utf8'));
+    const options = (recipe?.[1] ?? '').replaceAll("'", '').split(' ');
+    const copy = () => promisify(execFile)('rclone', [...options, folder(), folder('remote')]);
+    await copy();
+    await lua(`box.space.employees:update(1, {{'=', 'position', 'Copied'}})`);
+    await waitUntilArchived(cluster());
+    await stopArchive(archive);
+    await copy();
+
+    expect(await readdir(folder('remote'))).not.toContain('.work');
+    const newest = { folder: folder('remote'), moment: { kind: 'newest' } } as const;
+    expect(await evaluateInArchive(cluster(), newest, 'box.space.employees:get(1).position')).toBe('Copied');
+  });
+
+  test('refuses a restored cluster that has the UUID of the original', async () => {
+    const uuid = await lua('return box.info.replicaset.uuid');
+    const copy = await TestCluster.prepare({
+      names: ['c1'],
+      adjust: (config) => Object.assign((config['database'] ??= {}), { replicaset_uuid: uuid }),
+    });
+    onTestFinished(() => copy.stop());
+    await expectExit(commandFor(copy, ['restore', folder()]), 0);
+    await copy.restart('c1');
+    expect(await copy.evaluate('c1', 'return box.info.replicaset.uuid')).toBe(uuid);
+    expect(await expectExit(commandFor(copy, ['archive', folder()]), 1)).toContain('of another cluster');
   });
 
   test('begins a new base and reports the gap if the nodes have removed their logs', async () => {

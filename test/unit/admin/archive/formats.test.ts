@@ -56,7 +56,9 @@ test('the unfinished download of a segment is no segment', () => {
 });
 
 test('a position is read as it was printed', () => {
-  const position = fc.record({ generation: fc.nat(), base: fc.nat(), count: fc.nat() });
+  const shard = fc.stringMatching(/^[a-z][a-z\d_-]*$/);
+  const shardPosition = fc.record({ shard, generation: fc.nat(), base: fc.nat(), count: fc.nat() });
+  const position = fc.uniqueArray(shardPosition, { minLength: 1, selector: (each) => each.shard });
   fc.assert(
     fc.property(position, (value) => {
       expect(parsePosition(formatPosition(value))).toEqual(value);

@@ -1,6 +1,10 @@
 -- The mark is a row in `_schema` that `employee-gateway archive` has the leader replace every second. It puts the leader's clock into
 -- the log, which dates the transactions around it. It also tells all nodes how far the archive has come.
-local archive_mark = {KEY = 'records_archive'}
+local archive_mark = {
+    KEY = 'records_archive',
+    -- The row of `_schema` in which a restore leaves its id, so that no archive takes the restored data for the original.
+    ORIGIN_KEY = 'records_restored_from',
+}
 
 ---@class ArchiveMark Times are microseconds since 1970, by the clock of the leader.
 ---@field at integer When the mark was written.
