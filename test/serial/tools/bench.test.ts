@@ -64,9 +64,9 @@ test('npm run bench -- --shards reports the CPU time of each leader', async () =
   expect(run.output.match(/^two shards .+ [\d,]+ \+ [\d,]+ +[\d,]+$/gm)).toHaveLength(3);
 });
 
-test('npm run bench -- --writes reports 11 kinds of writes on many rows, and 9 on one', async () => {
+test('npm run bench -- --writes reports each kind of write on many rows, and the updates on one', async () => {
   const run = bench('--writes', '--rounds', '1', '--seconds', '0.05');
   expect(await run.exit(), run.output).toBe(0);
-  expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(20);
+  expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(22);
   expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
 });

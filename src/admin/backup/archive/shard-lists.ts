@@ -40,7 +40,7 @@ export interface ShardReport {
 
 /**
  * Returns the lists to add after `newest`. A shard is needed while it has buckets, or can get some. A new shard may have got buckets at any
- * time since the previous report, or since it was last empty, and a shard that has gone may have had some until now.
+ * time since the previous report, or since it was last empty, and a shard that has gone may have had some until now, unless it was empty.
  */
 export function decideNewLists(newest: ShardList | undefined, report: ShardReport): readonly ShardList[] {
   const before = newest?.shards ?? [];
@@ -64,6 +64,10 @@ export function decideNewLists(newest: ShardList | undefined, report: ShardRepor
     const allEmptyAtMs = Math.min(...added.map((name) => report.emptyAtMs.get(name) ?? 0));
     addList(Math.max(report.previousTimeMs, allEmptyAtMs) + 1, [...before, ...added]);
   }
-  if (before.some((name) => !needed.includes(name))) addList(report.timeMs, needed);
+
+  const removed = before.filter((name) => !needed.includes(name));
+  const findEndOfNeed = (name: string) =>
+    report.hasBuckets.get(name) === false ? (report.emptyAtMs.get(name) ?? report.timeMs) : report.timeMs;
+  if (removed.length > 0) addList(Math.max(...removed.map(findEndOfNeed)), needed);
   return lists;
 }

@@ -16,9 +16,10 @@ const isTarantool3 = (await findTestTarantool()).engine === 'tarantool3';
 const mayMount = spawnSync('unshare', ['--mount', 'true']).status === 0;
 
 /** More than the log has reserved on the disk. The rows are random, so the log cannot compress them. */
-const addRows = `for id = 100, 199 do
-  box.space.employees:replace({id, require('digest').urandom(50000):hex(), 'Filler', 1})
-end`;
+const addRows = `local digest = require('digest')
+  box.atomic(function()
+    for id = 100, 129 do box.space.employees:replace({id, digest.base64_encode(digest.urandom(100000)), 'Filler', 1}) end
+  end)`;
 
 test.runIf(isTarantool3 && mayMount)(
   'an archive on a full disk stays away from the nodes, and goes on without a gap when there is room',
@@ -44,6 +45,6 @@ test.runIf(isTarantool3 && mayMount)(
     await waitUntilArchived(cluster);
     expect(await stopArchive(archive)).not.toContain('Gap');
     const newest = { folder, moment: { kind: 'newest' } } as const;
-    expect(await evaluateInArchive(cluster, newest, 'box.space.employees:len()')).toBe(102);
+    expect(await evaluateInArchive(cluster, newest, 'box.space.employees:len()')).toBe(32);
   },
 );

@@ -53,7 +53,8 @@ test('a new shard is needed since the previous report, and a removed one until t
   ]);
 });
 
-test('a new shard is not needed while it was known to be empty', () => {
+test('a shard is not needed while it was known to be empty', () => {
+  expect(decideAfter(['a', 'd'], { a: 1 }, { d: false })).toEqual([{ sinceMs: 15, shards: ['a'] }]);
   expect(decideAfter(['a'], { a: 1, d: 1 })).toEqual([{ sinceMs: 16, shards: ['a', 'd'] }]);
 });
 
