@@ -41,6 +41,7 @@ import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { createClusterSource } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
 import { attachToShards, getFirstShard, type Shards } from './shards/shards.js';
+import { TaskRunner } from './tasks/runner.js';
 
 /**
  * A GraphQL server in front of a Tarantool cluster. It serves a project: config.yaml, which lists the database nodes and
@@ -49,6 +50,8 @@ import { attachToShards, getFirstShard, type Shards } from './shards/shards.js';
 export interface Gateway {
   /** The connections to the replica sets of the cluster. */
   readonly shards: Shards<OpenReplicaSet>;
+  /** Runs the tasks and schedules of the project. */
+  readonly tasks: TaskRunner;
   /** Reads the project's files again and serves them. Never rejects. A changed list of nodes is noticed without this call. */
   readConfigAgain(): Promise<void>;
   /**
@@ -70,6 +73,8 @@ export interface Gateway {
 interface GatewayOptions {
   /** Controls the processes of the nodes; null if this process has not started them. */
   readonly localNodes?: LocalNodeControl | null;
+  /** False for a test that runs the tasks itself, with `tasks.runDue`. */
+  readonly startsTasks?: boolean;
   /** The source of the metric that counts dropped log lines. */
   readonly logOutput?: Pick<LogOutput, 'dropped'>;
 }
@@ -78,7 +83,7 @@ interface GatewayOptions {
 export async function createGateway(
   configuration: Configuration,
   logger: Logger,
-  { localNodes = null, logOutput = { dropped: 0 } }: GatewayOptions = {},
+  { localNodes = null, startsTasks = true, logOutput = { dropped: 0 } }: GatewayOptions = {},
 ): Promise<Gateway> {
   const { settings, cluster, login } = configuration;
   const accessWarnings = checkAccessMode(configuration);
@@ -139,6 +144,9 @@ export async function createGateway(
     settings: await buildHttpSettings(configuration),
   });
 
+  const tasks = new TaskRunner({ ...settings, shards, clock, log: logger, observers: [] });
+  tasks.serve({ ...cluster, tasks: extensions.tasks });
+
   const configWatcher = new ConfigWatcher({
     cluster,
     login,
@@ -157,6 +165,7 @@ export async function createGateway(
   async function reload(next: ClusterDefinition, reloadNodes: () => Promise<void>): Promise<void> {
     const nextExtensions = await loadExtensions(next);
     await server.api.replace({ spaces: next.spaces, access: next.access, ...nextExtensions }, reloadNodes);
+    tasks.serve({ ...next, tasks: nextExtensions.tasks });
     metrics?.operations.addErrorCodes(next.spaces.flatMap(listRecordErrorCodes));
   }
 
@@ -198,6 +207,8 @@ export async function createGateway(
     cleanups.push(() => shards.stop());
     shards.start();
     watchForChanges();
+    cleanups.push(() => tasks.stop());
+    if (startsTasks) tasks.start();
     cleanups.push(() => server.stop());
 
     try {
@@ -212,6 +223,7 @@ export async function createGateway(
 
   return {
     shards,
+    tasks,
     readConfigAgain: () => releaseFollower.reload(),
     importedFiles,
     operationWarnings,

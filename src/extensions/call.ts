@@ -3,7 +3,7 @@ import type { Identity } from '../auth/identity.js';
 import { runWithTimeout, type Clock } from '../base/clock.js';
 import type { RecordContext } from '../records/context.js';
 import { OperationError, type Caller } from './api.js';
-import type { CustomOperation } from './declaration.js';
+import type { CustomOperation, NamedCode } from './declaration.js';
 import { PlainRows } from './database/plain-rows.js';
 import { copyAsJson } from './values.js';
 
@@ -57,8 +57,8 @@ export const createCallContext = (
 /** Resolves to the result of `call`. Rejects with the error of `call`, or with OperationDeadlineError. */
 export async function callWithDeadline(
   call: () => unknown,
-  { name, place }: CustomOperation,
-  { deadlineAt, clock }: CustomOperationContext,
+  { name, place }: NamedCode,
+  { deadlineAt, clock }: Pick<CustomOperationContext, 'deadlineAt' | 'clock'>,
 ): Promise<unknown> {
   const timeLeftMs = Math.max(0, deadlineAt - clock.now());
   try {
@@ -72,7 +72,5 @@ export async function callWithDeadline(
 }
 
 /** Wraps a thrown value that is no Error. Such a value has no stack, so the message names the operation's file and line. */
-const createThrownValueError = (
-  value: unknown,
-  { name, place }: Pick<CustomOperation, 'name' | 'place'>,
-): Error => new Error(`${place}: ${name} threw ${String(value)}`);
+const createThrownValueError = (value: unknown, { name, place }: NamedCode): Error =>
+  new Error(`${place}: ${name} threw ${String(value)}`);

@@ -20,7 +20,7 @@ export type TypeShape =
 
 export type ShapesByName = Readonly<Record<string, TypeShape>>;
 
-type ProjectFunction = (...args: unknown[]) => unknown;
+export type ProjectFunction = (...args: unknown[]) => unknown;
 
 export const isolationLevels = ['serializable', 'none'] as const;
 export type Isolation = (typeof isolationLevels)[number];
@@ -50,6 +50,14 @@ export interface CustomOperation {
   readonly run: ProjectFunction;
   /** Builds the result of a mutation after the commit. Undefined for other operations. */
   readonly result?: ProjectFunction | undefined;
+}
+
+/** What messages call a function of the project. */
+export type NamedCode = Pick<CustomOperation, 'name' | 'place'>;
+
+/** A function of the project that gets a `db`. Queries and computed fields can only read. */
+export interface DatabaseUser extends NamedCode, Pick<CustomOperation, 'args' | 'rows' | 'cost' | 'writes'> {
+  readonly root: CustomOperation['root'] | 'Task';
 }
 
 /** Returns the GraphQL schema coordinate of an operation, such as `Mutation.pay` or `Article.isLiked`. */
@@ -83,22 +91,28 @@ const defaultCost = 200;
 /** Matches an identifier that GraphQL does not reserve: no leading `__`, and not `true`, `false` or `null`. */
 const graphqlNamePattern = /^(?!__|(true|false|null)$)[A-Za-z_]\w*$/;
 const invalidNameMessage = 'must be a GraphQL name: letters, digits and _';
-const nameSchema = z.string(invalidNameMessage).regex(graphqlNamePattern, invalidNameMessage);
+export const nameSchema = z.string(invalidNameMessage).regex(graphqlNamePattern, invalidNameMessage);
 
-const buildFunctionSchema = (message: string) =>
+export const buildFunctionSchema = (message: string) =>
   z.custom<ProjectFunction>((value) => typeof value === 'function', message);
 
-const buildChoiceSchema = <const Name extends string>(names: readonly Name[]) =>
+export const buildChoiceSchema = <const Name extends string>(names: readonly Name[]) =>
   z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
 
 /** Builds a schema that accepts the present or former name of a space, and outputs the space. */
-function buildSpaceSchema(spaces: readonly Space[]) {
+export function buildSpaceSchema(spaces: readonly Space[]) {
   const names = new Set(spaces.flatMap(listSpaceNames));
   return buildChoiceSchema([...names]).transform((name) => findSpace(name, spaces));
 }
 
+export const buildWritableSpaceSchema = (spaces: readonly Space[]) =>
+  buildSpaceSchema(spaces).refine(
+    ({ isReadOnly }) => !isReadOnly,
+    'must not be a space with read_only: true',
+  );
+
 /** Builds the recursive schema for the types of results (`object`) or of arguments (`input`). */
-function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<TypeShape> {
+export function buildShapeSchema(kind: 'object' | 'input', spaces: readonly Space[]): z.ZodType<TypeShape> {
   const isResult = kind === 'object';
   const innerShape = z.lazy(() => shape);
   const fields = z
@@ -140,10 +154,6 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
   const permissionList = z.array(z.custom<string>(isPermission, 'must have the form salaries:read'));
   const permissionOrList = z.preprocess((given) => [given].flat(), permissionList);
   const isolation = isMutation ? buildChoiceSchema(isolationLevels) : z.never('is for mutations only');
-  const writableSpace = buildSpaceSchema(spaces).refine(
-    ({ isReadOnly }) => !isReadOnly,
-    'must not be a space with read_only: true',
-  );
 
   const declaration = z.strictObject({
     description: z.string().optional(),
@@ -154,7 +164,7 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
     cost: z.int().nonnegative().default(defaultCost),
     isolation: isolation.optional(),
     writes: isMutation
-      ? z.array(writableSpace, 'must list the spaces that the mutation changes')
+      ? z.array(buildWritableSpaceSchema(spaces), 'must list the spaces that the mutation changes')
       : z.never('only a mutation can write').optional(),
   });
   return declaration.refine(({ rows, permission }) => rows !== 'all' || permission !== undefined, {
@@ -177,19 +187,22 @@ function buildOperationSchema(root: CustomOperation['root'], spaces: readonly Sp
 /** Keys that api.ts adds. Messages omit them from paths, because they do not appear in the project's code. */
 const internalKeys = ['declaration', 'of', 'kind'];
 
+/** Returns a message for each problem in the declaration of an operation or a task. */
+export function describeProblems({ issues }: z.ZodError, { name, place }: NamedCode): string[] {
+  return issues.map(({ path, message }) => {
+    const visiblePath = path.filter((key) => !internalKeys.includes(String(key)));
+    return `${place}: ${[name, ...visiblePath].join('.')}: ${message}`;
+  });
+}
+
 /** Validates what `query`, `mutation` or `field` has returned. Returns the operation, or a message for each problem. */
 export function parseCustomOperation(
   given: Pick<CustomOperation, 'root' | 'name' | 'origin' | 'place'>,
   project: { readonly spaces: readonly Space[]; readonly isolation?: Isolation | undefined },
 ): CustomOperation | string[] {
-  const { root, name, origin, place } = given;
+  const { root, origin, place } = given;
   const { data, error } = buildOperationSchema(root, project.spaces).safeParse(given);
-  if (error !== undefined) {
-    return error.issues.map(({ path, message }) => {
-      const visiblePath = path.filter((key) => !internalKeys.includes(String(key)));
-      return `${place}: ${[name, ...visiblePath].join('.')}: ${message}`;
-    });
-  }
+  if (error !== undefined) return describeProblems(error, given);
 
   const { declaration, ...operation } = data;
   const { permission, writes = [], ...options } = declaration;

@@ -17,6 +17,7 @@ import { ProjectImporter } from './importer.js';
 import { findPluginFiles, findPluginProblem, parsePlugins } from './plugins.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
+import { findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
 import { findNameConflicts } from './type-defs.js';
 
 /*
@@ -29,6 +30,7 @@ export interface ProjectConfig extends AccessSource {
   readonly path: string;
   /** The default for mutations that declare no isolation. */
   readonly isolation?: Isolation | undefined;
+  readonly isSelectOnly?: boolean | undefined;
 }
 
 export const getOperationsFolder = ({ path }: Pick<ProjectConfig, 'path'>): string =>
@@ -61,6 +63,7 @@ interface ExportedOperation extends Operation {
 /** What the code of a project declares. */
 interface ProjectCode {
   readonly operations: readonly CustomOperation[];
+  readonly tasks: readonly TaskKind[];
   readonly plugins: readonly object[];
 }
 
@@ -85,16 +88,16 @@ export async function loadProject(
   const hasPlugins = pluginFile !== undefined;
   if (sources.size === 0 && !hasPlugins) {
     checkCustomPermissions([], project);
-    return { operations: [], plugins: [] };
+    return { operations: [], tasks: [], plugins: [] };
   }
 
   // Plugins can import their own copy of the package graphql. `shareGraphQL` makes that copy accept the gateway's schema.
   if (hasPlugins) shareGraphQL();
   const context = { importer: new ProjectImporter(folder, sources, imported), warn };
-  const operations = await loadOperations([...sources.keys()], project, context);
+  const { operations, tasks } = await loadOperations([...sources.keys()], project, context);
   checkCustomPermissions(operations, project);
   const plugins = hasPlugins ? await loadPlugins(pluginFile, context) : [];
-  return { operations, plugins };
+  return { operations, tasks, plugins };
 }
 
 async function loadPlugins(file: string, { importer, warn }: LoadContext): Promise<readonly object[]> {
@@ -118,25 +121,32 @@ async function loadOperations(
   files: readonly string[],
   project: ProjectConfig,
   context: LoadContext,
-): Promise<readonly CustomOperation[]> {
+): Promise<Omit<ProjectCode, 'plugins'>> {
   const { exported, problems } = await importOperations(files, context);
   warnOfNestedOperations(exported, context.warn);
 
+  function collect<Valid extends object>(validOrProblems: Valid | string[], valid: Valid[]): void {
+    if (Array.isArray(validOrProblems)) problems.push(...validOrProblems);
+    else valid.push(validOrProblems);
+  }
+
   const validOperations: CustomOperation[] = [];
+  const tasks: TaskKind[] = [];
   for (const candidate of exported.filter(isDirectExport)) {
+    const { root } = candidate;
     if (candidate.name === 'default') {
       problems.push(`${candidate.place}: an operation needs a name: export const name = …`);
-      continue;
+    } else if (root === 'Task' || root === 'Schedule') {
+      collect(parseTaskKind({ ...candidate, root }, project), tasks);
+    } else {
+      collect(parseCustomOperation({ ...candidate, root }, project), validOperations);
     }
-    const operationOrProblems = parseCustomOperation(candidate, project);
-    if (Array.isArray(operationOrProblems)) problems.push(...operationOrProblems);
-    else validOperations.push(operationOrProblems);
   }
 
   const operations = copyFieldsToRenamedTypes(validOperations, project.spaces);
-  problems.push(...findNameConflicts(operations, project.spaces));
+  problems.push(...findNameConflicts(operations, project.spaces), ...findTaskConflicts(tasks));
   if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
-  return operations;
+  return { operations, tasks };
 }
 
 /** Runs the files. Resolves to the operations that they export, and to a problem for each file that fails. */

@@ -11,7 +11,6 @@ import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
 import type { ReadLog } from '../records/query/read.js';
-import type { WriteStep } from '../records/query/write.js';
 import type { MaskedRow } from '../records/store/masks.js';
 import {
   CancelledError,
@@ -29,7 +28,7 @@ import {
   type CustomCallContext,
   type CustomOperationContext,
 } from './call.js';
-import { UnitOfWork } from './database/database.js';
+import { type QueuedWork, UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
 import { runSerializable } from './serializable.js';
 import type { TurnQueue } from './turns.js';
@@ -101,12 +100,12 @@ export function createOperationResolver(
 async function callRunFunction(
   { operation, args, context }: OperationCall,
   work: UnitOfWork,
-): Promise<{ value: unknown; writes: readonly WriteStep[] }> {
+): Promise<{ value: unknown; queued: QueuedWork }> {
   const caller = createPublicCaller(context.identity);
   // The leader compares the arguments of a retry with those of the first request, so they must not change. `run` gets a copy.
   const run = () => operation.run(structuredClone(args), work.db, caller);
   const value = await callWithDeadline(run, operation, context);
-  return { value, writes: work.finish() };
+  return { value, queued: work.finish() };
 }
 
 /** Commits a mutation, and resolves to what its `result` function returns. */
@@ -168,7 +167,7 @@ async function attemptCommit(
   const { rows, bookmark } = await apply({
     origin: { kind: 'operation', name: operation.name, args, hasFailed },
     spaces: operation.writes,
-    steps: hasFailed ? [] : runResult.writes,
+    ...(hasFailed ? { steps: [] } : runResult.queued),
     // The list is copied, because a failed `run` can still have reads in flight, which would append to it.
     reads: readLog?.reads.slice(),
     inputAt: work.findInputPath,
@@ -196,7 +195,7 @@ class CommittedCall {
 
   get db(): object {
     const { operation, args, context } = this.#call;
-    this.#readOnlyWork ??= new UnitOfWork({ ...operation, writes: [] }, args, context);
+    this.#readOnlyWork ??= new UnitOfWork({ ...operation, root: 'Query', writes: [] }, args, context);
     return this.#readOnlyWork.db;
   }
 

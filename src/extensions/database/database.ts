@@ -5,12 +5,20 @@ import { countCost } from '../../records/api/lists.js';
 import { isNameOfSpace, listSpaceNames } from '../../records/model/former-names.js';
 import { findSpace, hasSerialIds, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
+import type { NewTask } from '../../records/query/tasks.js';
 import { linkToParent, maxSteps, type InputPathResolver, type WriteStep } from '../../records/query/write.js';
-import type { CustomOperation } from '../declaration.js';
+import type { DatabaseUser } from '../declaration.js';
+import { EnqueuedTasks, enqueueKey } from './enqueued-tasks.js';
 import { refuseExtraArguments } from './extra-arguments.js';
 import { InputPaths, type PassedRow } from './input-paths.js';
 import { createReadLimitError, createReadMethods, type DatabaseContext } from './reads.js';
 import { createWriteMethods, type ParentStep } from './writes.js';
+
+/** What a function has asked for, to be applied in one transaction. */
+export interface QueuedWork {
+  readonly steps: readonly WriteStep[];
+  readonly enqueued: readonly NewTask[];
+}
 
 /**
  * Provides the `db` object for one call of a custom operation, a function that a project has written. Reads run at once,
@@ -20,17 +28,19 @@ import { createWriteMethods, type ParentStep } from './writes.js';
 export class UnitOfWork {
   /** The methods of each space (table) by its name. Projects know this object as `Database` of api.ts. */
   readonly db: object;
-  readonly #operation: CustomOperation;
+  readonly #operation: DatabaseUser;
   readonly #inputPaths: InputPaths;
   readonly #steps: WriteStep[] = [];
   /** The values that the operation has passed to `db` for each step, at the index of that step. */
   readonly #passedRows: PassedRow[] = [];
+  readonly #enqueuedTasks: EnqueuedTasks;
   #spentCost = 0;
   #readsInFlight = 0;
 
-  constructor(operation: CustomOperation, args: Input, context: DatabaseContext) {
+  constructor(operation: DatabaseUser, args: Input, context: DatabaseContext) {
     this.#operation = operation;
     this.#inputPaths = new InputPaths(operation.args, args);
+    this.#enqueuedTasks = new EnqueuedTasks(operation);
     this.db = this.#createDatabase(context);
   }
 
@@ -53,13 +63,13 @@ export class UnitOfWork {
   };
 
   /**
-   * Returns the queued steps.
+   * Returns the queued steps and tasks.
    * @throws TypeError if a read is in flight, as after `forEach(async …)`, because writes after that read would be lost
    */
-  finish(): readonly WriteStep[] {
+  finish(): QueuedWork {
     const { place, name } = this.#operation;
     if (this.#readsInFlight > 0) throw new TypeError(`${place}: ${name} must await all of its reads`);
-    return this.#steps;
+    return { steps: this.#steps, enqueued: this.#enqueuedTasks.finish() };
   }
 
   #createDatabase(context: DatabaseContext): object {
@@ -82,7 +92,8 @@ export class UnitOfWork {
       const methods = Object.assign(readMethods, writeMethods, { newId });
       return [name, refuseExtraArguments(space, methods)];
     });
-    return Object.fromEntries(entries);
+    const enqueue = this.#enqueuedTasks.add.bind(this.#enqueuedTasks);
+    return Object.fromEntries([...entries, [enqueueKey, enqueue]]);
   }
 
   /** Charges the cost of a read, starts the read, and counts it as in flight until it settles. */
@@ -113,6 +124,8 @@ export class UnitOfWork {
     const { name, writes: writableSpaces } = this.#operation;
     const isWritable = writableSpaces.some((space) => space.name === step.space.name);
     if (!isWritable) {
+      if (this.#operation.root === 'Task')
+        throw new TypeError(`${name} must have ${step.space.name} in writes`);
       throw new TypeError(
         `${name} must be a mutation that has ${step.space.name} in writes, and must write in its run function, not in its result function`,
       );

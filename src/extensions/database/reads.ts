@@ -21,7 +21,7 @@ import { leaderMode } from '../../records/query/read-mode.js';
 import { createRowRead } from '../../records/query/read.js';
 import { utcOffsets } from '../../records/values/periods.js';
 import type { CustomCallContext } from '../call.js';
-import { maxRowsPerCall, type CustomOperation } from '../declaration.js';
+import { maxRowsPerCall, type DatabaseUser } from '../declaration.js';
 import { fromPlainRow, toPlainGroupKey } from '../values.js';
 import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, checkFilter, parsePassedId, pickByGraphqlName } from './inputs.js';
@@ -35,7 +35,7 @@ import { addFormerProperties, withPresentProperties } from './plain-rows.js';
 export type DatabaseContext = Pick<CustomCallContext, 'spaces' | 'store' | 'plainRows'>;
 
 interface ReadScope {
-  readonly operation: CustomOperation;
+  readonly operation: DatabaseUser;
   /** Adds the cost of a read to the operation's total, and starts the read. Throws if the total exceeds the declared `cost`. */
   readonly runRead: <T>(cost: number, start: () => Promise<T>) => Promise<T>;
   readonly inputPaths: InputPaths;
@@ -109,14 +109,14 @@ export function createReadMethods(
   };
 }
 
-const warnedOperations = new WeakSet<CustomOperation>();
+const warnedOperations = new WeakSet<DatabaseUser>();
 
 /**
  * Warns once if an operation counts a space with a row-level read rule, and does not declare the option `rows`. The count
  * then covers only the rows that the caller may read, so a check such as "at most 10 bookings" misses the bookings of
  * other users. A developer who tests without a token sees all rows, and would not notice.
  */
-function warnOfPartialCount(operation: CustomOperation, space: Space): void {
+function warnOfPartialCount(operation: DatabaseUser, space: Space): void {
   if (operation.rows !== undefined || warnedOperations.has(operation)) return;
   const hasReadRule = findRulePath(space, 'read') !== null;
   if (!hasReadRule) return;

@@ -23,6 +23,7 @@ export const errorCodes = {
   NODE_OUTDATED: { retryable: true },
   OUTCOME_UNKNOWN: { retryable: true },
   OVERLOADED: { retryable: true },
+  TASK_QUEUE_FULL: { retryable: true },
   INTERNAL_SERVER_ERROR: { retryable: false },
   LIMIT_EXCEEDED: { retryable: false },
   FILTER_TOO_EXPENSIVE: { retryable: false },

@@ -17,6 +17,7 @@ import {
 import type { Space } from '../model/space.js';
 import { ReadsChangedError } from '../query/read.js';
 import { isComputed, KeyUnusedError, maxSteps, TrialPassedError, type Write } from '../query/write.js';
+import { LeaseLostError, TaskForwardedError, TaskQueueFullError } from '../query/tasks.js';
 import { parseReplyFields } from './replies.js';
 import { createViolationError, violationCode, violationToInputError } from './violations.js';
 import {
@@ -44,6 +45,8 @@ const rejectionSchema = writeProblemSchema.extend({
   reason: z.enum(['shard', 'engine', 'scan']).catch('scan'),
   /** The bucket to which the write must be sent, for FORWARDED. */
   bucket: z.number().default(0),
+  /** The name of the task, for TASK_QUEUE_FULL. */
+  task: z.string().default(''),
   /** The bucket of each step, followed by the bucket of each read, for SEVERAL_SHARDS. */
   row_buckets: z.array(z.number().nullable()).default([]),
 });
@@ -135,6 +138,10 @@ function createErrorForCode(rejection: Rejection, write: RejectedWrite): Error {
   // answers a dry run.
   if (code === 'KEY_UNUSED') return new KeyUnusedError();
   if (code === 'TRIAL_PASSED') return new TrialPassedError();
+  if (code === 'TASK_QUEUE_FULL') return new TaskQueueFullError(rejection.task);
+  if (code === 'LEASE_LOST') return new LeaseLostError();
+  // Only the write of a task is not sent on by the writer itself.
+  if (code === 'FORWARDED') return new TaskForwardedError(rejection.bucket);
   if (code === 'TOO_MANY_WRITES')
     return new BadInputError(rowPath, `would change more than ${maxSteps} rows`);
   if (code === 'NOT_AVAILABLE') return new NotAvailableError(rejection);

@@ -11,6 +11,7 @@ import { collectPresets, type FieldValues, type Write, type CommittedWrite } fro
 import type { StoredValue } from '../values/stored-value.js';
 import { encodeRepeatedRead } from './repeated-reads.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
+import { encodeWriteTasks } from './task-calls.js';
 import { encodeWrite, type EncodedWrite } from './write-steps.js';
 
 /*
@@ -60,6 +61,8 @@ export interface WriteRequest extends EncodedWrite {
   /** Set if a written space has constraints. A node that would not test them refuses this key. */
   is_constrained?: true;
   access?: EncodedAccess;
+  /** Older nodes refuse this key. */
+  tasks?: ReturnType<typeof encodeWriteTasks>;
   /** The reads that must still have the same results, for a serializable write. */
   reads?: readonly ReturnType<typeof encodeRepeatedRead>[];
   /** The bucket that stores the outcome. Set only with sharding. */
@@ -82,6 +85,8 @@ export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline:
   if (write.isTrial === true) request.is_trial = true;
   if (write.spaces.some(hasConstraints)) request.is_constrained = true;
   if (write.access !== undefined) request.access = encodeAccess(write.access);
+  const { enqueued = [], completes } = write;
+  if (enqueued.length > 0 || completes !== undefined) request.tasks = encodeWriteTasks(enqueued, completes);
   // Older nodes refuse `reads`, even an empty list.
   if (reads !== undefined && reads.length > 0) request.reads = reads;
   return request;
@@ -101,7 +106,8 @@ export function buildWriteArguments(
   const declarationHash = anySpace?.declarationHash ?? null;
   // `ReplicaSet` replaces this argument with the deadline on the node's clock.
   const options = null;
-  const author = [subject.slice(0, maxSubjectLength), operation];
+  const author: unknown[] = [subject.slice(0, maxSubjectLength), operation];
+  if (write.completes !== undefined) author.push(write.completes.depth);
   const args = [request, options, declarationHash, author];
 
   const extras = encodeExtras(write);

@@ -4,6 +4,7 @@ import { findRulePath, type NonEmptyFields, type Space, type SpaceField } from '
 import type { StoredValue } from '../values/stored-value.js';
 import type { RowFilter } from './filter.js';
 import type { SeenRead } from './read.js';
+import type { NewTask, TaskCompletion } from './tasks.js';
 
 /*
  * A `Write` describes one transaction as plain data: a list of steps, each of which changes one row of a space (table).
@@ -117,6 +118,10 @@ export interface Write {
   readonly isProbe?: boolean;
   /** True to run only the checks, for a write with a `digest`. A write that passes them is rejected with TrialPassedError. */
   readonly isTrial?: boolean;
+  /** The tasks that exist if and only if this write commits. */
+  readonly enqueued?: readonly NewTask[];
+  /** The attempt at a task that has made this write, and that this write completes. */
+  readonly completes?: TaskCompletion;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
   /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */

@@ -16,6 +16,7 @@ const order = [
   'records/schema',
   'records/sharding',
   'records/write',
+  'records/tasks',
   'records/constraints',
   'records/read',
   'records/changes',

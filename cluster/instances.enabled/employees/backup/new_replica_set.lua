@@ -5,6 +5,7 @@ local context = require('tarantool2.context')
 local credentials = require('tarantool2.credentials')
 local entries = require('records.declaration.entries')
 local scratch = require('backup.scratch')
+local task_pause = require('records.tasks.pause')
 local uuid = require('uuid')
 
 local new_replica_set = {}
@@ -131,6 +132,7 @@ function new_replica_set.begin(target)
         delete_log_consumers()
         store_logins(users, target.logins.replicator)
         rename_bucket_destinations(target.shards)
+        task_pause.begin()
     end
 end
 

@@ -30,6 +30,8 @@ local status = require('records.status')
 local succession = require('replicaset.health.succession')
 local sweeper = require('records.storage.sweeper')
 local synchronous_schema = require('replicaset.health.synchronous_schema')
+local task_calls = require('records.tasks.calls')
+local task_cleanup = require('records.tasks.cleanup')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
 local validation = require('records.values.validation')
@@ -57,6 +59,13 @@ local function pages(requests, ...)
     return (batches.is_batch(requests) and batches.serve or single_reads.pages)(requests, ...)
 end
 
+local function write_or_serve_queue(request, ...)
+    if task_calls.is_queue_request(request) then
+        return task_calls.serve(request)
+    end
+    return write.write(request, ...)
+end
+
 -- The questions of a sick leader have no function of their own, because an existing config.yaml would not grant it.
 local function can_take_over(request)
     if request.sickness ~= nil then
@@ -71,7 +80,7 @@ local API = {
     ['records.get'] = get,
     ['records.pages'] = pages,
     ['records.count'] = single_reads.count,
-    ['records.write'] = write.write,
+    ['records.write'] = write_or_serve_queue,
     ['records.diagnosis'] = diagnosis,
     ['replicaset.transfer_leadership'] = transfer.transfer_leadership,
     -- For the peers.
@@ -99,7 +108,7 @@ local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {
     outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
-    word_backlog = word_backlog, row_versions = row_versions,
+    word_backlog = word_backlog, row_versions = row_versions, task_cleanup = task_cleanup,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
         spaces.follow_stored()

@@ -76,7 +76,9 @@ export class ShardedWrites {
     const sendTo = (bucket: number) => this.#sendToBucket({ ...prepared, bucket }, write, options);
     let reply = await sendTo(this.#chooseFirstBucket(request, write));
     // If the rows are on another shard than the first bucket, the node rejects with FORWARDED, and names the bucket of the rows.
-    if (isRejected(reply, 'FORWARDED')) reply = await sendTo(parseRejection(reply).bucket);
+    // A task must note that bucket before its write goes there, so its runner gets the rejection.
+    const isForwarded = isRejected(reply, 'FORWARDED') && write.completes === undefined;
+    if (isForwarded) reply = await sendTo(parseRejection(reply).bucket);
 
     if (!isRejected(reply, 'SEVERAL_SHARDS')) return reply;
     throw this.#createSeveralShardsError(parseRejection(reply).row_buckets, write);
@@ -151,7 +153,10 @@ export class ShardedWrites {
   }
 
   /** Chooses a bucket that is the same for every attempt, so that a retry finds the stored outcome. */
-  #chooseFirstBucket({ request_id: idempotencyKey }: WriteRequest, { origin, spaces, steps }: Write): number {
+  #chooseFirstBucket({ request_id: idempotencyKey }: WriteRequest, write: Write): number {
+    const { origin, spaces, steps, completes } = write;
+    if (completes !== undefined) return completes.bucket;
+
     const { bucketCount } = this.#router;
     if (spaces.every(({ shardingKey }) => shardingKey === null)) return homeBucket;
 

@@ -5,7 +5,7 @@
 -- is the wall clock in microseconds. {number, at} is a position, which no other cluster and no other history has.
 --
 --   'change', previous, row   either row can be null. Since version 0.5 there follow a number that, with `at`, identifies the
---                             transaction; and for the write of a gateway, its subject and operation
+--                             transaction; and for the write of a gateway, its subject and operation; and for that of a task, its depth
 --   'erased'                  a change whose rows were erased. Subscribers take it for a reset
 --   'part', text              the rows of a change that exceeds a tuple, in parts; its 'change' follows, without rows
 --   'link', target, bucket    a bucket has moved: read the log of target = {shard, number} too, and up to that number first
@@ -37,6 +37,7 @@ local last_transaction
 -- The last transaction with a change: {id, at}. All its entries have the same `at`, even if it yields.
 local stamped = {}
 
+local NO_AUTHOR = {}
 local RESET_PREFIX = 'records_changes_of_'
 local ERASURES = 'records_erasures'
 
@@ -95,7 +96,7 @@ local function append(name, kind, first, second, transaction, author)
     end
     numbers[name] = 1 + (numbers[name] or (log.last(name) or {number = log.reset_number(name) or 0}).number)
     local at = (kind == 'change' or kind == 'part') and stamped.at or now()
-    local entry = {name, numbers[name], at, kind, first, second, transaction, author and author[1], author and author[2]}
+    local entry = {name, numbers[name], at, kind, first, second, transaction, unpack(author or NO_AUTHOR, 1, 3)}
     grown_bytes = grown_bytes + box.tuple.bsize(box.space[log.NAME]:insert(entry))
     if grown_bytes >= GROWTH_BYTES then
         grown_bytes = 0

@@ -26,7 +26,7 @@ function recorder.is_recorded(name)
         and (space.is_sync or not leadership.has_synchronous_spaces() or not ownership.is_existing(wanted[name].declared))))
 end
 
--- The last transaction of recorder.begin(): {id, author, and the condition of each space that it has changed}.
+-- The last transaction of recorder.begin(): {id, author, and the name of each space that it has changed}.
 local own = {}
 
 -- Begins a transaction that yields only as a long write before recorder.commit(), which gets the result. Recording it is cheaper than
@@ -40,11 +40,27 @@ function recorder.begin(author)
     return own
 end
 
+-- {name -> a further condition that is signaled after each commit to that space}
+local signals = {}
+
+function recorder.signal_changes(name, condition)
+    signals[name] = condition
+end
+
+local function wake_readers(name)
+    if wanted[name] ~= nil then
+        wanted[name].changed:broadcast()
+    end
+    if signals[name] ~= nil then
+        signals[name]:broadcast()
+    end
+end
+
 -- Like leadership.commit(). After a rollback to a savepoint, call that instead.
 function recorder.commit(transaction, timeout)
     leadership.commit(timeout)
-    for _, changed in ipairs(transaction) do
-        changed:broadcast()
+    for _, name in ipairs(transaction) do
+        wake_readers(name)
     end
 end
 
@@ -54,7 +70,7 @@ local function wake_readers_on_commit(name, number, transaction)
     if space.latest == nil or space.latest.transaction ~= transaction then
         local entries = {transaction = transaction, first = number}
         space.latest = entries
-        leadership.on_commit(function() space.changed:broadcast() end, function()
+        leadership.on_commit(function() wake_readers(name) end, function()
             return log.has_any(name, entries.first, entries.last)
         end)
     end
@@ -69,8 +85,8 @@ local function record(name, append, previous, row)
     local number = append(name, previous, row, transaction, transaction == own.id and own.author or nil)
     if transaction ~= own.id then
         wake_readers_on_commit(name, number, transaction)
-    elseif not rawequal(own[#own], wanted[name].changed) then
-        own[#own + 1] = wanted[name].changed
+    elseif own[#own] ~= name then
+        own[#own + 1] = name
     end
 end
 

@@ -11,6 +11,8 @@ local log = require('log')
 local ownership = require('records.catalog.ownership')
 local spaces = require('records.catalog.spaces')
 local survey = require('records.sharding.survey')
+local task_pause = require('records.tasks.pause')
+local task_storage = require('records.tasks.storage')
 local vshard = require('records.catalog.vshard')
 local write_pause = require('records.storage.write_pause')
 
@@ -49,7 +51,22 @@ end
 
 local function read_node(connection)
     local vote, space = connection.space._schema:get(VOTE), connection.space._bucket
-    return {vote = vote, has_buckets = space ~= nil and #space:select({}, {limit = 1}) > 0}
+    return {
+        vote = vote,
+        has_buckets = space ~= nil and #space:select({}, {limit = 1}) > 0,
+        has_tasks = connection.space[task_storage.TASKS] ~= nil,
+        are_tasks_paused = connection.space._schema:get(task_pause.KEY) ~= nil,
+    }
+end
+
+-- A new shard can receive buckets only if it has all their spaces. And it must not run the tasks of a restored copy.
+local function take_over_tasks(node)
+    if node.has_tasks then
+        task_storage.create()
+    end
+    if node.are_tasks_paused then
+        commit(task_pause.begin)
+    end
 end
 
 -- Returns the name of a shard that has buckets; or nil, and why this shard must not create them, if so.
@@ -60,6 +77,7 @@ local function ask_others(own)
         local has_voted = false
         for _, node in ipairs(shard.results) do
             if node.has_buckets then
+                take_over_tasks(node)
                 return other
             elseif node.vote ~= nil and node.vote[3] and has_rows then
                 obstacle = ('%s has rows too, so the buckets must be created with vshard.router.bootstrap()'):format(other)

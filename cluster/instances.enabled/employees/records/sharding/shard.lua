@@ -3,6 +3,7 @@ local backfill = require('records.storage.backfill')
 local bucket_field = require('records.catalog.bucket_field')
 local bucket_states = require('records.catalog.bucket_states')
 local buckets = require('records.catalog.buckets')
+local declared_kinds = require('records.tasks.declared_kinds')
 local entries = require('records.declaration.entries')
 local followers = require('records.sharding.followers')
 local founding = require('records.sharding.founding')
@@ -110,6 +111,9 @@ local function guard(old, new)
     local obstacle = (is_leaving or is_arriving) and preparing()
         or is_leaving and is_held and 'a backup is running'
         or is_leaving and followers.departure_obstacle() or is_arriving and followers.arrival_obstacle()
+    if not obstacle and new[2] == 'sending' then
+        obstacle = declared_kinds.catch_up(new[1])
+    end
     if obstacle then
         error(('Bucket %d cannot move now: %s'):format(new[1], obstacle), 0)
     elseif old ~= nil and old[2] == 'receiving' and old[3] ~= nil and new[2] == 'active' then

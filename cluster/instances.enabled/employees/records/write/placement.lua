@@ -2,7 +2,8 @@
 --
 -- Every attempt at a write begins in the same bucket, which stores the outcome: that of its first row if the request alone
 -- tells it, else that of its idempotency key. If the rows are on another shard than the key, that outcome is FORWARDED and
--- names their bucket. Every retry then follows it there, even if it would now write other rows.
+-- names their bucket. Every retry then follows it there, even if it would now write other rows. The write of a task begins in the
+-- bucket of that task instead.
 local buckets = require('records.catalog.buckets')
 local clock = require('clock')
 local fiber = require('fiber')
@@ -58,7 +59,7 @@ local function rejection_of(write, located, held)
     end
     if not first then
         return nil
-    elseif not is_any_here and write.bucket == buckets.of_text(write.id) then
+    elseif not is_any_here and (write.bucket == buckets.of_text(write.id) or write.is_in_task_bucket) then
         return {status = 'rejected', code = outcomes.FORWARDED, bucket = first}
     end
     return {status = 'rejected', code = 'SEVERAL_SHARDS', row_buckets = located}

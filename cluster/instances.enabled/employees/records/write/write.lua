@@ -19,17 +19,19 @@ local recorder = require('records.changes.recorder')
 local repeated_reads = require('records.write.repeated_reads')
 local spaces = require('records.catalog.spaces')
 local steps = require('records.write.steps')
+local task_storage = require('records.tasks.storage')
+local tasks_in_write = require('records.tasks.in_write')
 local transient_errors = require('replicaset.transient_errors')
 local translation = require('records.write.translation')
 local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained` and those of
--- sharding must be part of the fingerprint. `is_constrained` only makes a node without constraints refuse the write.
+-- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks` and
+-- those of sharding must be part of the fingerprint. `is_constrained` only makes a node without constraints refuse the write.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained',
+    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -48,6 +50,9 @@ local function parse(request, options, hash)
     end
     if request.reads ~= nil then
         repeated_reads.check_keys(request.reads)
+    end
+    if request.tasks ~= nil then
+        tasks_in_write.check_keys(request.tasks)
     end
     local catalog = spaces.catalog(hash)
     local columns = catalog.is_translated and translation.reorder(request, catalog) or nil
@@ -202,10 +207,18 @@ local function run_trial(write)
     return reply
 end
 
+-- Returns why a write with tasks cannot run now, or nil.
+local function prepare_tasks(is_vinyl)
+    if is_vinyl then
+        return validation.not_available('A task cannot be enqueued or completed in a transaction with a space in vinyl')
+    end
+    return task_storage.open()
+end
+
 -- Applies one write. Refuses it after its deadline, so that a request that waited in the socket of a frozen leader is
 -- not applied when the leader resumes. `options.expires_at` is the deadline on this node's monotonic clock, in seconds.
 -- Older gateways send only `request.deadline`: wall clock, in milliseconds. `hash` is that of the gateway's declaration.
--- `author` is {subject, operation}: an argument, because older nodes ignore those, and refuse unknown keys. So is
+-- `author` is {subject, operation, depth of a task}: an argument, because older nodes ignore those, and refuse unknown keys. So is
 -- `extras`: {presets, advances_ids, keeps_times, skips_transitions, completes_references}, which src/records/query/write.ts describes.
 local function serve(request, options, hash, author, extras)
     extras = extras or {}
@@ -232,6 +245,11 @@ local function serve(request, options, hash, author, extras)
     local reads = request.reads
     local is_vinyl = step.first_space ~= nil and step.first_space.is_vinyl
         or step.first_space == nil and reads ~= nil and repeated_reads.are_in_vinyl(reads)
+    local tasks = request.tasks
+    local task_refusal = tasks ~= nil and prepare_tasks(is_vinyl)
+    if task_refusal then
+        return task_refusal
+    end
     local targets = steps.targets(step, {})
     local ids_of_write = given_ids.collect(targets)
     for _, target in ipairs(targets) do
@@ -240,16 +258,20 @@ local function serve(request, options, hash, author, extras)
         target.write.completes_references = extras.completes_references
         target.write.is_trial = request.is_trial
     end
-    local write = {
+    local write
+    write = {
         id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
         space = step.space and step.space.name, author = author, presets = extras.presets,
+        is_in_task_bucket = tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         apply = function()
             if request.is_probe then
                 -- Raised, so that it is not stored.
                 error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
             end
             local outcome = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
-                or step.authorize and step.authorize() or steps.apply(step, {omits_rows = request.omits_rows})
+                or step.authorize and step.authorize()
+                or tasks ~= nil and tasks_in_write.apply(tasks, write.bucket)
+                or steps.apply(step, {omits_rows = request.omits_rows})
             -- The rows of an import would push the outcomes of other clients out of memory.
             outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
             outcome.presets = extras.presets
@@ -264,6 +286,9 @@ local function serve(request, options, hash, author, extras)
     local reply = write.targets and placement.run(request, write, run_write, stored_reply) or run_write(write)
     if reply.status == 'ok' then
         reply.columns = step.columns
+    end
+    if tasks ~= nil then
+        task_storage.changed:broadcast()
     end
     return reply
 end

@@ -1,0 +1,115 @@
+-- Serves the requests of gateways about the queue of tasks: {queue = name of an operation, arguments, bucket}. They arrive through
+-- records.write, because an existing config.yaml would not grant a function of their own. Each operation is idempotent.
+local admission = require('replicaset.joins.admission')
+local buckets = require('records.catalog.buckets')
+local declared_kinds = require('records.tasks.declared_kinds')
+local fiber = require('fiber')
+local forwarding = require('records.tasks.forwarding')
+local leadership = require('replicaset.leadership')
+local leases = require('records.tasks.leases')
+local long_writes = require('records.storage.long_writes')
+local ownership = require('records.catalog.ownership')
+local readiness = require('replicaset.readiness')
+local schedules = require('records.tasks.schedules')
+local storage = require('records.tasks.storage')
+local transient_errors = require('replicaset.transient_errors')
+local validation = require('records.values.validation')
+
+local calls = {}
+
+local REQUEST = validation.set({'queue', 'arguments', 'bucket'})
+-- A waiting gateway does not notice a bucket that arrives, or a clock that is set, until it asks again.
+local MAX_WAIT_SECONDS = 1
+local NOT_LEADER = {status = 'not_applied', code = 'READ_ONLY', message = 'This node may not write now'}
+
+-- Each runs as one transaction, and returns the fields of its reply.
+local TRANSACTIONS = {
+    claim = leases.claim,
+    renew = leases.renew,
+    fail = leases.fail,
+    schedule = schedules.advance,
+    note_forwarding = forwarding.note,
+    resolve = forwarding.resolve,
+    forget = forwarding.forget,
+    finish = forwarding.finish,
+}
+
+-- Returns when a claim would change something, or after a while. Taking no tasks itself, it cannot give them to a gateway that has
+-- frozen or stopped meanwhile.
+---@param request KindsRequest
+local function wait_for_work(request)
+    declared_kinds.note(request)
+    local deadline = fiber.clock() + MAX_WAIT_SECONDS
+    while leadership.may_write() and fiber.clock() < deadline do
+        local seconds = leases.find_time_until_work(request) / 1000
+        if seconds <= 0 then
+            return {status = 'ok', has_work = true}
+        end
+        storage.changed:wait(math.min(seconds, deadline - fiber.clock()))
+    end
+    return {status = 'ok', has_work = false}
+end
+
+local function run_transaction(request)
+    admission.wait()
+    long_writes.wait()
+    if not leadership.may_write() then
+        return NOT_LEADER
+    end
+
+    -- This isolation level sees the writes that wait for their quorum. If they are rolled back, so is this transaction.
+    box.begin({txn_isolation = 'read-committed'})
+    if request.bucket ~= nil and not storage.has_bucket(request.bucket) then
+        box.rollback()
+        return buckets.wrong_bucket()
+    end
+    local reply = TRANSACTIONS[request.queue](request.arguments)
+    leadership.commit()
+    storage.changed:broadcast()
+    reply.status = 'ok'
+    return reply
+end
+
+local function serve(request)
+    validation.check_keys(request, REQUEST, 'a request about tasks')
+    if readiness.problem() then
+        validation.lack(readiness.problem())
+    elseif request.queue ~= 'wait' and TRANSACTIONS[request.queue] == nil then
+        validation.refuse('the operation %s on tasks', request.queue)
+    elseif not leadership.may_write() or ownership.requests() == nil then
+        return NOT_LEADER
+    end
+
+    local refusal = storage.open()
+    if refusal ~= nil then
+        return refusal
+    elseif request.queue == 'wait' then
+        return wait_for_work(request.arguments)
+    end
+    return run_transaction(request)
+end
+
+local function reply_to_error(err)
+    if type(err) == 'table' and err.status ~= nil then
+        return err
+    elseif type(err) == 'cdata' and err.type == 'OutOfMemory' then
+        return {status = 'not_applied', code = 'OUT_OF_MEMORY', message = tostring(err)}
+    end
+    local code = type(err) == 'cdata' and transient_errors[err.code]
+    return {status = 'not_applied', code = code or 'NODE_FAILURE', message = tostring(err)}
+end
+
+function calls.is_queue_request(request)
+    return type(request) == 'table' and request.queue ~= nil
+end
+
+function calls.serve(request)
+    local done, reply = pcall(serve, request)
+    if done then
+        return reply
+    end
+    box.rollback()
+    return reply_to_error(reply)
+end
+
+return calls

@@ -1,0 +1,77 @@
+-- The part of records.write that concerns tasks: it completes the task whose function has made the write, and adds new tasks. Both
+-- happen in the transaction of the write, so all of it is committed, or nothing.
+local buckets = require('records.catalog.buckets')
+local forwarding = require('records.tasks.forwarding')
+local queue = require('records.tasks.queue')
+local task_clock = require('records.tasks.clock')
+local validation = require('records.values.validation')
+
+local in_write = {}
+
+---@class EnqueuedTask: TaskLimits
+---@field kind string
+---@field args string JSON.
+---@field due_at number?
+
+---@class CompletedTask
+---@field id string
+---@field attempt integer
+---@field depth integer
+---@field is_forwarded boolean True if the task is on another shard: tasks/forwarding.lua.
+
+---@class WriteTasks The key `tasks` of a write.
+---@field enqueued EnqueuedTask[]
+---@field completed CompletedTask?
+
+local TASKS = validation.set({'enqueued', 'completed'})
+local ENQUEUED = validation.set({'kind', 'args', 'due_at', 'max_rows', 'max_bytes'})
+local COMPLETED = validation.set({'id', 'attempt', 'depth', 'is_forwarded'})
+
+-- A task that waits for this long begins a new chain: a loop through such tasks does no harm, and can be a daily routine.
+local NEW_CHAIN_DELAY_MS = 60 * 1000
+
+---@param tasks WriteTasks
+function in_write.check_keys(tasks)
+    validation.check_keys(tasks, TASKS, 'the tasks of a write')
+    validation.check_keys(tasks.completed, COMPLETED, 'a completed task')
+    for _, task in ipairs(tasks.enqueued) do
+        validation.check_keys(task, ENQUEUED, 'a new task')
+    end
+end
+
+-- Returns false if the attempt has lost its lease.
+---@param completed CompletedTask
+local function complete(completed, bucket)
+    if completed.is_forwarded then
+        return forwarding.record_applied(completed, bucket)
+    end
+    local task = queue.find_leased(completed)
+    if task ~= nil then
+        queue.remove(task)
+    end
+    return task ~= nil
+end
+
+-- Returns a rejection, or nil. `bucket` is that of the write; nil stands for the home bucket.
+---@param tasks WriteTasks
+function in_write.apply(tasks, bucket)
+    bucket = bucket or buckets.HOME
+    local completed = tasks.completed
+    if completed ~= nil and not complete(completed, bucket) then
+        return {status = 'rejected', code = 'LEASE_LOST'}
+    end
+
+    for _, task in ipairs(tasks.enqueued) do
+        if queue.is_full(task.kind, task) then
+            -- Raised, so that it is not stored as the outcome, and a retry can succeed.
+            error({status = 'rejected', code = 'TASK_QUEUE_FULL', task = task.kind}, 0)
+        end
+        local is_delayed = task.due_at ~= nil and task.due_at >= task_clock.now() + NEW_CHAIN_DELAY_MS
+        local continues_chain = completed ~= nil and not is_delayed
+        local depth = continues_chain and completed.depth or 0
+        queue.add({kind = task.kind, payload = {args = task.args}, due_at = task.due_at, depth = depth, bucket = bucket})
+    end
+    return nil
+end
+
+return in_write

@@ -1,0 +1,187 @@
+-- Hands due tasks to gateways. A gateway has a task for the time of a lease, which it renews while the task runs.
+local change_tasks = require('records.tasks.change_tasks')
+local declared_kinds = require('records.tasks.declared_kinds')
+local pause = require('records.tasks.pause')
+local queue = require('records.tasks.queue')
+local spaces = require('records.catalog.spaces')
+local storage = require('records.tasks.storage')
+local task_clock = require('records.tasks.clock')
+local wire = require('records.values.wire')
+
+local leases = {}
+
+-- Three renewals of a gateway, and longer than a failover.
+local LEASE_MS = 10000
+-- The limits of one claim for each kind.
+local MAX_CLAIMED = 100
+local MAX_CLAIMED_BYTES = 2 ^ 20
+-- The tasks of a bucket that has left stay for a minute. A search passes over at most this many.
+local MAX_EXAMINED = 20000
+
+local LEASE_LOST = {code = 'LEASE_LOST', message = 'The gateway has died or frozen while it ran the task'}
+
+-- Lists the first tasks of a kind in a state, by their `due_at`. Leaves out those of other shards.
+---@return Task[]
+local function list_first(kind_name, state, limit)
+    local tasks = {}
+    for _, task in storage.tasks().index.queue:pairs({kind_name, state}):take(MAX_EXAMINED) do
+        if #tasks >= limit then
+            break
+        elseif storage.has_bucket(task.bucket_id) then
+            table.insert(tasks, task)
+        end
+    end
+    return tasks
+end
+
+-- Returns the time from which a claim for this kind would change something, unless the tasks change before.
+---@param kind DeclaredKind
+local function find_next_work(kind, catalog)
+    local subscription = change_tasks.subscribe(kind, catalog)
+    if subscription ~= nil and change_tasks.count_backlog(subscription) > 0 and change_tasks.has_room(subscription) then
+        return 0
+    elseif pause.is_on() then
+        return math.huge
+    end
+
+    local running = list_first(kind.name, 'running', kind.concurrency)
+    local time = running[1] and running[1].due_at or math.huge
+    local first_waiting = list_first(kind.name, 'waiting', 1)[1]
+    if first_waiting ~= nil and #running < kind.concurrency then
+        time = math.min(time, first_waiting.due_at)
+    end
+    return time
+end
+
+-- Returns the milliseconds until a claim would change something; 0 or less if it would now.
+---@param request KindsRequest
+function leases.find_time_until_work(request)
+    local catalog = spaces.catalog(request.hash)
+    local time = math.huge
+    for _, kind in ipairs(request.kinds) do
+        time = math.min(time, find_next_work(kind, catalog))
+    end
+    return time - task_clock.now()
+end
+
+-- Converts the rows of a change for the gateway. Returns nil if its declaration has no such space.
+local function encode_change(change, catalog)
+    local space = catalog.served[change.space]
+    if space == nil then
+        return nil
+    end
+    for _, side in ipairs({'before', 'after'}) do
+        if change[side] ~= nil and not space.is_sent_as_stored then
+            change[side] = wire.row(space, change[side])
+        end
+    end
+    change.space = space.declared_name
+    change.columns = space.columns
+    return change
+end
+
+---@param task Task
+local function encode_task(task, catalog)
+    local payload = task.payload
+    return {
+        id = task.id, kind = task.kind, attempt = task.attempt, depth = task.depth, bucket = task.bucket_id, forwarded = task.forwarded,
+        args = payload.args, at = payload.at, change = payload.change and encode_change(payload.change, catalog),
+    }
+end
+
+-- Ends the leases that have expired. Returns the running tasks that remain.
+---@param kind DeclaredKind
+local function expire_leases(kind)
+    local now = task_clock.now()
+    local remaining = {}
+    for _, task in ipairs(list_first(kind.name, 'running', math.huge)) do
+        if task.due_at > now then
+            table.insert(remaining, task)
+        else
+            -- A forwarded attempt can have been applied, which only another attempt can find out.
+            queue.fail(task, LEASE_LOST, task.forwarded ~= nil and math.huge or kind.retry_for_ms)
+        end
+    end
+    return remaining
+end
+
+---@param task Task
+local function extend_lease(task)
+    return storage.tasks():update(task.id, {{'=', 'due_at', task_clock.now() + LEASE_MS}})
+end
+
+---@param task Task
+local function begin_attempt(task, claim_id)
+    local now = task_clock.now()
+    return storage.tasks():update(task.id, {
+        {'=', 'state', 'running'},
+        {'=', 'due_at', now + LEASE_MS},
+        {'+', 'attempt', 1},
+        {'=', 'first_run_at', task.first_run_at > 0 and task.first_run_at or now},
+        {'=', 'claim_id', claim_id},
+    })
+end
+
+-- Appends the tasks that the claim gets of one kind to `claimed`.
+---@param kind DeclaredKind
+local function claim_kind(kind, claim_id, claimed)
+    local running = expire_leases(kind)
+    for _, task in ipairs(running) do
+        -- The claim is repeated, because its reply was lost.
+        if task.claim_id == claim_id then
+            table.insert(claimed, extend_lease(task))
+        end
+    end
+
+    local now = task_clock.now()
+    local bytes = 0
+    for _, task in ipairs(list_first(kind.name, 'waiting', math.min(kind.concurrency - #running, MAX_CLAIMED))) do
+        if task.due_at > now or bytes >= MAX_CLAIMED_BYTES then
+            break
+        end
+        bytes = bytes + task.size
+        table.insert(claimed, begin_attempt(task, claim_id))
+    end
+end
+
+-- Makes the tasks of new changes, and begins an attempt at due tasks, in the open transaction.
+---@param request {hash: string?, kinds: DeclaredKind[], claim_id: string}
+function leases.claim(request)
+    declared_kinds.note(request)
+    local catalog = spaces.catalog(request.hash)
+    local claimed = {}
+    local has_read_changes = false
+    for _, kind in ipairs(request.kinds) do
+        local subscription = change_tasks.subscribe(kind, catalog)
+        if subscription ~= nil and change_tasks.make_batch(subscription) then
+            has_read_changes = true
+        end
+        if not pause.is_on() then
+            claim_kind(kind, request.claim_id, claimed)
+        end
+    end
+
+    local tasks = {}
+    for i, task in ipairs(claimed) do
+        tasks[i] = encode_task(task, catalog)
+    end
+    return {tasks = tasks, has_read_changes = has_read_changes}
+end
+
+---@param request {id: string, attempt: integer}
+function leases.renew(request)
+    local task = queue.find_leased(request)
+    if task ~= nil then
+        extend_lease(task)
+    end
+    return {has_lease = task ~= nil}
+end
+
+---@param request {id: string, attempt: integer, failure: TaskFailure, retry_for_ms: number}
+function leases.fail(request)
+    local task = queue.find_leased(request)
+    local has_given_up = task ~= nil and queue.fail(task, request.failure, request.retry_for_ms)
+    return {has_given_up = has_given_up}
+end
+
+return leases

@@ -1,0 +1,145 @@
+-- Moves tasks from one state to the next (tasks/storage.lua lists them). All functions run in the open transaction.
+local msgpack = require('msgpack')
+local storage = require('records.tasks.storage')
+local task_clock = require('records.tasks.clock')
+local uuid = require('uuid')
+
+local queue = {}
+
+---@class TaskFailure
+---@field code string
+---@field message string
+
+---@class TaskLimits
+---@field max_rows integer
+---@field max_bytes integer?
+
+-- Long enough to look at a failure after a holiday.
+local KEEP_FAILED_MS = 14 * 86400 * 1000
+local FIRST_BACKOFF_MS = 1000
+local MAX_BACKOFF_MS = 3600 * 1000
+-- The memory of a task without its payload, including its index entries.
+local OVERHEAD_BYTES = 200
+-- Of memtx.memory, for a kind that declares no limit of bytes.
+local DEFAULT_MEMORY_SHARE = 1 / 8
+
+-- True if a kind has reached one of its limits.
+---@param limits TaskLimits
+function queue.is_full(kind, limits)
+    local counts = storage.read_kind(kind)
+    local max_bytes = limits.max_bytes or DEFAULT_MEMORY_SHARE * tonumber(box.cfg.memtx_memory)
+    return counts.rows >= limits.max_rows or counts.bytes >= max_bytes
+end
+
+-- Returns the bytes that a task with this payload counts for.
+function queue.measure(payload)
+    return OVERHEAD_BYTES + #msgpack.encode(payload)
+end
+
+-- A lane has the tasks of one kind about one row. At most one of them is waiting or running.
+local function is_lane_busy(lane, kind)
+    local index = storage.tasks().index.lane
+    return index:min({lane, kind, 'waiting'}) ~= nil or index:min({lane, kind, 'running'}) ~= nil
+end
+
+-- Lets the next task of a lane run, if it is its turn.
+---@param task Task A task that has just ended.
+local function advance_lane(task)
+    if task.lane == '' or is_lane_busy(task.lane, task.kind) then
+        return
+    end
+    local next_task = storage.tasks().index.lane:min({task.lane, task.kind, 'blocked'})
+    if next_task ~= nil then
+        storage.tasks():update(next_task.id, {{'=', 'state', 'waiting'}})
+    end
+end
+
+---@class NewTask
+---@field kind string
+---@field payload table
+---@field bucket integer
+---@field due_at number? The default is now.
+---@field depth integer?
+---@field lane string?
+---@field is_ordered boolean? True if it must wait for the earlier tasks of its lane.
+---@field failure TaskFailure? Set for a task that must not run.
+
+-- Adds a task, whatever the limits of its kind.
+---@param new NewTask
+function queue.add(new)
+    local now = task_clock.now()
+    local state = 'waiting'
+    local due_at = new.due_at or now
+    local sequence = 0
+    if new.failure ~= nil then
+        state = 'failed'
+        due_at = now + KEEP_FAILED_MS
+    elseif new.is_ordered and is_lane_busy(new.lane, new.kind) then
+        local last = storage.tasks().index.lane:max({new.lane, new.kind, 'blocked'})
+        state = 'blocked'
+        sequence = (last and last.sequence or 0) + 1
+    end
+
+    local attempt = 0
+    local first_run_at = 0
+    local claim_id = ''
+    local forwarded = box.NULL
+    storage.tasks():insert({
+        uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, new.depth or 0, new.lane or '', sequence,
+        queue.measure(new.payload), new.payload, claim_id, new.failure or box.NULL, forwarded, new.bucket,
+    })
+end
+
+-- Removes a task that is complete, canceled or expired.
+---@param task Task
+function queue.remove(task)
+    storage.tasks():delete(task.id)
+    advance_lane(task)
+end
+
+-- Returns the task if this attempt still has its lease, and nil otherwise.
+---@param attempt {id: string, attempt: integer}
+---@return Task?
+function queue.find_leased(attempt)
+    local task = storage.tasks():get(attempt.id)
+    if task == nil or task.state ~= 'running' or task.attempt ~= attempt.attempt then
+        return nil
+    end
+    return task
+end
+
+-- Doubles with each attempt. A random quarter keeps tasks that have failed together from returning together.
+local function compute_backoff(attempt)
+    local backoff = math.min(FIRST_BACKOFF_MS * 2 ^ (attempt - 1), MAX_BACKOFF_MS)
+    return math.floor(backoff * (1 - math.random() / 4))
+end
+
+-- Ends the running attempt. The task runs again after a backoff, unless that is more than `retry_for_ms` after its first attempt.
+---@param task Task
+---@param failure TaskFailure
+---@return boolean has_given_up
+function queue.fail(task, failure, retry_for_ms)
+    local now = task_clock.now()
+    local retry_at = now + compute_backoff(task.attempt)
+    if retry_at <= task.first_run_at + retry_for_ms then
+        storage.tasks():update(task.id, {{'=', 'state', 'waiting'}, {'=', 'due_at', retry_at}, {'=', 'failure', failure}})
+        return false
+    end
+    storage.tasks():update(task.id, {{'=', 'state', 'failed'}, {'=', 'due_at', now + KEEP_FAILED_MS}, {'=', 'failure', failure}})
+    advance_lane(task)
+    return true
+end
+
+-- Makes a failed or waiting task due now, with a new time for its retries, and as the beginning of a new chain.
+---@param task Task
+function queue.restart(task)
+    local must_wait = task.state == 'failed' and task.lane ~= '' and is_lane_busy(task.lane, task.kind)
+    storage.tasks():update(task.id, {
+        {'=', 'state', must_wait and 'blocked' or 'waiting'},
+        {'=', 'due_at', task_clock.now()},
+        {'=', 'first_run_at', 0},
+        {'=', 'depth', 0},
+    })
+end
+
+return queue

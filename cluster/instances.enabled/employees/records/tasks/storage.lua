@@ -1,0 +1,170 @@
+-- The two spaces of tasks. They are created when a project first uses tasks, so other projects pay nothing.
+local buckets = require('records.catalog.buckets')
+local fiber = require('fiber')
+local internal_spaces = require('records.storage.internal_spaces')
+local vshard = require('records.catalog.vshard')
+
+local storage = {
+    TASKS = 'records.tasks',
+    KINDS = 'records.task_kinds',
+    -- Signaled after each commit that can give a gateway something to do.
+    changed = fiber.cond(),
+}
+
+-- The state of a task says what its `due_at` means:
+--
+--   waiting   it runs at that time
+--   blocked   nothing: it waits for an earlier task about the same row
+--   running   the lease of its gateway ends at that time
+--   failed    it is removed at that time
+--
+-- Rows with the kind '' are no tasks, but record the fate of one attempt that writes on this shard: tasks/forwarding.lua.
+
+---@class Task A row of TASKS. Times are milliseconds since 1970, by tasks/clock.lua.
+---@field id string
+---@field kind string The name under which the project exports the task.
+---@field state string
+---@field due_at number
+---@field attempt integer The number of begun attempts.
+---@field created_at number
+---@field first_run_at number The beginning of the time in which it is retried; 0 before its first attempt.
+---@field depth integer How many changes have each triggered a task on the way to this one.
+---@field lane string For the task of a change, identifies the row. Otherwise ''.
+---@field sequence integer The order among the blocked tasks of a lane.
+---@field size integer The bytes that count for the limit of its kind.
+---@field payload table {args}, {at} of a schedule, {change}, or nothing for the report of a gap.
+---@field claim_id string The request that has begun the last attempt.
+---@field failure TaskFailure? Why the last attempt has failed.
+---@field forwarded Forwarding? Set if an attempt has sent its writes to another shard.
+---@field bucket_id integer
+local TASK_FORMAT = {
+    {'id', 'string'}, {'kind', 'string'}, {'state', 'string'}, {'due_at', 'number'}, {'attempt', 'unsigned'}, {'created_at', 'number'},
+    {'first_run_at', 'number'}, {'depth', 'unsigned'}, {'lane', 'string'}, {'sequence', 'unsigned'}, {'size', 'unsigned'},
+    {'payload', 'any'}, {'claim_id', 'string'}, {'failure', 'any', is_nullable = true}, {'forwarded', 'any', is_nullable = true},
+    {'bucket_id', 'unsigned'},
+}
+
+---@class KindRow A row of KINDS: what this shard knows about one kind of task. It does not move with buckets.
+---@field name string
+---@field rows integer The number of its tasks in all states.
+---@field bytes integer
+---@field failed integer
+---@field cursors table<string, integer> By the stored name of a space: the last entry of the change log that has its task.
+---@field schedule {cron: string, last_at: number}? The last time that has its task.
+local KIND_FORMAT = {
+    {'name', 'string'}, {'rows', 'integer'}, {'bytes', 'integer'}, {'failed', 'integer'}, {'cursors', 'any'},
+    {'schedule', 'any', is_nullable = true},
+}
+
+-- The space that has the trigger count_change().
+local counted_space
+local is_creating = false
+
+-- Returns nil until a leader has completed both spaces.
+function storage.tasks()
+    local space = box.space[storage.TASKS]
+    if space == nil or space.index.lane == nil then
+        return nil
+    end
+    return space
+end
+
+-- Returns the row of a kind. For a kind without a row, returns a table with the same fields.
+---@return KindRow
+function storage.read_kind(name)
+    return box.space[storage.KINDS]:get(name) or {name = name, rows = 0, bytes = 0, failed = 0, cursors = {}}
+end
+
+-- Applies update operations to the row of a kind, and creates that row if necessary.
+function storage.update_kind(name, operations)
+    local kinds = box.space[storage.KINDS]
+    if kinds:update(name, operations) == nil then
+        kinds:insert({name, 0, 0, 0, setmetatable({}, {__serialize = 'map'}), box.NULL})
+        kinds:update(name, operations)
+    end
+end
+
+-- Returns what a task, or nil, adds to the rows, the bytes and the failed tasks of its kind.
+local function measure(task)
+    if task == nil then
+        return 0, 0, 0
+    end
+    return 1, task.size, task.state == 'failed' and 1 or 0
+end
+
+-- Keeps the counts of the kinds. As a trigger, it also sees the rows that vshard brings and removes.
+local function count_change(old, new)
+    local task = new or old
+    if task == nil or task.kind == '' or box.session.type() == 'applier' then
+        return
+    end
+    local old_rows, old_bytes, old_failed = measure(old)
+    local rows, bytes, failed = measure(new)
+    if rows ~= old_rows or bytes ~= old_bytes or failed ~= old_failed then
+        storage.update_kind(task.kind, {
+            {'+', 'rows', rows - old_rows}, {'+', 'bytes', bytes - old_bytes}, {'+', 'failed', failed - old_failed},
+        })
+    end
+end
+
+local function attach_trigger(space)
+    if counted_space ~= space then
+        space:on_replace(count_change)
+        counted_space = space
+    end
+end
+
+-- Creates what is missing, on the leader. Yields.
+function storage.create()
+    local kinds = internal_spaces.create(storage.KINDS, {format = KIND_FORMAT})
+    kinds:create_index('name', {parts = {'name'}, if_not_exists = true})
+
+    local tasks = internal_spaces.create(storage.TASKS, {format = TASK_FORMAT})
+    attach_trigger(tasks)
+    tasks:create_index('id', {parts = {'id'}, if_not_exists = true})
+    tasks:create_index('queue', {parts = {'kind', 'state', 'due_at'}, unique = false, if_not_exists = true})
+    if buckets.is_on() then
+        tasks:create_index(vshard.index_name(), {parts = {'bucket_id'}, unique = false, if_not_exists = true})
+    end
+    tasks:create_index('lane', {parts = {'lane', 'kind', 'state', 'sequence'}, unique = false, if_not_exists = true})
+end
+
+-- For a new leader or a new configuration: completes the spaces if the project has tasks.
+function storage.ensure()
+    if box.space[storage.KINDS] ~= nil then
+        storage.create()
+    end
+end
+
+-- Must precede each transaction that changes tasks. Creates the spaces at the first call. Returns nil when they are ready, or the
+-- reply that makes the gateway try again.
+function storage.open()
+    local tasks = storage.tasks()
+    if tasks ~= nil and not is_creating then
+        attach_trigger(tasks)
+        return nil
+    end
+
+    local problem = 'The leader is creating the spaces of tasks'
+    if not is_creating then
+        is_creating = true
+        local done, err = pcall(storage.create)
+        is_creating = false
+        problem = done and 'The leader has just created the spaces of tasks' or tostring(err)
+    end
+    return {status = 'not_applied', code = 'TRY_AGAIN', message = problem}
+end
+
+local IS_CHANGEABLE = {active = true, pinned = true, readonly = true}
+
+-- True if the open transaction may change the tasks of a bucket. The transaction must not yield before its commit. It then precedes
+-- the one that begins to send the bucket, so the bucket needs no hold.
+function storage.has_bucket(bucket)
+    if not buckets.is_on() or buckets.is_undivided() then
+        return true
+    end
+    local row = box.space._bucket:get(bucket)
+    return row ~= nil and IS_CHANGEABLE[row.status] == true
+end
+
+return storage

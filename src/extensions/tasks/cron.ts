@@ -1,0 +1,33 @@
+import { Cron } from 'croner';
+
+/** The times of a cron expression in a time zone. All times are milliseconds since 1970. */
+export class CronTimes {
+  /** Differs between two schedules if their times can differ. */
+  readonly text: string;
+  readonly #cron: Cron;
+
+  /** @throws Error if the expression or the time zone is invalid, or if the expression has no future time */
+  constructor(expression: string, timeZone: string) {
+    this.text = `${expression} ${timeZone}`;
+    // Without a function, this object starts no timer.
+    this.#cron = new Cron(expression, { timezone: timeZone });
+    if (this.#cron.getPattern() === undefined) throw new Error('it is a date');
+    if (this.#cron.nextRun() === null) throw new Error('it has no future time');
+  }
+
+  /** Returns the first time after `timeMs`, or Infinity. */
+  findNext(timeMs: number): number {
+    return this.#cron.nextRun(new Date(timeMs))?.getTime() ?? Infinity;
+  }
+
+  /** Returns the latest time after `lastMs` that is due at `nowMs`. Returns undefined if no time is due. */
+  findDue(lastMs: number, nowMs: number): number | undefined {
+    const nextMs = this.findNext(lastMs);
+    if (nextMs > nowMs) return undefined;
+
+    // The reference counts in whole seconds, and is excluded.
+    const [latest] = this.#cron.previousRuns(1, new Date(nowMs + 1000));
+    const latestMs = latest?.getTime() ?? nextMs;
+    return latestMs > nextMs && latestMs <= nowMs ? latestMs : nextMs;
+  }
+}

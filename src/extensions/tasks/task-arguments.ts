@@ -1,0 +1,65 @@
+import { specifiedScalarTypes } from 'graphql';
+import { getErrorMessage } from '../../base/errors.js';
+import { isObject } from '../../base/json.js';
+import type { Input } from '../../records/query/inputs.js';
+import { fieldScalars } from '../../records/values/field-types.js';
+import type { NamedCode, ShapesByName, TypeShape } from '../declaration.js';
+import { parseOperationArguments } from '../values.js';
+
+/* The arguments of a task are stored as JSON. They are checked like GraphQL variables: when they are enqueued, and again before each run. */
+
+const scalarsByName = new Map(
+  [...specifiedScalarTypes, ...fieldScalars].map((scalar) => [scalar.name, scalar]),
+);
+
+/**
+ * Returns the arguments as the function of the task gets them.
+ * @throws TypeError if they do not fit the declaration
+ */
+export function parseTaskArguments(
+  json: string,
+  { name, args }: NamedCode & { readonly args: ShapesByName },
+): Input {
+  const coerced = coerceFields(args, JSON.parse(json), `The arguments of ${name}`);
+  try {
+    return parseOperationArguments(args, coerced);
+  } catch (cause) {
+    // The project's code has made this mistake, so it must not reach a client as bad input.
+    throw new TypeError(`The arguments of ${name}: ${getErrorMessage(cause)}`, { cause });
+  }
+}
+
+function coerceFields(shapes: ShapesByName, given: unknown, path: string): Input {
+  if (!isObject(given) || Array.isArray(given)) throw new TypeError(`${path} must be an object`);
+  const unknownName = Object.keys(given).find((name) => !Object.hasOwn(shapes, name));
+  if (unknownName !== undefined) throw new TypeError(`${path}: ${unknownName} is not declared`);
+
+  const entries = Object.entries(shapes).map(([name, shape]) => [
+    name,
+    coerce(shape, given[name], `${path}: ${name}`),
+  ]);
+  return Object.fromEntries(entries);
+}
+
+function coerce(shape: TypeShape, value: unknown, path: string): unknown {
+  if (shape.kind === 'nullable') return value == null ? value : coerce(shape.of, value, path);
+  if (value == null) throw new TypeError(`${path} is missing`);
+  if ('fields' in shape) return coerceFields(shape.fields, value, path);
+
+  if (shape.kind === 'list') {
+    if (!Array.isArray(value)) throw new TypeError(`${path} must be a list`);
+    return value.map((item, index) => coerce(shape.of, item, `${path}[${index}]`));
+  }
+  if (shape.kind === 'enum') {
+    if (shape.names.some((name) => name === value)) return value;
+    throw new TypeError(`${path} must be one of ${shape.names.join(', ')}`);
+  }
+
+  const scalarName = shape.kind === 'scalar' ? shape.name : '';
+  try {
+    return scalarsByName.get(scalarName)?.parseValue(value);
+  } catch {
+    // The message of the scalar has the value, which does not belong in a log.
+    throw new TypeError(`${path} is no ${scalarName}`);
+  }
+}

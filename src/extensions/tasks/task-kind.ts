@@ -1,0 +1,170 @@
+import { z } from 'zod';
+import { getErrorMessage } from '../../base/errors.js';
+import type { Space } from '../../records/model/space.js';
+import type { QueueLimits } from '../../records/query/tasks.js';
+import {
+  buildChoiceSchema,
+  buildFunctionSchema,
+  buildShapeSchema,
+  buildSpaceSchema,
+  buildWritableSpaceSchema,
+  type DatabaseUser,
+  describeProblems,
+  type Isolation,
+  isolationLevels,
+  type NamedCode,
+  nameSchema,
+  type ProjectFunction,
+} from '../declaration.js';
+import { CronTimes } from './cron.js';
+
+/* Validates what a project declares with `task` and `schedule` of api.ts. Each declaration is a kind, of which many tasks can be stored. */
+
+const changeKinds = ['ADDED', 'UPDATED', 'REMOVED'] as const;
+
+export interface TaskKind extends DatabaseUser, QueueLimits {
+  readonly root: 'Task';
+  /** An object that is unique to the declaration. */
+  readonly origin: Error;
+  readonly run: ProjectFunction;
+  readonly isolation: Isolation | undefined;
+  readonly timeoutMs: number;
+  readonly concurrency: number;
+  readonly retryForMs: number;
+  /** Set if changes of a space make the tasks. */
+  readonly on: { readonly space: Space; readonly kinds: readonly (typeof changeKinds)[number][] } | undefined;
+  /** Set if a schedule makes the tasks. */
+  readonly times: CronTimes | undefined;
+}
+
+const hourMs = 3_600_000;
+const defaults = {
+  /** Ten times that of a mutation, because no client waits. */
+  cost: 2_000,
+  /** Enough for a slow web service. */
+  timeoutMs: 30_000,
+  /** Few enough for the rate limits of mail services. */
+  concurrency: 10,
+  /** Outlasts an outage over a weekend. */
+  retryForMs: 72 * hourMs,
+  maxQueued: 1_000_000,
+};
+
+const buildRangeSchema = (min: number, max: number) => {
+  const message = `must be a whole number from ${min} to ${max}`;
+  return z.int(message).min(min, message).max(max, message);
+};
+
+function buildSharedOptions(spaces: readonly Space[]) {
+  return {
+    writes: z
+      .array(buildWritableSpaceSchema(spaces), 'must list the spaces that the task changes')
+      .default([]),
+    isolation: buildChoiceSchema(isolationLevels).optional(),
+    cost: z.int().nonnegative().default(defaults.cost),
+    timeoutMs: buildRangeSchema(1, hourMs).default(defaults.timeoutMs),
+    concurrency: buildRangeSchema(1, 1_000).default(defaults.concurrency),
+    retryForMs: z.int().nonnegative().default(defaults.retryForMs),
+    maxQueued: z.int().positive().default(defaults.maxQueued),
+    maxQueuedBytes: z.int().positive().optional(),
+  };
+}
+
+function buildTaskSchema(spaces: readonly Space[]) {
+  const kinds = z.array(buildChoiceSchema(changeKinds)).min(1, 'must not be empty');
+  const on = z.strictObject({ space: buildSpaceSchema(spaces), kinds: kinds.default([...changeKinds]) });
+  const args = z.record(nameSchema, buildShapeSchema('input', spaces));
+  return z
+    .strictObject({ ...buildSharedOptions(spaces), args: args.optional(), on: on.optional() })
+    .refine((options) => options.args === undefined || options.on === undefined, {
+      path: ['args'],
+      error: 'cannot be combined with on: such a task gets the change',
+    })
+    .transform((options) => ({ ...options, args: options.args ?? {}, on: options.on, times: undefined }));
+}
+
+function isTimeZone(timeZone: string): boolean {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone }).format() !== '';
+  } catch {
+    return false;
+  }
+}
+
+function buildScheduleSchema(spaces: readonly Space[]) {
+  const cronMessage = "must be a cron expression, such as '0 3 * * *'";
+  const zone = z.string().refine(isTimeZone, 'must be the name of a time zone, such as Europe/Berlin');
+  return z
+    .strictObject({
+      ...buildSharedOptions(spaces),
+      cron: z.string(cronMessage),
+      timeZone: zone.default('UTC'),
+    })
+    .transform(({ cron, timeZone, ...options }, { issues }) => {
+      try {
+        return { ...options, args: {}, on: undefined, times: new CronTimes(cron, timeZone) };
+      } catch (error) {
+        const message = `${cronMessage}: ${getErrorMessage(error)}`;
+        issues.push({ code: 'custom', path: ['cron'], message, input: cron });
+        return z.NEVER;
+      }
+    });
+}
+
+interface TaskProject {
+  readonly spaces: readonly Space[];
+  readonly isolation?: Isolation | undefined;
+  readonly isSelectOnly?: boolean | undefined;
+}
+
+/** The code of a project names a task by the object that `task` has returned. */
+const kindsByOrigin = new WeakMap<object, TaskKind>();
+
+/** Returns undefined for a task that no file exports. */
+export const findTaskKind = (origin: object): TaskKind | undefined => kindsByOrigin.get(origin);
+
+/** Validates what `task` or `schedule` has returned. Returns the kind, or a message for each problem. */
+export function parseTaskKind(
+  given: NamedCode & { readonly root: 'Task' | 'Schedule'; readonly origin: Error },
+  project: TaskProject,
+): TaskKind | string[] {
+  const { root, name, place, origin } = given;
+  if (project.isSelectOnly === true)
+    return [`${place}: ${name}: tasks are stored by the role roles.records, which the nodes lack`];
+
+  const declaration = root === 'Task' ? buildTaskSchema(project.spaces) : buildScheduleSchema(project.spaces);
+  const schema = z.object({ name: nameSchema, declaration, run: buildFunctionSchema('must be a function') });
+  const { data, error } = schema.safeParse(given);
+  if (error !== undefined) return describeProblems(error, given);
+
+  const options = data.declaration;
+  const kind: TaskKind = {
+    ...options,
+    root: 'Task',
+    name,
+    place,
+    origin,
+    run: data.run,
+    rows: 'all',
+    isolation: options.isolation ?? project.isolation,
+    maxQueuedBytes: options.maxQueuedBytes,
+    writes: [...new Set(options.writes)],
+  };
+  kindsByOrigin.set(origin, kind);
+  return kind;
+}
+
+/** Stored tasks know only their name, so each name must belong to one function, and each function must have one name. */
+export function findTaskConflicts(kinds: readonly TaskKind[]): string[] {
+  return kinds.flatMap((kind, index) => {
+    const earlier = kinds
+      .slice(0, index)
+      .find(({ name, origin }) => name === kind.name || origin === kind.origin);
+    if (earlier === undefined) return [];
+    return earlier.name === kind.name
+      ? [`${kind.place}: ${kind.name} is also a task of ${earlier.place}: rename one`]
+      : [
+          `${kind.place}: the task ${earlier.name} is also exported as ${kind.name}: export it under one name`,
+        ];
+  });
+}

@@ -1,0 +1,133 @@
+import { z } from 'zod';
+import { NotAvailableError } from '../../replicaset/errors.js';
+import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/replica-set.js';
+import type { Reply } from '../../tarantool/reply.js';
+import type { NewTask, QueueLimits, TaskCompletion } from '../query/tasks.js';
+import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
+
+/* The requests about the queue of tasks, which go through `records.write`: records/tasks/calls.lua. */
+
+export const encodeQueueLimits = ({ maxQueued, maxQueuedBytes }: QueueLimits) => ({
+  max_rows: maxQueued,
+  ...(maxQueuedBytes !== undefined && { max_bytes: maxQueuedBytes }),
+});
+
+/** Builds the key `tasks` of a write. */
+export function encodeWriteTasks(enqueued: readonly NewTask[], completion: TaskCompletion | undefined) {
+  const encodeTask = (task: NewTask) => ({
+    kind: task.kind,
+    args: task.argsJson,
+    ...(task.dueAtMs !== undefined && { due_at: task.dueAtMs }),
+    ...encodeQueueLimits(task),
+  });
+  const encodeCompletion = ({ id, attempt, depth, isForwarded }: TaskCompletion) => ({
+    completed: { id, attempt, depth, is_forwarded: isForwarded },
+  });
+  return { enqueued: enqueued.map(encodeTask), ...(completion && encodeCompletion(completion)) };
+}
+
+/** Where an attempt has sent its writes: records/tasks/forwarding.lua. */
+const forwardingSchema = z.object({ attempt: z.number(), bucket: z.number(), is_applied: z.boolean() });
+export type Forwarding = z.infer<typeof forwardingSchema>;
+
+/** A task has one of `args`, `at` and `change`, or none if the node could not keep or convert its change. */
+const claimedTaskSchema = z.object({
+  id: z.string(),
+  kind: z.string(),
+  attempt: z.number(),
+  depth: z.number(),
+  bucket: z.number(),
+  forwarded: forwardingSchema.nullish(),
+  /** JSON. */
+  args: z.string().optional(),
+  /** The time of a schedule, in milliseconds. */
+  at: z.number().optional(),
+  change: z
+    .object({
+      space: z.string(),
+      kind: z.enum(['ADDED', 'UPDATED', 'REMOVED']),
+      at: z.number(),
+      before: listSchema.nullish(),
+      after: listSchema.nullish(),
+      columns: columnsSchema,
+    })
+    .optional(),
+});
+export type ClaimedTask = z.infer<typeof claimedTaskSchema>;
+
+/** The kinds of tasks that a gateway runs: `KindsRequest` in records/tasks/declared_kinds.lua. */
+export interface KindsRequest {
+  readonly hash: string | null;
+  readonly kinds: readonly object[];
+}
+
+interface AttemptId {
+  readonly id: string;
+  readonly attempt: number;
+}
+
+export interface TaskFailure {
+  readonly code: string;
+  readonly message: string;
+}
+
+interface QueueArguments {
+  wait: KindsRequest;
+  claim: KindsRequest & { readonly claim_id: string };
+  renew: AttemptId;
+  fail: AttemptId & { readonly failure: TaskFailure; readonly retry_for_ms: number };
+  schedule: {
+    readonly kind: string;
+    readonly cron: string;
+    readonly is_first: boolean;
+    readonly at?: number;
+  };
+  note_forwarding: AttemptId & { readonly forwarded: Forwarding };
+  resolve: AttemptId & { readonly bucket: number };
+  forget: AttemptId & { readonly bucket: number };
+  finish: { readonly id: string };
+}
+
+const replySchemas = {
+  wait: z.object({ has_work: z.boolean() }),
+  claim: z.object({ tasks: z.array(claimedTaskSchema), has_read_changes: z.boolean() }),
+  renew: z.object({ has_lease: z.boolean() }),
+  fail: z.object({ has_given_up: z.boolean() }),
+  schedule: z.object({ last_at: z.number(), now: z.number() }),
+  note_forwarding: z.object({ has_lease: z.boolean() }),
+  resolve: z.object({ is_applied: z.boolean() }),
+  forget: z.object({}),
+  finish: z.object({}),
+} satisfies Record<keyof QueueArguments, z.ZodType>;
+
+export type QueueOperation = keyof QueueArguments;
+export type QueueReply<Name extends QueueOperation> = z.output<(typeof replySchemas)[Name]>;
+
+export interface QueueRequest<Name extends QueueOperation> {
+  readonly queue: Name;
+  readonly arguments: QueueArguments[Name];
+  /** If set, a shard without this bucket rejects the request with WRONG_BUCKET. */
+  readonly bucket?: number;
+}
+
+/** Sends a request to the leader. All requests are idempotent, so they are repeated like reads. Rejects like `ReplicaSet.read`. */
+export function sendQueueRequest<Name extends QueueOperation>(
+  replicaSet: Pick<ReplicaSet, 'read'>,
+  request: QueueRequest<Name>,
+  options: ReplicaSetRequestOptions,
+): Promise<Reply> {
+  return replicaSet.read('records.write', [request], {
+    ...options,
+    target: { kind: 'leader' },
+    isBackground: true,
+  });
+}
+
+/** `replySchemas` under a mapped type, with which the compiler can infer the reply for a generic name. */
+const parsers: { [Name in QueueOperation]: z.ZodType<QueueReply<Name>> } = replySchemas;
+
+/** @throws NotAvailableError if the node cannot have tasks, or TypeError for a malformed reply */
+export function parseQueueReply<Name extends QueueOperation>(name: Name, reply: Reply): QueueReply<Name> {
+  if (reply.status === 'rejected') throw new NotAvailableError({ message: String(reply['message']) });
+  return parseReplyFields(parsers[name], reply, 'records.write');
+}

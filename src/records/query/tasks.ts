@@ -1,0 +1,54 @@
+import { StoreError } from '../model/errors.js';
+
+/* The tasks in a `Write`. A task is a row in a queue on the nodes, from which any gateway takes it, and runs a function of the project. */
+
+/** The limits for the stored tasks of one kind, on each shard. */
+export interface QueueLimits {
+  readonly maxQueued: number;
+  /** Undefined for a share of the memory of the node. */
+  readonly maxQueuedBytes: number | undefined;
+}
+
+export interface NewTask extends QueueLimits {
+  /** The name under which the project exports the task. */
+  readonly kind: string;
+  readonly argsJson: string;
+  /** Milliseconds since 1970. Undefined for a task that is due at once. */
+  readonly dueAtMs: number | undefined;
+}
+
+export interface TaskCompletion {
+  readonly id: string;
+  readonly attempt: number;
+  /** How many changes have each triggered a task on the way to this task. */
+  readonly depth: number;
+  /** The bucket to which the write goes: that of the task, or the one to which the task has been forwarded. */
+  readonly bucket: number;
+  readonly isForwarded: boolean;
+}
+
+/** A kind of task has reached its limit. Nothing was applied, and the request can be repeated. */
+export class TaskQueueFullError extends StoreError {
+  constructor(task: string) {
+    super('TASK_QUEUE_FULL', `Too many tasks of ${task} are waiting; nothing was applied. Try again later`, {
+      task,
+    });
+  }
+}
+
+/** The attempt no longer has its task: another attempt has begun, or an operator has canceled the task. */
+export class LeaseLostError extends Error {
+  constructor() {
+    super('The task was canceled, or given to another gateway');
+  }
+}
+
+/** The rows that a task writes are on another shard than the task. Nothing was applied. */
+export class TaskForwardedError extends Error {
+  readonly bucket: number;
+
+  constructor(bucket: number) {
+    super(`The rows of the task are in bucket ${bucket}`);
+    this.bucket = bucket;
+  }
+}

@@ -1,0 +1,44 @@
+import { asError } from '../base/errors.js';
+import { asObject } from '../base/json.js';
+import { OperationError } from '../extensions/api.js';
+import type { TaskFailure } from '../records/protocol/task-calls.js';
+import { ReadsChangedError } from '../records/query/read.js';
+
+/** The gateway has ended an attempt before its function has returned. */
+export class AttemptAbortedError extends Error {
+  readonly code: 'TIMEOUT' | 'GATEWAY_STOPPED';
+
+  constructor(code: AttemptAbortedError['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+const maxMessageLength = 1_000;
+const maxCodeLength = 100;
+
+/** Returns what is stored with a task about the error of an attempt. */
+export function describeFailure(thrown: unknown): TaskFailure {
+  if (thrown instanceof ReadsChangedError)
+    return {
+      code: 'CONFLICT',
+      message: `Another write has changed the ${thrown.read.space.name} that the task has read`,
+    };
+
+  const error = asError(thrown);
+  const { code = asObject(asObject(error)['extensions'])['code'] } = asObject(error);
+  // `fetch` says only "fetch failed", and has the reason in its cause.
+  const message = error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;
+  return {
+    code: (typeof code === 'string' ? code : error.name).slice(0, maxCodeLength),
+    message: message.slice(0, maxMessageLength),
+  };
+}
+
+/** Returns for how long after its first attempt a task is retried after this error. */
+export function decideRetryTime(error: unknown, declaredMs: number): number {
+  if (error instanceof OperationError) return 0;
+  // A restart of the gateway is not the fault of the task, so even a task without retries runs again.
+  const isRestart = error instanceof AttemptAbortedError && error.code === 'GATEWAY_STOPPED';
+  return isRestart ? Number.MAX_SAFE_INTEGER : declaredMs;
+}

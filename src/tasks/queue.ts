@@ -1,0 +1,54 @@
+import type { Clock } from '../base/clock.js';
+import {
+  parseQueueReply,
+  type QueueOperation,
+  type QueueReply,
+  type QueueRequest,
+  sendQueueRequest,
+} from '../records/protocol/task-calls.js';
+import type { CancelSignal } from '../replicaset/replica-set.js';
+import { type BucketRouter, createBucketRouter } from '../shards/bucket-router.js';
+import { getFirstShard, type Shard, type Shards } from '../shards/shards.js';
+
+/** Longer than a failover, and than a node lets a gateway wait for work. */
+const callTimeoutMs = 5_000;
+
+type Arguments<Name extends QueueOperation> = QueueRequest<Name>['arguments'];
+
+/** The queues of tasks on all shards. All calls reject like `ReplicaSet.read`, or with NotAvailableError. */
+export class TaskQueue {
+  readonly shards: Shards;
+  /** Null without sharding. */
+  readonly router: BucketRouter | null;
+  readonly #clock: Clock;
+
+  constructor(shards: Shards, clock: Clock) {
+    this.shards = shards;
+    this.router = createBucketRouter(shards, clock);
+    this.#clock = clock;
+  }
+
+  async callShard<Name extends QueueOperation>(
+    { shard, signal = null }: { readonly shard: Shard; readonly signal?: CancelSignal | null },
+    queue: Name,
+    args: Arguments<Name>,
+  ): Promise<QueueReply<Name>> {
+    const options = { deadlineAt: this.#clock.now() + callTimeoutMs, signal };
+    const reply = await sendQueueRequest(shard.replicaSet, { queue, arguments: args }, options);
+    return parseQueueReply(queue, reply);
+  }
+
+  /** Calls the shard that has a bucket now. */
+  async callBucket<Name extends QueueOperation>(
+    { bucket, signal = null }: { readonly bucket: number; readonly signal?: CancelSignal | null },
+    queue: Name,
+    args: Arguments<Name>,
+  ): Promise<QueueReply<Name>> {
+    const options = { deadlineAt: this.#clock.now() + callTimeoutMs, signal };
+    const send = (shard: Shard) =>
+      sendQueueRequest(shard.replicaSet, { queue, arguments: args, bucket }, options);
+    const reply = await (this.router?.callBucketOwner(bucket, options, send) ??
+      send(getFirstShard(this.shards)));
+    return parseQueueReply(queue, reply);
+  }
+}

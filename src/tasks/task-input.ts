@@ -1,0 +1,41 @@
+import { OperationError } from '../extensions/api.js';
+import { addFormerProperties } from '../extensions/database/plain-rows.js';
+import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
+import { toPlainRow } from '../extensions/values.js';
+import { isNameOfSpace } from '../records/model/former-names.js';
+import { parseRows } from '../records/model/row.js';
+import { findSpace, type Space } from '../records/model/space.js';
+import type { ClaimedTask } from '../records/protocol/task-calls.js';
+import type { Input } from '../records/query/inputs.js';
+
+/**
+ * Returns the first argument for the function of a task: its arguments, its change, or the time of its schedule.
+ * @throws TypeError if the stored task does not fit the present declaration, or OperationError if it has no input at all
+ */
+export function buildTaskInput(
+  { args, at, change }: ClaimedTask,
+  kind: TaskKind,
+  spaces: readonly Space[],
+): Input {
+  const { name, on, times } = kind;
+  if (args !== undefined && on === undefined && times === undefined) return parseTaskArguments(args, kind);
+  if (at !== undefined && times !== undefined) return { at: new Date(at).toISOString() };
+  if (change !== undefined && on !== undefined && isNameOfSpace(change.space, on.space))
+    return toPlainChange(change, findSpace(change.space, spaces));
+
+  if (args === undefined && at === undefined && change === undefined)
+    throw new OperationError('NO_INPUT', 'This task has no rows to run with: cancel it');
+  throw new TypeError(
+    `This task was stored for another declaration of ${name}: go back to that one, or cancel the task`,
+  );
+}
+
+function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {
+  function toPlain(values: readonly unknown[] | null | undefined): Input | null {
+    const [row] = values == null ? [] : parseRows(space, [values], change.columns);
+    return row === undefined ? null : addFormerProperties(space, toPlainRow(space, row));
+  }
+  const at = new Date(change.at).toISOString();
+  return { kind: change.kind, at, before: toPlain(change.before), after: toPlain(change.after) };
+}

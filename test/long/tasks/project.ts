@@ -1,0 +1,65 @@
+import { z } from 'zod';
+import { probeSource } from '../../support/task-probe.js';
+
+/* The project of the tests of tasks. */
+
+const id = { name: 'id', type: 'unsigned' };
+const accountRows = Array.from({ length: 30 }, (_, index) => [index + 1, 0]);
+
+export const spaces = {
+  accounts: { fields: [id, { name: 'balance', type: 'integer' }], rows: accountRows },
+  notes: { fields: [id, { name: 'text', type: 'string' }] },
+  counters: { fields: [id, { name: 'count', type: 'integer' }] },
+};
+
+export const operations = `
+import { mutation, OperationError, query, schedule, t, task } from 'employee-gateway';
+${probeSource}
+
+export const deposit = task({ args: { account: t.id, amount: t.int }, writes: ['accounts'], concurrency: 3 }, async (args, db, run) => {
+  const verdict = await probe('deposit', args, run);
+  if (verdict === 'refuse') throw new OperationError('REFUSED', 'No deposits today');
+  db.accounts.update(args.account, {}, { increment: { balance: args.amount } });
+});
+
+export const askForDeposits = mutation(
+  { args: { account: t.id, count: t.int, at: t.optional(t.dateTime), note: t.optional(t.id) }, returns: t.boolean, writes: ['notes'] },
+  ({ account, count, at, note }, db) => {
+    if (note != null) db.notes.add({ id: note, text: 'asked' });
+    for (let index = 0; index < count; index += 1) deposit.enqueue(db, { account, amount: 1 }, { at: at ?? undefined });
+  },
+  () => true,
+);
+
+export const double = task({ writes: ['accounts'], isolation: 'serializable' }, async (args, db, run) => {
+  const { balance } = await db.accounts.get(9);
+  await probe('double', args, run);
+  db.accounts.update(9, { balance: 2 * balance });
+});
+export const slow = task({ timeoutMs: 50, retryForMs: 0, maxQueued: 2 }, (args, _db, run) => probe('slow', args, run));
+export const ask = mutation(
+  { args: { name: t.string }, returns: t.boolean, writes: [] },
+  ({ name }, db) => ({ double, slow })[name].enqueue(db),
+  () => true,
+);
+export const askInQuery = query({ returns: t.boolean }, (_args, db) => slow.enqueue(db));
+
+export const onNote = task({ on: { space: 'notes' }, maxQueued: 20 }, (change, _db, run) => probe('onNote', change, run));
+export const countUp = task({ on: { space: 'counters', kinds: ['UPDATED'] }, writes: ['counters'] }, ({ after }, db) =>
+  db.counters.update(after.id, { count: after.count + 1 }),
+);
+export const nightly = schedule({ cron: '0 3 * * *', timeZone: 'Europe/Berlin' }, (input, _db, run) => probe('nightly', input, run));
+`;
+
+/** Lua that lists the stored tasks of a kind. */
+export const listTasks = `local tasks = {}
+  for _, task in box.space['records.tasks'].index.queue:pairs((...)) do
+    table.insert(tasks, {state = task.state, attempt = task.attempt, code = task.failure ~= nil and task.failure.code or nil})
+  end
+  return tasks`;
+export const storedTasksSchema = z.array(
+  z.object({ state: z.string(), attempt: z.number(), code: z.string().optional() }),
+);
+
+/** Lua that sets the clock of tasks ahead of the real time. */
+export const setClockOffset = `require('records.tasks.clock').set_offset(...)`;

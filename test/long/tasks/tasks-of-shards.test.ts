@@ -1,0 +1,107 @@
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { asObject } from '../../../src/base/json.js';
+import { writeOperations } from '../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { useShardedCluster } from '../../support/sharded-cluster.js';
+import { createGate, TaskProbe } from '../../support/task-probe.js';
+import { operations, setClockOffset, spaces } from './project.js';
+
+/* docs/tasks.md, "Shards". The bucket of an id is `id % 30 + 1`, and shard-a begins with the buckets 1 to 15. */
+
+const sharded = { sharding_key: ['id'] };
+const cluster = useShardedCluster({
+  spaces: { ...spaces, accounts: { ...spaces.accounts, ...sharded }, notes: { ...spaces.notes, ...sharded } },
+});
+let gateway: TestGateway;
+let probe = TaskProbe.install();
+
+const openGateway = () => startGateway(cluster().nodes, { RATE_LIMIT: '0', STOP_TIMEOUT_MS: '100' });
+beforeAll(async () => {
+  await writeOperations(cluster().nodes.definition.path, operations);
+  gateway = await openGateway();
+});
+beforeEach(() => {
+  probe = TaskProbe.install();
+});
+afterAll(() => gateway?.stop());
+
+const countOpenRows = `local tasks = box.space['records.tasks']
+  return tasks and tasks:pairs():filter(function(row) return row.state ~= 'fenced' end):length() or 0`;
+
+/** Also waits for the records of forwarded writes. */
+async function waitUntilDone(): Promise<void> {
+  for (const shard of cluster().shards)
+    await waitFor(
+      `${shard} has no tasks`,
+      async () => (await cluster().evaluate(shard, countOpenRows)) === 0,
+      { timeoutMs: 60_000 },
+    );
+}
+
+async function expectBalance(account: number, balance: number): Promise<void> {
+  expect(await gateway.ask(`{ account(id: ${account}) { balance } }`)).toEqual({ account: { balance } });
+}
+
+test('tasks write once, on their own shard and on another', async () => {
+  // The note decides the shard of the tasks.
+  await gateway.ask(
+    'mutation { a: askForDeposits(account: 2, count: 5, note: 3) b: askForDeposits(account: 20, count: 5, note: 4) }',
+  );
+  await waitUntilDone();
+  await expectBalance(2, 5);
+  await expectBalance(20, 5);
+});
+
+test('a task whose gateway has died after its write to another shard does not run again', async () => {
+  const refuseConfirmation = `rawset(_G, 'refuse', function(_, task)
+      if task ~= nil and task.forwarded ~= nil and task.forwarded.is_applied then error('refused by the test') end
+    end)
+    box.space['records.tasks']:on_replace(refuse)`;
+  await cluster().evaluate('shard-a', refuseConfirmation);
+  await gateway.ask('mutation { askForDeposits(account: 21, count: 1, note: 5) }');
+  const isApplied = async () =>
+    (await cluster().evaluate('shard-b', 'return box.space.accounts:get(21).balance')) === 1;
+  await waitFor('the write is applied', isApplied);
+  await gateway.stop();
+
+  await cluster().evaluate('shard-a', `box.space['records.tasks']:on_replace(nil, refuse)`);
+  await cluster().moveBucket(22, 'shard-a');
+  await cluster().evaluate('shard-a', setClockOffset, 20_000);
+  gateway = await openGateway();
+  await waitUntilDone();
+  await expectBalance(21, 1);
+  expect(probe.listCalls('deposit')).toHaveLength(1);
+});
+
+test('tasks move with their bucket, and the changes of a row stay in order', async () => {
+  const gate = createGate();
+  probe.behave = () => gate.promise;
+  await gateway.ask('mutation { askForDeposits(account: 6, count: 8, note: 36) }');
+  await probe.waitForCalls('deposit', 3);
+  for (const [index, shard] of ['shard-b', 'shard-a', 'shard-b'].entries()) {
+    await gateway.ask(`mutation { updateNote(input: { id: 36, text: "${index}" }) { bookmark } }`);
+    await cluster().moveBucket(7, shard);
+  }
+  gate.resolve();
+  await waitUntilDone();
+
+  await expectBalance(6, 8);
+  expect(probe.listCalls('onNote').map(({ input }) => asObject(input['after'])['text'])).toEqual([
+    'asked',
+    '0',
+    '1',
+    '2',
+  ]);
+  for (const shard of cluster().shards)
+    expect(
+      await cluster().evaluate(shard, `return box.space['records.task_kinds']:get('deposit').bytes`),
+    ).toBe(0);
+});
+
+test('a new shard receives buckets although no gateway has tasks any more', async () => {
+  await gateway.stop();
+  await cluster().addShard('shard-c');
+  await cluster().moveBucket(8, 'shard-c');
+  expect(await cluster().ownerOf(8)).toBe('shard-c');
+});
