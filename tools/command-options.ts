@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util';
 
 /**
- * The options of a command line by name: `--seed 7`, `--seed=7`, and `--help`, whose value is empty. Adds every mistake to
+ * The options of a command line by name: `--seed 7`, `--seed=7`, and flags such as `--help`, whose value is empty. Adds every mistake to
  * `problems`; parseArgs alone stops at the first.
  */
 export function readOptions(
   args: readonly string[],
-  { withValue }: { readonly withValue: readonly string[] },
+  { withValue, flags = [] }: { readonly withValue: readonly string[]; readonly flags?: readonly string[] },
   problems: string[],
 ): ReadonlyMap<string, string> {
   const options = Object.fromEntries(withValue.map((name) => [name, { type: 'string' as const }]));
@@ -22,10 +22,11 @@ export function readOptions(
     if (token.kind === 'positional') problems.push(`Unknown argument ${JSON.stringify(token.value)}`);
     if (token.kind !== 'option') continue;
     const { name, rawName, value } = token;
-    if (name !== 'help' && !withValue.includes(name)) problems.push(`Unknown option ${rawName}`);
+    const isFlag = name === 'help' || flags.includes(name);
+    if (!isFlag && !withValue.includes(name)) problems.push(`Unknown option ${rawName}`);
     else if (given.has(name)) problems.push(`${rawName} is given twice`);
-    else if (name !== 'help' && (value === undefined || value === ''))
-      problems.push(`${rawName} needs a value`);
+    else if (flags.includes(name) && value !== undefined) problems.push(`${rawName} takes no value`);
+    else if (!isFlag && (value === undefined || value === '')) problems.push(`${rawName} needs a value`);
     given.set(name, value ?? '');
   }
   return given;
