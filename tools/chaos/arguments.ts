@@ -24,7 +24,8 @@ TARANTOOL names the binary for private nodes. Exit code: 0 if all checks pass, 1
 fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and checks follow.`;
 
 export const usage = {
-  chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--json FILE] [--keep DIR]
+  chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
+                        [--json FILE] [--keep DIR]
 
 Starts three nodes with a proxy on each link, a gateway and its clients, injects faults, and
 compares the responses that the clients received with the final state of the nodes.
@@ -37,6 +38,8 @@ ${Object.entries(faultDescriptions)
   .map(([kind, description]) => `                   ${kind.padEnd(17)} ${description}`)
   .join('\n')}
   --starve N     keeps N more processes busy during the faults, up to 64 (default 0)
+  --archive      also keeps an archive, and kills its command now and then; at the end, destroys
+                 and restores all nodes, and restores 20 random moments. Needs Tarantool 3
 ${commonUsage}`,
   drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
 
@@ -62,7 +65,8 @@ export function parseArguments(
 ): ChaosArguments | { readonly kind: 'help' } {
   const problems: string[] = [];
   const own = mode === 'chaos' ? ['minutes', 'seed', 'faults', 'starve'] : ['kills', 'signal', 'seconds'];
-  const given = readOptions(args, { withValue: [...own, 'json', 'keep'] }, problems);
+  const flags = mode === 'chaos' ? ['archive'] : [];
+  const given = readOptions(args, { withValue: [...own, 'json', 'keep'], flags }, problems);
   if (given.has('help')) return { kind: 'help' };
   const plan: RunPlan =
     mode === 'chaos'
@@ -72,6 +76,7 @@ export function parseArguments(
           seed: readInteger(given, 'seed', { usual: newSeed(), from: 0, to: maxSeed }, problems),
           kinds: readKinds(given.get('faults'), problems),
           busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
+          hasArchive: given.has('archive'),
         }
       : {
           mode,

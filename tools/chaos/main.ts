@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { OperatorError } from '../../src/base/errors.js';
 import { type Shutdown, readOrReport, runCommand } from '../../src/cli/run-command.js';
 import { type Terminal, openTerminal } from '../../src/base/terminal.js';
+import { assertCanArchive } from '../testkit/archive/commands.js';
 import { parseArguments, usage } from './arguments.js';
 import { type Check, evaluate } from './evaluation.js';
 import { type Target, findBinary, findRunningCluster, startPrivateCluster } from './open-cluster.js';
@@ -63,9 +64,10 @@ await runCommand(async (shutdown) => {
   }
 });
 
-/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains. */
+/** Leaves out the faults that the engine is not meant to handle. Rejects with OperatorError if none remains, or if the engine cannot have the archive. */
 async function fitToEngine(plan: RunPlan, terminal: Terminal, signal: AbortSignal): Promise<RunPlan> {
   if (plan.mode === 'drill') return plan;
+  if (plan.hasArchive) assertCanArchive(await findBinary(terminal, signal));
   const omitted = plan.kinds.filter((kind) => tarantool3Kinds.includes(kind));
   if (omitted.length === 0) return plan;
   const { engine } = await findBinary(terminal, signal);
@@ -114,7 +116,7 @@ async function createDirectory(wanted: string | null): Promise<string> {
 
 async function writeEvidence(
   directory: string,
-  { history, faults, feed }: Run,
+  { history, faults, feed, archive }: Run,
   checks: readonly Check[],
 ): Promise<void> {
   const write = (name: string, lines: Iterable<string>) =>
@@ -128,5 +130,10 @@ async function writeEvidence(
     const lines = subscriber.changes.map((change) => JSON.stringify(change));
     await write(`${name.replaceAll(' ', '-')}.jsonl`, lines);
   }
+  if (archive !== null)
+    await write(
+      'transfers.jsonl',
+      archive.transfers.map((transfer) => JSON.stringify(transfer)),
+    );
   await write('checks.json', [JSON.stringify(checks, null, 2)]);
 }

@@ -7,6 +7,7 @@ import type { Terminal } from '../../src/base/terminal.js';
 import { PrivateCluster, type PrivateClusterOptions, accepts } from '../testkit/private-cluster.js';
 import { sectionOf, type Adjust, writeOperations } from '../testkit/private-config.js';
 import { waitFor } from '../testkit/wait-for.js';
+import { ledgerSpaces } from './clients/ledger.js';
 import { shopOperations, shopSpaces } from './clients/shop.js';
 import { RunningCluster, type TargetCluster } from './running-cluster.js';
 
@@ -16,7 +17,7 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly configuration: Configuration;
 }
 
-/** Declares `departments`, to which employees refer, and the spaces and operations of the shop. */
+/** Declares `departments`, to which employees refer, the spaces and operations of the shop, and the spaces of the ledger. */
 export async function startPrivateCluster(
   options: Omit<PrivateClusterOptions, 'adjust'>,
 ): Promise<Target<PrivateCluster>> {
@@ -32,7 +33,7 @@ export async function startPrivateCluster(
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  Object.assign(spaces, shopSpaces);
+  Object.assign(spaces, shopSpaces, ledgerSpaces);
   spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },

@@ -45,6 +45,8 @@ export function summarize(run: Run, checks: readonly Check[]) {
     queue: run.counts.buffer,
     /** Number of problems by the name of the check. */
     checks: Object.fromEntries(checks.map(({ name, problems }) => [name, problems.length])),
+    /** With `--archive`: the acknowledged transfers that the restore of all nodes lacks. */
+    missingAfterRestore: run.archive?.missingWrites ?? null,
     remainingRows: run.remainingRows,
   };
 }

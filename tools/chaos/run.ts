@@ -11,8 +11,10 @@ import { EmployeesApi } from '../testkit/employees-api.js';
 import { GraphQLClient } from '../testkit/graphql-client.js';
 import { History } from '../testkit/history.js';
 import { findLogErrors } from '../testkit/log-errors.js';
+import { PrivateCluster } from '../testkit/private-cluster.js';
 import { SeededRandom } from '../testkit/random.js';
 import { waitFor } from '../testkit/wait-for.js';
+import { ArchiveTrial } from './archive/archive-trial.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './clients/client-context.js';
 import { LiveLists } from './clients/live-lists.js';
@@ -26,7 +28,7 @@ import { starve } from './starvation.js';
 
 /** Faults from a seed, or the drill. */
 export type RunPlan =
-  | ({ readonly mode: 'chaos'; readonly busyProcesses: number } & SchedulePlan)
+  | ({ readonly mode: 'chaos'; readonly busyProcesses: number; readonly hasArchive: boolean } & SchedulePlan)
   | ({ readonly mode: 'drill' } & DrillPlan);
 
 interface RunOptions {
@@ -70,14 +72,17 @@ export async function runFaults(options: RunOptions) {
     const other = load.isPrivate ? await startGateway('other-gateway', options, releases) : null;
     const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
     releases.push(async () => queries?.stop());
-    const injected = await injectFaults(options, load);
+    const trial = other && (await startArchiveTrial(options, other, releases));
+    const injecting = injectFaults(options, load);
+    const injected = await (trial?.disturbDuring(injecting) ?? injecting);
     const recovered = await recover(target, load);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
     const liveQueries = (await queries?.finish(served.client)) ?? [];
     const counts = await readFinalCounts(served);
+    const archive = (await trial?.finish((phase) => showPhase(options, phase))) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
-    const atEnd = { ...recovered, feed, liveQueries, counts, remainingRows };
+    const atEnd = { ...recovered, feed, liveQueries, counts, archive, remainingRows };
     return { mode: plan.mode, history, clients, api, ...injected, ...atEnd };
   } finally {
     await releases.releaseAll();
@@ -127,6 +132,20 @@ async function startLoad({ plan, target }: RunOptions, served: Served, releases:
     await clients.unsubscribe(shard.replicaSet.view.leader);
   });
   return { shard, client, api, history, isPrivate, clients, stopClients };
+}
+
+/** Resolves to null for a run without `--archive`. */
+async function startArchiveTrial(options: RunOptions, { client }: Served, releases: DisposeStack) {
+  const { plan, signal } = options;
+  const { cluster } = options.target;
+  if (plan.mode !== 'chaos' || !plan.hasArchive) return null;
+  if (!(cluster instanceof PrivateCluster)) throw new Error('Only a private cluster may be destroyed');
+  showPhase(options, 'starting the archive');
+  return ArchiveTrial.start({ cluster, client, seed: plan.seed, signal, releases });
+}
+
+function showPhase({ progress }: RunOptions, phase: string): void {
+  if (progress !== undefined) progress.describe = () => phase;
 }
 
 async function injectFaults({ plan, target: { cluster }, signal, progress }: RunOptions, load: Load) {

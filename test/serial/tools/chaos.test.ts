@@ -12,6 +12,8 @@ import { runFaults } from '../../../tools/chaos/run.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
+const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
+
 let directory: string;
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'chaos-test-'));
@@ -22,7 +24,7 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
   const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
   const tarantool = await findTestTarantool();
   const run = await runFaults({
-    plan: { mode: 'chaos', seed: 5, durationMs: 30_000, kinds, busyProcesses: 0 },
+    plan: { mode: 'chaos', seed: 5, durationMs: 30_000, kinds, busyProcesses: 0, hasArchive: false },
     target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
     directory,
     signal: new AbortController().signal,
@@ -58,6 +60,13 @@ describe('npm run chaos', () => {
     expect(await launched.exit()).toBe(2);
     expect(launched.output).toContain('--minutes is "-1"');
     expect(launched.output).toContain('--faults has "fire"');
+    expect(await readdir(directory)).toEqual([]);
+  });
+
+  test.runIf(isTarantool2)('refuses --archive on Tarantool 2.6, and starts nothing', async () => {
+    const launched = launch('--archive');
+    expect(await launched.exit()).toBe(1);
+    expect(launched.output).toContain('--archive needs Tarantool 3');
     expect(await readdir(directory)).toEqual([]);
   });
 

@@ -17,7 +17,14 @@ function problemsOf(...args: Parameters<typeof parse>): readonly string[] {
 
 describe('The arguments of npm run chaos', () => {
   test('are optional', () => {
-    const plan = { mode: 'chaos', durationMs: 120_000, seed: 42, kinds: faultKinds, busyProcesses: 0 };
+    const plan = {
+      mode: 'chaos',
+      durationMs: 120_000,
+      seed: 42,
+      kinds: faultKinds,
+      busyProcesses: 0,
+      hasArchive: false,
+    };
     expect(parse('chaos')).toEqual({ kind: 'run', plan, json: null, directory: null });
   });
 
@@ -25,6 +32,7 @@ describe('The arguments of npm run chaos', () => {
     const args = [
       '--minutes',
       '0.5',
+      '--archive',
       '--seed=7',
       '--starve=8',
       '--faults',
@@ -40,6 +48,7 @@ describe('The arguments of npm run chaos', () => {
       seed: 7,
       kinds: ['kill', 'partition'],
       busyProcesses: 8,
+      hasArchive: true,
     };
     expect(parse('chaos', ...args)).toEqual({ kind: 'run', plan, json: 'a', directory: 'b' });
     expect(parse('chaos', '--faults', 'all')).toMatchObject({ plan: { kinds: faultKinds } });
