@@ -1,5 +1,6 @@
 import { ConfigError } from '../../src/base/errors.js';
 import { readInteger, readOptions, readPositiveNumber } from '../command-options.js';
+import type { ArchivePlan } from './archive/measure-archive.js';
 import type { ComparePlan } from './compare.js';
 import type { FanOutPlan } from './fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
@@ -8,6 +9,7 @@ export type ChangesPlan = ComparePlan & FanOutPlan;
 
 export type BenchArguments =
   | ({ readonly kind: 'compare'; readonly changes: ChangesPlan | null } & ComparePlan)
+  | ({ readonly kind: 'archive' } & ArchivePlan)
   | ({ readonly kind: 'changes' } & ChangesPlan)
   | ({ readonly kind: 'live' } & ChangesPlan)
   | ({ readonly kind: 'fan-out' } & FanOutPlan)
@@ -24,6 +26,7 @@ const full = { rounds: 15, seconds: 0.5, warmUpFactor: 10 };
 const quick = { rounds: 3, seconds: 0.25, warmUpFactor: 2 };
 
 export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds S]
+       npm run bench -- --archive [--rounds N] [--seconds S] [--rows N]
        npm run bench -- --changes [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --live [--subscribers N] [--rounds N] [--seconds S]
        npm run bench -- --fan-out [--subscribers N] [--rounds N]
@@ -47,7 +50,8 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --fan-out       measures how fast subscribers receive a change of leader instead
   --subscribers N up to 20,000 (default 10,000)
   --files         times an import, an export and an upsert, and another client meanwhile, instead
-  --rows N        their rows, up to 1,000,000 (the default)
+  --archive       measures the cost of an archive for writes, its lag, and a restore, instead; needs Tarantool 3
+  --rows N        the rows of the import, or the rows and the changes to restore, up to 1,000,000 (the default)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --shards        compares requests by key without sharding, on one shard and on two, instead
   --writes        compares increments, upserts, transactions, cascades and custom mutations with an update, instead
@@ -63,6 +67,7 @@ TARANTOOL names the binary for the nodes. Exit code: 0 if all responses are corr
 /** Options that are valid in each mode. */
 const optionsByMode = {
   compare: ['rounds', 'seconds'],
+  archive: ['rounds', 'seconds', 'rows'],
   changes: ['subscribers', 'rounds', 'seconds'],
   live: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
@@ -79,8 +84,8 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (args.includes('--pages')) return { kind: 'pages', ...parsePagesArguments(args) };
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'changes', 'live', 'files', 'filters', 'shards', 'writes'] as const).find((name) =>
-      args.includes(`--${name}`),
+    (['fan-out', 'soak', 'archive', 'changes', 'live', 'files', 'filters', 'shards', 'writes'] as const).find(
+      (name) => args.includes(`--${name}`),
     ) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
@@ -102,6 +107,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
+  if (mode === 'archive') return { kind: mode, ...plan, rows };
   if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
   const changes = { ...plan, subscribers };
   return mode === 'changes' || mode === 'live'

@@ -13,10 +13,16 @@ export interface ClusterResults extends Results {
 export class LeaderCpu {
   /** By target and workload: for each run, the value of each leader. */
   readonly #runs = new Map<string, (readonly number[])[]>();
+  readonly #readCpuMs: (pid: number) => Promise<number>;
+
+  /** By default, measures all threads of a leader. */
+  constructor(readCpuMs = async (pid: number) => (await readUsage(pid)).cpuMs) {
+    this.#readCpuMs = readCpuMs;
+  }
 
   /** The same target, with its runs measured. */
   watch(target: BenchTarget, pids: readonly number[]): BenchTarget {
-    const read = () => Promise.all(pids.map(async (pid) => (await readUsage(pid)).cpuMs));
+    const read = () => Promise.all(pids.map(this.#readCpuMs));
     const run: BenchTarget['run'] = async (workload, limits) => {
       const before = await read();
       const report = await target.run(workload, limits);

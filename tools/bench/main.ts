@@ -6,6 +6,7 @@ import { findTarantool } from '../../src/node-setup/tarantool-binary.js';
 import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { readOrReport, runCommand } from '../../src/cli/run-command.js';
 import { openTerminal } from '../../src/base/terminal.js';
+import { measureArchive } from './archive/measure-archive.js';
 import { type BenchArguments, type ChangesPlan, parseArguments, usage } from './arguments.js';
 import { BenchCluster, type ClusterOptions } from './bench-cluster.js';
 import { LoadError, type TargetOptions, baselineName, startTargets } from './bench-targets.js';
@@ -66,10 +67,7 @@ await runCommand(async ({ signal }) => {
   try {
     const options = { tarantool, directory, releases };
     const output = { terminal, signal };
-    const report =
-      wanted.kind === 'pages'
-        ? await measurePages(wanted, options, output)
-        : await measure(wanted, options, output);
+    const report = await measure(wanted, options, output);
     await terminal.showProgress('Stopping', releases.releaseAll());
     terminal.say(`${environment}, Tarantool ${tarantool.version}`);
     terminal.say(report);
@@ -87,8 +85,19 @@ await runCommand(async ({ signal }) => {
 });
 
 /** Resolves to the report. */
-async function measure(
-  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' }>,
+function measure(
+  plan: Exclude<BenchArguments, { kind: 'help' }>,
+  options: ClusterOptions,
+  output: Output,
+): Promise<string> {
+  if (plan.kind === 'pages') return measurePages(plan, options, output);
+  if (plan.kind === 'archive') return measureArchive(plan, options, output);
+  return measureOnCluster(plan, options, output);
+}
+
+/** For the modes that begin with one cluster of employees. Resolves to the report. */
+async function measureOnCluster(
+  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'archive' }>,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,
 ): Promise<string> {

@@ -26,6 +26,11 @@ export async function readUsage(pid: number): Promise<ProcessUsage> {
   }));
 }
 
+/** The CPU time of the first thread of a process. In Tarantool, that thread runs all transactions. */
+export async function readMainThreadCpuMs(pid: number): Promise<number> {
+  return parseUsage(await readFile(`/proc/${pid}/task/${pid}/stat`, 'utf8'), '').cpuMs;
+}
+
 export function parseUsage(stat: string, status: string): ProcessUsage {
   // "pid (name) state ppid ...": the name can contain parentheses and spaces. Fields 14 to 17 are utime, stime, cutime and cstime.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -1,6 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Place } from '../../support/processes/launched.js';
+import { findTestTarantool } from '../../support/tarantool.js';
+
+const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
 
 let place: Place;
 beforeEach(async () => {
@@ -69,4 +72,22 @@ test('npm run bench -- --writes reports 11 kinds of writes on many rows, and 9 o
   expect(await run.exit(), run.output).toBe(0);
   expect(run.output.match(/ [\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+ +[\d.]+$/gm)).toHaveLength(20);
   expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
+});
+
+test.skipIf(isTarantool2)(
+  'npm run bench -- --archive reports the cost for writes, the lag and a restore',
+  async () => {
+    const run = bench('--archive', '--rounds', '1', '--seconds', '0.05', '--rows', '1500');
+    expect(await run.exit(), run.output).toBe(0);
+    expect(run.output.match(/^(no|with) archive +[\d,]+ +[\d.]+ \(.+\) +[\d,]+ +[\d,]+$/gm)).toHaveLength(2);
+    expect(run.output).toMatch(/ writes: median \d+ ms, maximum \d+ ms$/m);
+    expect(run.output).toMatch(/^Restore of one node with 1,500 rows and 1,500 changes: [\d.]+ s$/m);
+    expect((await readdir(place.directory)).filter((name) => name.startsWith('bench-'))).toEqual([]);
+  },
+);
+
+test.runIf(isTarantool2)('npm run bench -- --archive refuses Tarantool 2.6', async () => {
+  const run = bench('--archive');
+  expect(await run.exit(), run.output).toBe(1);
+  expect(run.output).toContain('--archive needs Tarantool 3');
 });

@@ -27,6 +27,8 @@ describe('The arguments of npm run bench', () => {
       ['--fan-out', '--subscribers', '300', '--rounds', '1'],
       { kind: 'fan-out', subscribers: 300, rounds: 1 },
     ],
+    [['--archive'], { kind: 'archive', ...full, rows: 1_000_000 }],
+    [['--archive', '--rows=5'], { kind: 'archive', ...full, rows: 5 }],
     [['--writes'], { kind: 'writes', ...full }],
     [['--soak'], { kind: 'soak', minutes: 10 }],
     [['--soak', '--minutes=0.5'], { kind: 'soak', minutes: 0.5 }],
