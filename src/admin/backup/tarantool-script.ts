@@ -29,7 +29,7 @@ interface TarantoolScript {
   readonly request: object;
   /** What an error calls the data, such as "the archive". */
   readonly subject: string;
-  readonly onOutputLine?: () => void;
+  readonly onOutputLine?: (line: string) => void;
 }
 
 /** Resolves to the output of the script. Rejects with OperatorError. */

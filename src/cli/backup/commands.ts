@@ -21,7 +21,8 @@ export const backupCommands: CommandDefinitions = {
   },
   archive: {
     summary: 'Keep a continuous backup, from which any moment can be restored',
-    details: 'Runs until it is stopped. Needs Tarantool 3 on this machine, and as much memory as a node.',
+    details:
+      'Runs until it is stopped. Needs Tarantool 3 on this machine, and the memory of one node for each shard.',
     operands: { '[folder]': 'The archive, or a new folder' },
     options: {
       ...archiveOptions,

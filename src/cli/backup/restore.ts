@@ -1,3 +1,4 @@
+import { isArchive } from '../../admin/backup/archive/layout.js';
 import { planRestoration } from '../../admin/backup/restore-nodes.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { OperatorError } from '../../base/errors.js';
@@ -34,6 +35,7 @@ export function runRestoreCommand(args: CommandArguments, { signal }: Shutdown):
     }
 
     terminal.say('When every host has its data, start the nodes, and run check');
+    if (isArchive(backup.folder)) terminal.say('The restored cluster needs a new archive, in a new folder');
     return exitCodes.success;
   });
 }

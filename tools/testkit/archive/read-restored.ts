@@ -27,17 +27,30 @@ export async function evaluateInFiles(
   return JSON.parse(stdout);
 }
 
-/** Resolves to the value of a Lua expression in the first shard, at a moment of an archive. Rejects if `restore` would refuse it. */
-export function evaluateInArchive(
+interface ArchiveMoment {
+  readonly folder: string;
+  readonly moment: Moment;
+}
+
+/** Resolves to the value of a Lua expression in each shard, by its name, at a moment of an archive. Rejects if `restore` would refuse it. */
+export function evaluateInShards(
   { tarantool }: { readonly tarantool: TarantoolBinary },
-  { folder, moment }: { readonly folder: string; readonly moment: Moment },
+  { folder, moment }: ArchiveMoment,
   expression: string,
-): Promise<unknown> {
+): Promise<Record<string, unknown>> {
   const terminal = openTerminal({ write: () => {} }, {});
   const { signal } = new AbortController();
   return withScratch(async (scratch) => {
     await extractBackup({ folder, moment, scratch, tarantool, terminal, signal });
-    const { shards } = await readManifest(scratch);
-    return evaluateInFiles(tarantool, join(scratch, shards[0]?.name ?? ''), expression);
+    const values: Record<string, unknown> = {};
+    for (const { name } of (await readManifest(scratch)).shards)
+      values[name] = await evaluateInFiles(tarantool, join(scratch, name), expression);
+    return values;
   });
+}
+
+/** Like `evaluateInShards`, for an archive without shards. */
+export async function evaluateInArchive(...args: Parameters<typeof evaluateInShards>): Promise<unknown> {
+  const [value] = Object.values(await evaluateInShards(...args));
+  return value;
 }

@@ -1,5 +1,5 @@
 -- Applies the log of an archive to a scratch copy of a base in the working directory, up to a moment, and writes a snapshot. It is run by
--- src/admin/backup/archive/replay.ts. Reads a request as JSON. Prints a line of JSON after each log, and one with the result.
+-- src/admin/backup/archive/replay.ts. Reads a request as JSON. Prints lines of JSON with its progress, and one with the result.
 local fio = require('fio')
 
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
@@ -20,6 +20,7 @@ local word_indexes = require('records.catalog.word_indexes')
 
 ---@class Progress Describes the applied transactions.
 ---@field count integer
+---@field logs integer The number of logs that have been read.
 ---@field time integer? The latest of their times.
 ---@field declaration string? From the last mark.
 ---@field term integer The term of the last one.
@@ -27,6 +28,14 @@ local word_indexes = require('records.catalog.word_indexes')
 local function print_json(value)
     io.stdout:write(json.encode(value), '\n')
     io.stdout:flush()
+end
+
+-- The progress is printed after each log, and after this many transactions.
+local PROGRESS_INTERVAL = 10000
+
+---@param progress Progress
+local function print_progress(progress)
+    print_json({logs = progress.logs, transactions = progress.count})
 end
 
 ---@param progress Progress
@@ -38,6 +47,9 @@ local function apply(progress, transaction, date)
     end
     progress.declaration = date.declaration or progress.declaration
     progress.term = transaction.term or progress.term
+    if progress.count % PROGRESS_INTERVAL == 0 then
+        print_progress(progress)
+    end
 end
 
 -- True if the replay must end before the transaction with this date.
@@ -66,8 +78,13 @@ end
 -- Returns true if it has met the stop, and false if the log has ended first.
 ---@param progress Progress
 local function apply_logs(request, progress)
+    local function count_log()
+        progress.logs = progress.logs + 1
+        print_progress(progress)
+    end
+
     local undated = {}
-    for transaction in confirmed.transactions(request.logs, function() print_json({}) end) do
+    for transaction in confirmed.transactions(request.logs, count_log) do
         local date = dating.of(transaction)
         if ends_before(request.stop, date, progress.count) then
             return true
@@ -111,7 +128,7 @@ end
 
 local function replay(request)
     scratch.load(request.memory)
-    local progress = {count = 0, term = box.info.synchro.queue.term}
+    local progress = {count = 0, logs = 0, term = box.info.synchro.queue.term}
     box.ctl.promote()
     -- Nothing else runs in this process, so a long time without a yield is no error.
     fiber.set_max_slice(math.huge)

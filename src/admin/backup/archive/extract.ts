@@ -79,7 +79,7 @@ export async function extractBackup(options: ExtractOptions): Promise<ExtractedS
   if (bucketProblems.length > 0) throw refuse(bucketProblems);
 
   await writeManifest(scratch, manifest);
-  return { timeMs, position };
+  return { timeMs: moment.kind === 'time' ? moment.timeMs : timeMs, position };
 }
 
 async function replayShards(

@@ -17,7 +17,7 @@ export interface ShardPosition {
 
 /** The state to which a moment has led. */
 export interface ExtractedState {
-  /** The time of the last transaction that has one. With shards, the earliest of these times. */
+  /** The wanted time, or else that of the last transaction. With shards, the earliest of those. */
   readonly timeMs: number;
   /** The value for `--position`. */
   readonly position: string;

@@ -11,6 +11,9 @@ import { findShardPosition, type Moment } from './moment.js';
 
 const filesSchema = z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles);
 
+/** What archive/replay.lua prints now and then. */
+const progressSchema = z.object({ logs: z.number(), transactions: z.number() });
+
 /** The last line that archive/replay.lua prints. */
 const outputSchema = z.object({
   result: z.object({
@@ -45,15 +48,12 @@ export async function replayLogs(
   { shard, base, logs, moment, target }: ReplayRequest,
   options: OpenBackupOptions & { readonly terminal: Terminal },
 ): Promise<ReplayResult> {
-  for (const { name } of base.files)
-    await copyDataFile(join(base.folder, name), { to: join(target, name), uuid: base.member });
-
-  // The script prints a line after each log, and then its result.
-  let readLogs = 0;
-  const onOutputLine = () => {
-    readLogs = Math.min(readLogs + 1, logs.length);
+  let progress = { logs: 0, transactions: 0 };
+  const onOutputLine = (line: string) => {
+    progress = progressSchema.safeParse(parseJson(line)).data ?? progress;
   };
-  const describeProgress = () => `Replaying the log of ${shard}: ${readLogs} of ${logs.length} files`;
+  const describeProgress = () =>
+    `Replaying ${shard}: ${progress.logs} of ${logs.length} files, ${progress.transactions.toLocaleString('en')} transactions`;
 
   // The script runs in another folder.
   const absoluteLogs = logs.map((path) => resolve(path));
@@ -65,7 +65,12 @@ export async function replayLogs(
     subject: 'the archive',
     onOutputLine,
   };
-  const text = await options.terminal.showProgress(describeProgress, runScript(script, options));
+  async function copyAndReplay(): Promise<string> {
+    for (const { name } of base.files)
+      await copyDataFile(join(base.folder, name), { to: join(target, name), uuid: base.member });
+    return runScript(script, options);
+  }
+  const text = await options.terminal.showProgress(describeProgress, copyAndReplay());
 
   const lastLine = text.trimEnd().split('\n').at(-1) ?? '';
   return outputSchema.parse(parseJson(lastLine)).result;

@@ -20,7 +20,7 @@ export async function verifyArchive(workspace: BackupWorkspace): Promise<Archive
   const { folder, terminal } = workspace;
   const files = await readContents(folder);
   const damage = await terminal.showProgress(
-    'Checking the archive',
+    'Comparing the checksums',
     findAllDamage(listAllGenerations(files)),
   );
   const contents = { ...files, damage };

@@ -2,13 +2,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { evaluateInArchive } from '../../../../tools/testkit/archive/read-restored.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import {
-  evaluateInArchive,
-  startArchive,
-  stopArchive,
-  waitUntilArchived,
-} from '../../../support/archives.js';
+import { startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
 import { TestCluster } from '../../../support/cluster.js';
 import { findTestTarantool } from '../../../support/tarantool.js';
 
@@ -16,10 +12,13 @@ const isTarantool3 = (await findTestTarantool()).engine === 'tarantool3';
 const mayMount = spawnSync('unshare', ['--mount', 'true']).status === 0;
 
 /** More than the log has reserved on the disk. The rows are random, so the log cannot compress them. */
-const addRows = `local digest = require('digest')
-  box.atomic(function()
-    for id = 100, 129 do box.space.employees:replace({id, digest.base64_encode(digest.urandom(100000)), 'Filler', 1}) end
-  end)`;
+const addRows = `local digest, space = require('digest'), box.schema.space.create('blobs')
+  space:create_index('primary')
+  for id = 1, 30 do space:insert({id, digest.urandom(100000)}) end`;
+
+const isNobodyFollowing = `return require('fun').all(function(_, replica)
+  return replica.downstream == nil or replica.downstream.status ~= 'follow'
+end, box.info.replication_anon())`;
 
 test.runIf(isTarantool3 && mayMount)(
   'an archive on a full disk stays away from the nodes, and goes on without a gap when there is room',
@@ -38,13 +37,13 @@ test.runIf(isTarantool3 && mayMount)(
     spawnSync('dd', ['if=/dev/zero', `of=${join(disk, 'filler')}`, 'bs=1M']);
     await cluster.evaluate('n1', addRows);
     await archive.waitForOutput(/has less than 64 MB free/, 60_000);
-    const isDisconnected = () => cluster.evaluate('n1', 'return box.info.replication_anon.count == 0');
+    const isDisconnected = () => cluster.evaluate('n1', isNobodyFollowing);
     await waitFor('the replica is disconnected', isDisconnected);
 
     await rm(join(disk, 'filler'));
     await waitUntilArchived(cluster);
     expect(await stopArchive(archive)).not.toContain('Gap');
     const newest = { folder, moment: { kind: 'newest' } } as const;
-    expect(await evaluateInArchive(cluster, newest, 'box.space.employees:len()')).toBe(32);
+    expect(await evaluateInArchive(cluster, newest, 'box.space.blobs:len()')).toBe(30);
   },
 );

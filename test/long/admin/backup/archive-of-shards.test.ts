@@ -6,8 +6,9 @@ import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
 import { readShardLists } from '../../../../src/admin/backup/archive/shard-lists.js';
 import { type Adjust, sectionOf } from '../../../../tools/testkit/private-config.js';
 import { startShardNodes, usesVshard } from '../../../../tools/testkit/sharded-nodes.js';
+import { evaluateInShards } from '../../../../tools/testkit/archive/read-restored.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { evaluateInShards, startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
+import { startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
 import { commandFor, expectExit } from '../../../support/backups.js';
 import { startGateway } from '../../../support/gateway.js';
 import { ShardedCluster, useShardedCluster, useShardedGateway } from '../../../support/sharded-cluster.js';
@@ -57,6 +58,12 @@ describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
     expect(ids.length).toBeLessThanOrEqual(writes.filter((write) => write.beganAt <= timeMs).length);
   }
 
+  /** vshard keeps the rows of a sent bucket for a minute. The test cluster does not, so this keeps them until the bucket has arrived. */
+  async function moveBucket(bucket: number, to: string): Promise<void> {
+    const completeMove = await cluster().pauseMove(bucket, to, 'arrived');
+    await completeMove();
+  }
+
   /** Runs `work` while a client adds notes. Resolves to random times of that period. */
   async function underLoad(work: () => Promise<void>, timeCount: number): Promise<number[]> {
     const min = Date.now();
@@ -83,9 +90,9 @@ describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
     const archive = startArchive(cluster().nodes, folder());
     await archive.waitForOutput(/(shard-.: New base[^]*){2}/, 60_000);
     const times = await underLoad(async () => {
-      for (const bucket of [2, 3, 4]) await cluster().moveBucket(bucket, 'shard-b');
+      for (const bucket of [2, 3, 4]) await moveBucket(bucket, 'shard-b');
       await stopArchive(archive);
-      for (const bucket of [2, 3, 20]) await cluster().moveBucket(bucket, 'shard-a');
+      for (const bucket of [2, 3, 20]) await moveBucket(bucket, 'shard-a');
     }, 8);
     const secondRun = startArchive(cluster().nodes, folder());
     await catchUp();
@@ -149,9 +156,9 @@ describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
     let timeWithThreeShards = 0;
     const times = await underLoad(async () => {
       await reloadNodes();
-      await cluster().moveBucket(6, 'shard-c');
+      await moveBucket(6, 'shard-c');
       timeWithThreeShards = Date.now();
-      await cluster().moveBucket(6, 'shard-a');
+      await moveBucket(6, 'shard-a');
     }, 3);
     weightOfThirdShard = 0;
     await nodes.reconfigure();

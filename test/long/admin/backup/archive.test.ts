@@ -5,13 +5,9 @@ import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { listGenerations } from '../../../../src/admin/backup/archive/layout.js';
 import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
+import { evaluateInArchive } from '../../../../tools/testkit/archive/read-restored.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import {
-  evaluateInArchive,
-  startArchive,
-  stopArchive,
-  waitUntilArchived,
-} from '../../../support/archives.js';
+import { startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
 import { commandFor, expectExit } from '../../../support/backups.js';
 import { TestCluster, useCluster } from '../../../support/cluster.js';
 import { startGateway } from '../../../support/gateway.js';
