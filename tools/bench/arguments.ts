@@ -4,6 +4,7 @@ import type { ArchivePlan } from './archive/measure-archive.js';
 import type { ComparePlan } from './compare.js';
 import type { FanOutPlan } from './fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
+import type { TasksPlan } from './tasks/measure-tasks.js';
 
 export type ChangesPlan = ComparePlan & FanOutPlan;
 
@@ -17,6 +18,7 @@ export type BenchArguments =
   | { readonly kind: 'filters'; readonly rounds: number }
   | ({ readonly kind: 'pages' } & PagesPlan)
   | ({ readonly kind: 'shards' } & ComparePlan)
+  | ({ readonly kind: 'tasks' } & TasksPlan)
   | ({ readonly kind: 'writes' } & ComparePlan)
   | { readonly kind: 'soak'; readonly minutes: number }
   | { readonly kind: 'help' };
@@ -34,6 +36,7 @@ export const usage = `Usage: npm run bench -- [--quick] [--rounds N] [--seconds 
        npm run bench -- --filters [--rounds N]
        npm run bench -- --pages [--quick] [--parts A,B] [--only A,B] [--rounds N] [--seconds S]
        npm run bench -- --shards [--rounds N] [--seconds S]
+       npm run bench -- --tasks [--rounds N] [--seconds S] [--rows N]
        npm run bench -- --writes [--rounds N] [--seconds S]
        npm run bench -- --soak [--minutes N]
 
@@ -51,7 +54,8 @@ Beside it is the cost of wal.mode: fsync, on the disk of TMPDIR.
   --subscribers N up to 20,000 (default 10,000)
   --files         times an import, an export and an upsert, and another client meanwhile, instead
   --archive       measures the cost of an archive for writes, its lag, and a restore, instead; needs Tarantool 3
-  --rows N        the rows of the import, or the rows and the changes to restore, up to 1,000,000 (the default)
+  --tasks         measures how soon tasks start, and their rate beside plain mutations, instead
+  --rows N        the rows to import, the rows and changes to restore, or the waiting tasks, up to 1,000,000 (the default)
   --filters       times filters and orders on 100,000 rows, with and without indexes, instead
   --shards        compares requests by key without sharding, on one shard and on two, instead
   --writes        compares increments, upserts, transactions, cascades and custom mutations with an update, instead
@@ -68,6 +72,7 @@ TARANTOOL names the binary for the nodes. Exit code: 0 if all responses are corr
 const optionsByMode = {
   compare: ['rounds', 'seconds'],
   archive: ['rounds', 'seconds', 'rows'],
+  tasks: ['rounds', 'seconds', 'rows'],
   changes: ['subscribers', 'rounds', 'seconds'],
   live: ['subscribers', 'rounds', 'seconds'],
   'fan-out': ['subscribers', 'rounds'],
@@ -84,9 +89,20 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (args.includes('--pages')) return { kind: 'pages', ...parsePagesArguments(args) };
   const problems: string[] = [];
   const mode =
-    (['fan-out', 'soak', 'archive', 'changes', 'live', 'files', 'filters', 'shards', 'writes'] as const).find(
-      (name) => args.includes(`--${name}`),
-    ) ?? 'compare';
+    (
+      [
+        'fan-out',
+        'soak',
+        'archive',
+        'changes',
+        'live',
+        'files',
+        'filters',
+        'shards',
+        'tasks',
+        'writes',
+      ] as const
+    ).find((name) => args.includes(`--${name}`)) ?? 'compare';
   const isQuick = mode === 'compare' && args.includes('--quick');
   const flags = [`--${mode}`, ...(isQuick ? ['--quick'] : [])];
   const rest = args.filter((arg) => !flags.includes(arg));
@@ -107,7 +123,7 @@ export function parseArguments(args: readonly string[]): BenchArguments {
   if (mode === 'fan-out') return { kind: mode, subscribers, rounds };
   const measureMs = seconds * 1_000;
   const plan = { rounds, measureMs, warmUpMs: measureMs * warmUpFactor };
-  if (mode === 'archive') return { kind: mode, ...plan, rows };
+  if (mode === 'archive' || mode === 'tasks') return { kind: mode, ...plan, rows };
   if (mode === 'shards' || mode === 'writes') return { kind: mode, ...plan };
   const changes = { ...plan, subscribers };
   return mode === 'changes' || mode === 'live'

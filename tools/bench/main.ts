@@ -33,6 +33,7 @@ import {
 import { summarize } from './results.js';
 import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
+import { measureTasks } from './tasks/measure-tasks.js';
 import { workloads } from './workloads.js';
 import { fileSpaces, measureFiles } from './writes/files.js';
 import { measureWrites, writeSpaces } from './writes/write-kinds.js';
@@ -92,12 +93,13 @@ function measure(
 ): Promise<string> {
   if (plan.kind === 'pages') return measurePages(plan, options, output);
   if (plan.kind === 'archive') return measureArchive(plan, options, output);
+  if (plan.kind === 'tasks') return measureTasks(plan, options, output);
   return measureOnCluster(plan, options, output);
 }
 
 /** For the modes that begin with one cluster of employees. Resolves to the report. */
 async function measureOnCluster(
-  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'archive' }>,
+  plan: Exclude<BenchArguments, { kind: 'help' | 'pages' | 'archive' | 'tasks' }>,
   { tarantool, directory, releases }: ClusterOptions,
   output: Output,
 ): Promise<string> {

@@ -25,8 +25,9 @@ export class CronTimes {
     const nextMs = this.findNext(lastMs);
     if (nextMs > nowMs) return undefined;
 
-    // The reference counts in whole seconds, and is excluded.
-    const [latest] = this.#cron.previousRuns(1, new Date(nowMs + 1000));
+    // The reference is excluded, and all times are whole seconds.
+    const nextSecondMs = 1000 * (Math.floor(nowMs / 1000) + 1);
+    const [latest] = this.#cron.previousRuns(1, new Date(nextSecondMs));
     const latestMs = latest?.getTime() ?? nextMs;
     return latestMs > nextMs && latestMs <= nowMs ? latestMs : nextMs;
   }

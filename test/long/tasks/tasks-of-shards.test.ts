@@ -70,6 +70,7 @@ test('a task whose gateway has died after its write to another shard does not ru
   await cluster().evaluate('shard-a', setClockOffset, 20_000);
   gateway = await openGateway();
   await waitUntilDone();
+  await cluster().evaluate('shard-a', setClockOffset, 0);
   await expectBalance(21, 1);
   expect(probe.listCalls('deposit')).toHaveLength(1);
 });

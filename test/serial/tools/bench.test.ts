@@ -91,3 +91,9 @@ test.runIf(isTarantool2)('npm run bench -- --archive refuses Tarantool 2.6', asy
   expect(await run.exit(), run.output).toBe(1);
   expect(run.output).toContain('--archive needs Tarantool 3');
 });
+
+test('npm run bench -- --tasks reports the delay and the rate of tasks, also beside waiting ones', async () => {
+  const run = bench('--tasks', '--rounds', '1', '--seconds', '0.05', '--rows', '100');
+  expect(await run.exit(), run.output).toBe(0);
+  expect(run.output).toMatch(/^100 +[\d.]+ +[\d.]+ +[\d,]+ +[\d,]+ +[\d.]+ \(/m);
+});

@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { t } from '../../../src/extensions/api.js';
+import { EnqueuedTasks } from '../../../src/extensions/database/enqueued-tasks.js';
+import { findTaskConflicts, parseTaskKind, type TaskKind } from '../../../src/extensions/tasks/task-kind.js';
+import { parseTaskArguments } from '../../../src/extensions/tasks/task-arguments.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+
+const { spaces } = parseDeclaration({ notes: { fields: [{ name: 'id', type: 'unsigned' }] } });
+
+function parse(root: 'Task' | 'Schedule', declaration: object, name = 'send') {
+  const given = { root, name, place: 'mail.ts:1', origin: new Error(), declaration, run: () => {} };
+  return parseTaskKind(given, { spaces });
+}
+
+function declare(declaration: object, name?: string): TaskKind {
+  const kind = parse('Task', declaration, name);
+  if (Array.isArray(kind)) throw new Error(kind.join());
+  return kind;
+}
+
+test.each([
+  ['Task', { on: { space: 'note' } }, 'send.on.space: must be one of notes, not note'],
+  ['Task', { on: { space: 'notes' }, args: { id: t.id } }, 'send.args: cannot be combined with on'],
+  ['Task', { timeoutMs: 0 }, 'send.timeoutMs: must be a whole number from 1 to 3600000'],
+  ['Task', { retries: 3 }, 'retries'],
+  ['Schedule', {}, "send.cron: must be a cron expression, such as '0 3 * * *'"],
+  ['Schedule', { cron: '0 25 * * *' }, 'send.cron: must be a cron expression'],
+  ['Schedule', { cron: '@daily', timeZone: 'Berlin' }, 'send.timeZone: must be the name of a time zone'],
+] as const)('%s %j is refused', (root, declaration, problem) => {
+  expect(parse(root, declaration)).toEqual([expect.stringContaining(problem)]);
+});
+
+test('two tasks cannot have one name', () => {
+  expect(findTaskConflicts([declare({}), declare({}), declare({}, 'other')])).toHaveLength(1);
+});
+
+const args = {
+  id: t.id,
+  at: t.dateTime,
+  total: t.decimal,
+  data: t.json,
+  note: t.nullable(t.string),
+  to: t.list(t.input('Recipient', { level: t.enum('Level', ['LOW']) })),
+};
+const valid = { id: 7, at: new Date(0), total: '1.50', data: { a: [1] }, to: [{ level: 'LOW' }] };
+
+test('a task gets its arguments as a mutation would', () => {
+  const kind = declare({ args });
+  const tasks = new EnqueuedTasks(kind);
+  tasks.add(kind, valid, { at: '2030-01-01T01:00:00+01:00' });
+  const [task] = tasks.finish();
+  expect(task?.dueAtMs).toBe(Date.parse('2030-01-01T00:00Z'));
+  expect(parseTaskArguments(task?.argsJson ?? '', kind)).toEqual({
+    ...valid,
+    at: expect.stringMatching(/^1970-01-01T00:00:00/),
+    note: null,
+  });
+  expect(() => tasks.add(kind, valid)).toThrow('before it returns');
+});
+
+test.each([
+  [{ ...valid, id: undefined }, {}, 'id is missing'],
+  [{ ...valid, at: 'secret' }, {}, 'at is no DateTime'],
+  [{ ...valid, to: [{ level: 'HIGH' }] }, {}, 'level must be one of LOW'],
+  [{ ...valid, other: 1 }, {}, 'other is not declared'],
+  [valid, { at: '2030-01-01 12:00' }, 'a time with its zone'],
+  [valid, { at: new Date(NaN) }, 'a valid Date'],
+  [valid, { delay: 5 }, 'delay'],
+  [{ ...valid, note: 'x'.repeat(600_000) }, {}, 'bytes of arguments'],
+])('enqueue refuses mistake %#', (given, options, message) => {
+  const kind = declare({ args });
+  expect(() => new EnqueuedTasks(kind).add(kind, given, options)).toThrow(message);
+});
