@@ -25,7 +25,7 @@ fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and check
 
 export const usage = {
   chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
-                        [--json FILE] [--keep DIR]
+                        [--tasks] [--json FILE] [--keep DIR]
 
 Starts three nodes with a proxy on each link, a gateway and its clients, injects faults, and
 compares the responses that the clients received with the final state of the nodes.
@@ -40,6 +40,8 @@ ${Object.entries(faultDescriptions)
   --starve N     keeps N more processes busy during the faults, up to 64 (default 0)
   --archive      also keeps an archive, and kills its command now and then; at the end, destroys
                  and restores all nodes, and restores 20 random moments. Needs Tarantool 3
+  --tasks        also runs tasks that move money and call a receiver, on two more gateways,
+                 which are killed and frozen now and then
 ${commonUsage}`,
   drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
 
@@ -65,7 +67,7 @@ export function parseArguments(
 ): ChaosArguments | { readonly kind: 'help' } {
   const problems: string[] = [];
   const own = mode === 'chaos' ? ['minutes', 'seed', 'faults', 'starve'] : ['kills', 'signal', 'seconds'];
-  const flags = mode === 'chaos' ? ['archive'] : [];
+  const flags = mode === 'chaos' ? ['archive', 'tasks'] : [];
   const given = readOptions(args, { withValue: [...own, 'json', 'keep'], flags }, problems);
   if (given.has('help')) return { kind: 'help' };
   const plan: RunPlan =
@@ -77,6 +79,7 @@ export function parseArguments(
           kinds: readKinds(given.get('faults'), problems),
           busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
           hasArchive: given.has('archive'),
+          hasTasks: given.has('tasks'),
         }
       : {
           mode,

@@ -10,6 +10,7 @@ import { waitFor } from '../testkit/wait-for.js';
 import { ledgerSpaces } from './clients/ledger.js';
 import { shopOperations, shopSpaces } from './clients/shop.js';
 import { RunningCluster, type TargetCluster } from './running-cluster.js';
+import { paymentSpaces } from './tasks/payments.js';
 
 /** A cluster, and the configuration of the gateway in front of it. */
 export interface Target<Cluster extends TargetCluster = TargetCluster> {
@@ -17,7 +18,7 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly configuration: Configuration;
 }
 
-/** Declares `departments`, to which employees refer, the spaces and operations of the shop, and the spaces of the ledger. */
+/** Declares `departments`, to which employees refer, the spaces and operations of the shop, and the spaces of the ledger and the payments. */
 export async function startPrivateCluster(
   options: Omit<PrivateClusterOptions, 'adjust'>,
 ): Promise<Target<PrivateCluster>> {
@@ -33,7 +34,7 @@ export async function startPrivateCluster(
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  Object.assign(spaces, shopSpaces, ledgerSpaces);
+  Object.assign(spaces, shopSpaces, ledgerSpaces, paymentSpaces);
   spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },

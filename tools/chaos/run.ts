@@ -25,10 +25,16 @@ import { type InjectedFault, Injector } from './injector.js';
 import type { Target } from './open-cluster.js';
 import { type SchedulePlan, planFaults, tarantool3Kinds } from './schedule.js';
 import { starve } from './starvation.js';
+import { TaskTrial } from './tasks/task-trial.js';
 
 /** Faults from a seed, or the drill. */
 export type RunPlan =
-  | ({ readonly mode: 'chaos'; readonly busyProcesses: number; readonly hasArchive: boolean } & SchedulePlan)
+  | ({
+      readonly mode: 'chaos';
+      readonly busyProcesses: number;
+      readonly hasArchive: boolean;
+      readonly hasTasks: boolean;
+    } & SchedulePlan)
   | ({ readonly mode: 'drill' } & DrillPlan);
 
 interface RunOptions {
@@ -73,16 +79,19 @@ export async function runFaults(options: RunOptions) {
     const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
     releases.push(async () => queries?.stop());
     const trial = other && (await startArchiveTrial(options, other, releases));
-    const injecting = injectFaults(options, load);
+    const taskTrial = await startTaskTrial(options, releases);
+    const injectingIntoNodes = injectFaults(options, load);
+    const injecting = taskTrial?.disturbDuring(injectingIntoNodes) ?? injectingIntoNodes;
     const injected = await (trial?.disturbDuring(injecting) ?? injecting);
     const recovered = await recover(target, load);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
     const liveQueries = (await queries?.finish(served.client)) ?? [];
     const counts = await readFinalCounts(served);
+    const taskChecks = (await taskTrial?.finish()) ?? null;
     const archive = (await trial?.finish((phase) => showPhase(options, phase))) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
-    const atEnd = { ...recovered, feed, liveQueries, counts, archive, remainingRows };
+    const atEnd = { ...recovered, feed, liveQueries, counts, taskChecks, archive, remainingRows };
     return { mode: plan.mode, history, clients, api, ...injected, ...atEnd };
   } finally {
     await releases.releaseAll();
@@ -142,6 +151,14 @@ async function startArchiveTrial(options: RunOptions, { client }: Served, releas
   if (!(cluster instanceof PrivateCluster)) throw new Error('Only a private cluster may be destroyed');
   showPhase(options, 'starting the archive');
   return ArchiveTrial.start({ cluster, client, seed: plan.seed, signal, releases });
+}
+
+/** Resolves to null for a run without `--tasks`. */
+async function startTaskTrial({ plan, target: { cluster } }: RunOptions, releases: DisposeStack) {
+  if (plan.mode !== 'chaos' || !plan.hasTasks || !(cluster instanceof PrivateCluster)) return null;
+  const trial = new TaskTrial({ cluster, seed: plan.seed, releases });
+  await trial.start();
+  return trial;
 }
 
 function showPhase({ progress }: RunOptions, phase: string): void {

@@ -24,7 +24,15 @@ test('30 s of kills, freezes, partitions and lost replies: every check passes', 
   const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
   const tarantool = await findTestTarantool();
   const run = await runFaults({
-    plan: { mode: 'chaos', seed: 5, durationMs: 30_000, kinds, busyProcesses: 0, hasArchive: false },
+    plan: {
+      mode: 'chaos',
+      seed: 5,
+      durationMs: 30_000,
+      kinds,
+      busyProcesses: 0,
+      hasArchive: false,
+      hasTasks: false,
+    },
     target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
     directory,
     signal: new AbortController().signal,
@@ -53,6 +61,27 @@ const launch = (...args: readonly string[]): Launched =>
     ...process.env,
     TMPDIR: directory,
   });
+
+test('tasks write once and call at least once while leaders and gateways are killed', async () => {
+  const run = await runFaults({
+    plan: {
+      mode: 'chaos',
+      seed: 5,
+      durationMs: 15_000,
+      kinds: ['kill'],
+      busyProcesses: 0,
+      hasArchive: false,
+      hasTasks: true,
+    },
+    target: await startPrivateCluster({ tarantool: await findTestTarantool(), directory, links: 'proxied' }),
+    directory,
+    signal: new AbortController().signal,
+  });
+  expect(run.taskChecks).toEqual([
+    { name: 'task writes', basis: expect.stringMatching(/^[1-9]\d* tasks/), problems: [] },
+    { name: 'task calls', basis: expect.any(String), problems: [] },
+  ]);
+});
 
 describe('npm run chaos', () => {
   test('reports all invalid arguments, starts nothing, and exits with 2', async () => {

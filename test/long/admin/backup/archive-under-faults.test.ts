@@ -23,6 +23,7 @@ test.skipIf(tarantool.engine === 'tarantool2')(
         kinds: ['kill', 'freeze'],
         busyProcesses: 0,
         hasArchive: true,
+        hasTasks: false,
       },
       target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
       directory,

@@ -24,6 +24,7 @@ describe('The arguments of npm run chaos', () => {
       kinds: faultKinds,
       busyProcesses: 0,
       hasArchive: false,
+      hasTasks: false,
     };
     expect(parse('chaos')).toEqual({ kind: 'run', plan, json: null, directory: null });
   });
@@ -49,6 +50,7 @@ describe('The arguments of npm run chaos', () => {
       kinds: ['kill', 'partition'],
       busyProcesses: 8,
       hasArchive: true,
+      hasTasks: false,
     };
     expect(parse('chaos', ...args)).toEqual({ kind: 'run', plan, json: 'a', directory: 'b' });
     expect(parse('chaos', '--faults', 'all')).toMatchObject({ plan: { kinds: faultKinds } });

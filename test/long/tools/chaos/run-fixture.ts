@@ -129,6 +129,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
       buffer: none,
     },
     feed: null,
+    taskChecks: null,
     archive: null,
     liveQueries: [],
     elections: 1,

@@ -1,0 +1,147 @@
+import { once } from 'node:events';
+import { copyFile, mkdir } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { DisposeStack } from '../../../src/base/dispose-stack.js';
+import { findFreePorts } from '../../testkit/free-ports.js';
+import type { PrivateCluster } from '../../testkit/private-cluster.js';
+import { writeOperations } from '../../testkit/private-config.js';
+import { SeededRandom } from '../../testkit/random.js';
+import { waitFor } from '../../testkit/wait-for.js';
+import type { Check } from '../evaluation.js';
+import { KilledGateway } from './killed-gateway.js';
+import { checkPayments, paymentOperations, paymentStateSchema, readPaymentState } from './payments.js';
+
+const clientCount = 4;
+const orderPauseMs = 40;
+/** A client gives up a frozen gateway after this time, and asks the other one. */
+const orderTimeoutMs = 1_000;
+/** The receiver responds slowly, so that each fault meets running tasks. */
+const receiverDelayMs = 100;
+/** Enough for a lease, and for the backoffs after several failed attempts. */
+const drainTimeoutMs = 120_000;
+
+interface TrialOptions {
+  readonly cluster: PrivateCluster;
+  readonly seed: number;
+  readonly releases: DisposeStack;
+}
+
+/** Orders payments from two gateways that run tasks, and that are killed and frozen during the faults of the nodes. */
+export class TaskTrial {
+  readonly #options: TrialOptions;
+  readonly #calls = new Map<number, string[]>();
+  readonly #ordersEnded = new AbortController();
+  readonly #released = new AbortController();
+  #gateways: readonly KilledGateway[] = [];
+  #clients: Promise<unknown> = Promise.resolve();
+  #orderCount = 0;
+
+  constructor(options: TrialOptions) {
+    this.#options = options;
+  }
+
+  async start(): Promise<void> {
+    const { cluster, releases } = this.#options;
+    const project = join(cluster.directory, 'tasks');
+    await mkdir(project);
+    await copyFile(cluster.gatewayDefinition.path, join(project, 'config.yaml'));
+    await writeOperations(join(project, 'config.yaml'), paymentOperations);
+
+    const [receiverPort = 0, ...ports] = await findFreePorts(3);
+    await this.#startReceiver(receiverPort);
+    const receiverUrl = `http://127.0.0.1:${receiverPort}`;
+    this.#gateways = ports.map((port) => new KilledGateway({ project, port, receiverUrl }));
+    for (const gateway of this.#gateways) {
+      releases.push(() => gateway.stop());
+      await gateway.start();
+    }
+
+    releases.push(() => this.#released.abort());
+    this.#clients = Promise.all(Array.from({ length: clientCount }, () => this.#runClient()));
+  }
+
+  /** Disturbs the gateways until `work` settles, and then settles like it. */
+  async disturbDuring<T>(work: Promise<T>): Promise<T> {
+    const ended = new AbortController();
+    const disturbances = this.#gateways.map((gateway, index) =>
+      gateway.disturbRepeatedly(new SeededRandom(this.#options.seed + index + 1), ended.signal),
+    );
+    try {
+      return await work;
+    } finally {
+      ended.abort();
+      await Promise.all(disturbances);
+    }
+  }
+
+  /** For a cluster that has recovered: ends the orders, and waits for their tasks. */
+  async finish(): Promise<readonly Check[]> {
+    const { cluster } = this.#options;
+    this.#ordersEnded.abort();
+    const readState = async () =>
+      paymentStateSchema.parse(await cluster.evaluate(await cluster.waitForLeader(), readPaymentState));
+    let areClientsDone = false;
+    void this.#clients.then(() => (areClientsDone = true));
+    const isDone = async () => {
+      const { tasks, numbers, balances } = await readState();
+      return (
+        areClientsDone && tasks === 0 && numbers.length >= this.#orderCount && balances[2] === numbers.length
+      );
+    };
+    // The checks report what is left.
+    await waitFor('all tasks are complete', isDone, { timeoutMs: drainTimeoutMs }).catch(() => {});
+
+    const count = (key: 'kills' | 'freezes') =>
+      this.#gateways.reduce((sum, gateway) => sum + gateway[key], 0);
+    const disturbances = `${count('kills')} kills and ${count('freezes')} freezes of gateways`;
+    return checkPayments(
+      { orderCount: this.#orderCount, calls: this.#calls, disturbances },
+      await readState(),
+    );
+  }
+
+  async #startReceiver(port: number): Promise<void> {
+    const server = createServer((request, response) => {
+      const [, number, id = ''] = (request.url ?? '').split('/');
+      this.#calls.set(Number(number), [...(this.#calls.get(Number(number)) ?? []), id]);
+      setTimeout(() => response.end(), receiverDelayMs);
+    });
+    this.#options.releases.push(() => {
+      server.closeAllConnections();
+      server.close();
+    });
+    await once(server.listen(port, '127.0.0.1'), 'listening');
+  }
+
+  /** Repeats each order with its idempotency key, on the gateways in turn, until it is acknowledged. */
+  async #runClient(): Promise<void> {
+    const released = this.#released.signal;
+    while (!this.#ordersEnded.signal.aborted && !released.aborted) {
+      const number = this.#orderCount;
+      this.#orderCount += 1;
+      let isAcknowledged = false;
+      for (let turn = number; !isAcknowledged && !released.aborted; turn += 1) {
+        isAcknowledged = await sendOrder(this.#gateways[turn % this.#gateways.length]?.url ?? '', number);
+        await delay(orderPauseMs);
+      }
+    }
+  }
+}
+
+/** Resolves to true if the order is acknowledged. Never rejects. */
+async function sendOrder(url: string, number: number): Promise<boolean> {
+  const query = `mutation { orderPayment(number: ${number}, idempotencyKey: "payment-${number}") }`;
+  try {
+    const response = await fetch(`${url}/graphql`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ query }),
+      signal: AbortSignal.timeout(orderTimeoutMs),
+    });
+    return (await response.text()).includes('"orderPayment":true');
+  } catch {
+    return false;
+  }
+}
