@@ -116,7 +116,9 @@ export function sendQueueRequest<Name extends QueueOperation>(
   request: QueueRequest<Name>,
   options: ReplicaSetRequestOptions,
 ): Promise<Reply> {
-  return replicaSet.read('records.write', [request], {
+  // An older node reads a deadline before the request. With one, it says that it lacks this request, instead of failing.
+  const unusedDeadline = { expires_at: 0 };
+  return replicaSet.read('records.write', [request, unusedDeadline], {
     ...options,
     target: { kind: 'leader' },
     isBackground: true,

@@ -1,9 +1,10 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { asObject } from '../../../src/base/json.js';
+import { hashToBucket } from '../../../src/shards/hash.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { useShardedCluster } from '../../support/sharded-cluster.js';
+import { bucketCount, useShardedCluster } from '../../support/sharded-cluster.js';
 import { createGate, TaskProbe } from '../../support/task-probe.js';
 import { operations, setClockOffset, spaces } from './project.js';
 
@@ -78,12 +79,16 @@ test('a task whose gateway has died after its write to another shard does not ru
 test('tasks move with their bucket, and the changes of a row stay in order', async () => {
   const gate = createGate();
   probe.behave = () => gate.promise;
-  await gateway.ask('mutation { askForDeposits(account: 6, count: 8, note: 36) }');
+  // A write belongs to the bucket of its key, unless that is on another shard than its rows.
+  const key = ['a', 'b', 'c', 'd', 'e', 'f'].find((candidate) => hashToBucket(candidate, bucketCount) > 22);
+  await gateway.ask(`mutation { askForDeposits(account: 6, count: 8, note: 36, idempotencyKey: "${key}") }`);
   await probe.waitForCalls('deposit', 3);
   for (const [index, shard] of ['shard-b', 'shard-a', 'shard-b'].entries()) {
     await gateway.ask(`mutation { updateNote(input: { id: 36, text: "${index}" }) { bookmark } }`);
     await cluster().moveBucket(7, shard);
   }
+  const countDeposits = `return box.space['records.task_kinds']:get('deposit').rows`;
+  expect(await cluster().evaluate('shard-b', countDeposits)).toBe(8);
   gate.resolve();
   await waitUntilDone();
 

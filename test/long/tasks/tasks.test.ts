@@ -218,6 +218,25 @@ describe('a task with on', () => {
   });
 });
 
+test('the stored task of a change gets the names of a later release', async () => {
+  probe.behave = ({ name }) => name === 'onNote' && createGate().promise;
+  await gateway.ask('mutation { addNote(input: { id: 300, text: "kept" }) { bookmark } }');
+  await probe.waitForCalls('onNote', 1);
+  await stopGateways();
+
+  const fields = [
+    { name: 'id', type: 'unsigned' },
+    { name: 'rank', type: 'integer', default: 3 },
+    { name: 'body', type: 'string', renamed_from: 'text' },
+  ];
+  await cluster().reconfigure(withSettings({ spaces: { ...spaces, notes: { fields } } }));
+  for (const name of cluster().running) await cluster().evaluate(name, "require('config'):reload()");
+  probe = TaskProbe.install();
+  await startGateways();
+  const [call] = await probe.waitForCalls('onNote', 1);
+  expect(call?.input['after']).toMatchObject({ id: 300, body: 'kept', text: 'kept', rank: 3 });
+});
+
 test('a schedule runs once after a downtime, with any number of gateways', async () => {
   await stopGateways();
   await advanceClock(5 * 24 * hourMs);

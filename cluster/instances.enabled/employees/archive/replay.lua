@@ -113,7 +113,7 @@ end
 -- Lists all buckets that this shard knows, as {id, status, generation}. vshard raises the generation with each attempt to move a bucket.
 local function list_bucket_copies()
     local copies = {}
-    for _, row in ipairs(box.space._bucket and box.space._bucket:select() or {}) do
+    for _, row in ipairs(box.space._bucket and box.space._bucket:pairs():totable() or {}) do
         local generation = row.opts ~= nil and row.opts.generation or 0
         table.insert(copies, {id = row.id, status = row.status, generation = generation})
     end

@@ -32,7 +32,7 @@ function cleanup.sweep()
         return false
     end
     local count = remove_expired('', 'fenced')
-    for _, kind in ipairs(box.space[storage.KINDS]:select()) do
+    for _, kind in ipairs(box.space[storage.KINDS]:pairs():totable()) do
         count = count + remove_expired(kind.name, 'failed')
     end
     return count >= sweeper.BATCH

@@ -1,0 +1,54 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
+import { writeOperations } from '../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { TestCluster, withSettings } from '../../support/cluster.js';
+import { startGateway } from '../../support/gateway.js';
+import { TaskProbe } from '../../support/task-probe.js';
+import { operations, spaces } from './project.js';
+
+/** The Lua application of version 0.5.0, which must be in the Git history. */
+const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 25 });
+
+test.runIf(archive.status === 0)(
+  'a leader of 0.5.0 refuses tasks, and keeps the stored ones for a newer leader',
+  async () => {
+    const olderRoot = await mkdtemp(join(tmpdir(), 'older-'));
+    onTestFinished(() => rm(olderRoot, { recursive: true }));
+    execFileSync('tar', ['-x', '-C', olderRoot], { input: archive.stdout });
+    const cluster = await TestCluster.start({ names: ['n1'], adjust: withSettings({ spaces }) });
+    onTestFinished(() => cluster.stop());
+    async function restartWith(application: string): Promise<void> {
+      await cluster.kill('n1', 'SIGTERM');
+      cluster.setApplication(application);
+      await cluster.restart('n1');
+      await cluster.waitForLeader();
+    }
+
+    await writeOperations(cluster.definition.path, operations);
+    const gateway = await startGateway(cluster);
+    onTestFinished(() => gateway.stop());
+    const probe = TaskProbe.install();
+    probe.behave = () => Promise.reject(new Error('Not yet'));
+    await gateway.ask('mutation { askForDeposits(account: 1, count: 1) }');
+
+    await restartWith(join(olderRoot, relative(packageRoot, bundledApplicationDir)));
+    probe.behave = () => {};
+    await expect(
+      gateway.ask('mutation { askForDeposits(account: 1, count: 1, note: 1) }'),
+    ).rejects.toMatchObject({
+      codes: ['NODE_OUTDATED'],
+    });
+    await gateway.ask('mutation { addNote(input: { id: 1, text: "older" }) { bookmark } }');
+
+    await restartWith(bundledApplicationDir);
+    const isDeposited = () => cluster.evaluate('n1', 'return box.space.accounts:get(1).balance == 1');
+    await waitFor('the stored task has run', isDeposited, { timeoutMs: 60_000 });
+    await probe.waitForCalls('onNote', 1);
+  },
+);
