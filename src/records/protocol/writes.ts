@@ -63,6 +63,8 @@ export interface WriteRequest extends EncodedWrite {
   access?: EncodedAccess;
   /** Older nodes refuse this key. */
   tasks?: ReturnType<typeof encodeWriteTasks>;
+  /** Is stored with the outcome, and returned in each reply. Older nodes refuse this key. */
+  response?: string;
   /** The reads that must still have the same results, for a serializable write. */
   reads?: readonly ReturnType<typeof encodeRepeatedRead>[];
   /** The bucket that stores the outcome. Set only with sharding. */
@@ -85,6 +87,7 @@ export function buildWriteRequest(write: Write, attempt: WriteAttempt, deadline:
   if (write.isTrial === true) request.is_trial = true;
   if (write.spaces.some(hasConstraints)) request.is_constrained = true;
   if (write.access !== undefined) request.access = encodeAccess(write.access);
+  if (write.response !== undefined) request.response = write.response;
   const { enqueued = [], completes } = write;
   if (enqueued.length > 0 || completes !== undefined) request.tasks = encodeWriteTasks(enqueued, completes);
   // Older nodes refuse `reads`, even an empty list.
@@ -177,6 +180,7 @@ const writeReplySchema = z.compile(
     shard: z.string().optional(),
     /** The indexes of the rows that an upsert has added. */
     added: z.array(z.number()).optional(),
+    response: z.string().optional(),
     /** The order of the values in the rows, by space name. */
     columns: z.record(z.string(), columnsSchema).optional(),
   }),
@@ -191,6 +195,7 @@ export function parseWriteReply(reply: Reply, write: Write, requestId: string): 
     rows: isImportBatch ? [] : parseWrittenRows(fields.rows, write, fields.columns),
     added: fields.added ?? [],
     bookmark: encodeBookmark({ requestId, appliedAt: fields.applied_at, shard: fields.shard }),
+    response: fields.response,
   };
 }
 

@@ -122,6 +122,10 @@ export interface Write {
   readonly enqueued?: readonly NewTask[];
   /** The attempt at a task that has made this write, and that this write completes. */
   readonly completes?: TaskCompletion;
+  /** The encoded response of a route. The node stores it with the outcome, unless it rejects the write. */
+  readonly response?: string | undefined;
+  /** True if a caller with another subject may retry the write. For callers that are known only by their address. */
+  readonly isRepeatableByAnyone?: boolean;
   /** Names the inputs in errors. The default uses the paths of the steps. */
   readonly inputAt?: InputPathResolver;
   /** The caller's access rules as filters. The `Store` sets them if a written or referenced space has rules. */
@@ -147,6 +151,8 @@ export interface CommittedWrite {
   readonly added: readonly number[];
   /** A token by which a later read can demand to include this write. */
   readonly bookmark: string;
+  /** The `response` that the first attempt has stored, if any. */
+  readonly response?: string | undefined;
 }
 
 /** A write with `isProbe` has found no outcome: its idempotency key is unused, or the outcome has expired. */

@@ -270,7 +270,7 @@ export class Store {
     // inputs are equal. So if anything can be hidden from a caller, that caller may retry only its own writes.
     const isCallerSpecific = this.#access?.isCallerSpecific(write) === true;
     const seesEverything = !isCallerSpecific && privatePermissions.every((name) => permissions.has(name));
-    const repeatableBy = seesEverything ? null : subject;
+    const repeatableBy = seesEverything || write.isRepeatableByAnyone === true ? null : subject;
 
     const attempt = { idempotencyKey, repeatableBy, permissions, author: { subject, operation } };
     const writing = writer(write, attempt, this.#operation);

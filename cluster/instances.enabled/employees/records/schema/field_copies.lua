@@ -90,7 +90,10 @@ local function erase_in_outcome(space, column, outcome, options)
             has_changed = true
         end
     end
-    if has_changed then
+    if has_changed and reply.response ~= nil then
+        -- The response of a route can have the value in any form.
+        outcomes.replace_reply(outcome, {status = 'rejected', code = 'RESULT_ERASED'})
+    elseif has_changed then
         outcomes.replace_rows(outcome, reply.rows)
     end
 end

@@ -27,11 +27,12 @@ local validation = require('records.values.validation')
 local vinyl_writes = require('records.write.vinyl_writes')
 
 local OPTIONS = validation.set({'expires_at'})
--- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks` and
--- those of sharding must be part of the fingerprint. `is_constrained` only makes a node without constraints refuse the write.
+-- Every key except `request_id`, `deadline`, `access`, `reads`, `omits_rows`, `is_probe`, `is_trial`, `is_constrained`, `tasks`,
+-- `response` and those of sharding must be part of the fingerprint. `is_constrained` only makes a node without constraints refuse
+-- the write. `response` is the HTTP response of a route, which a retry gets again.
 local REQUEST = validation.set({
     'request_id', 'deadline', 'space', 'operation', 'arguments', 'repeatable_by', 'identity', 'bucket', 'findings', 'access', 'reads',
-    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks',
+    'given', 'omits_rows', 'is_probe', 'is_trial', 'is_constrained', 'tasks', 'response',
 })
 -- Bytes.
 local MAX_KEY_BYTES = 128
@@ -275,6 +276,9 @@ local function serve(request, options, hash, author, extras)
             -- The rows of an import would push the outcomes of other clients out of memory.
             outcome.rows = request.omits_rows and outcome.rows and {} or outcome.rows
             outcome.presets = extras.presets
+            if outcome.status == 'ok' then
+                outcome.response = request.response
+            end
             if extras.advances_ids and outcome.status == 'ok' then
                 given_ids.advance_sequences(ids_of_write)
             end
