@@ -4,6 +4,7 @@ import type { Clock } from '../base/clock.js';
 import type {
   ObservedOperation,
   ObservedRead,
+  ObservedRoute,
   OperationObserver,
   ReadObserver,
   TraceContext,
@@ -32,6 +33,8 @@ export class OperationTracker implements ObservedOperation, ReadObserver {
   text: string | null = null;
   /** The operation within its document. Null until the document is validated. */
   definition: OperationDefinitionNode | null = null;
+  /** Null unless the request is for a route of the project. */
+  route: ObservedRoute | null = null;
   /** True once the operation has passed all checks. */
   isAdmitted = false;
   /** The idempotency keys of a mutation, once they are checked. Null for other operations. */

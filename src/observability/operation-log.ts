@@ -62,7 +62,8 @@ export function logOperations({ logger, clock, slowMs }: OperationLogOptions): O
     completed(operation, result) {
       const buildDetails = () => ({ ...describeOperation(operation), ...describeResult(result) });
       const isSlow = logsSlowOperations && result.durationMs >= slowMs;
-      if (hasServiceError(result.codes)) {
+      const hasRouteFailed = operation.route != null && operation.route.status >= 500;
+      if (hasServiceError(result.codes) || hasRouteFailed) {
         logOperation('warn', buildDetails, 'Operation failed');
       } else if (isSlow && !isSubscription(operation)) {
         logOperation('info', buildDetails, 'Slow operation');
@@ -90,7 +91,19 @@ function createRateLimitedLog(logger: Logger, limiter: LogRateLimiter) {
 
 /** Returns the log fields that identify an operation. */
 export function describeOperation(operation: ObservedOperation): object {
-  const { requestId, transport, definition, text, subject } = operation;
+  const { requestId, transport, definition, text, subject, route } = operation;
+  if (route != null) {
+    const { name, method, status } = route;
+    return {
+      requestId,
+      transport,
+      subject,
+      kind: 'route',
+      operation: name,
+      method,
+      ...(status !== 0 && { status }),
+    };
+  }
   return {
     requestId,
     transport,

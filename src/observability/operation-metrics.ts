@@ -5,7 +5,7 @@ import type { OperationObserver } from './operation-observer.js';
 import { addCounter, SeriesCache, durationBuckets, metricPrefix } from './prometheus.js';
 
 /** `unknown` if the operation was rejected before its type was known. */
-type KindLabel = OperationTypeNode | 'unknown';
+type KindLabel = OperationTypeNode | 'route' | 'unknown';
 
 export interface OperationMetrics extends OperationObserver {
   /** Starts the counters of more error codes at 0. A reloaded configuration can bring new codes. */
@@ -19,6 +19,7 @@ export interface OperationMetrics extends OperationObserver {
  */
 export function observeOperations(registry: Registry, errorCodes: readonly string[]): OperationMetrics {
   const { operations, durations, subscriptions, errors, mutations, repetitions } = registerMetrics(registry);
+  const routeResponses = registerRouteResponses(registry);
   const countExaminedRows = registerExaminedRowsCounter(registry);
   const operationSeries = new SeriesCache((transport: string, kind: KindLabel) =>
     operations.labels({ transport, kind }),
@@ -49,8 +50,12 @@ export function observeOperations(registry: Registry, errorCodes: readonly strin
     examined: countExaminedRows,
     repeated: (mutationName) => repetitions.inc({ operation: mutationName }),
     requestRejected: (code) => errors.inc({ code }),
-    completed({ transport, definition, isAdmitted }, { codes, durationMs }) {
-      const kind = definition === null ? 'unknown' : getOperationKind(definition);
+    completed({ transport, definition, route, isAdmitted }, { codes, durationMs }) {
+      let kind: KindLabel = definition === null ? 'unknown' : getOperationKind(definition);
+      if (route != null) {
+        kind = 'route';
+        routeResponses.inc({ route: route.name, status: `${Math.floor(route.status / 100)}xx` });
+      }
       operationSeries.get(transport, kind).inc();
       countErrors(codes);
 
@@ -105,6 +110,15 @@ function registerMetrics(registry: Registry) {
     registers: [registry],
   });
   return { operations, durations, subscriptions, errors, mutations, repetitions };
+}
+
+function registerRouteResponses(registry: Registry): Counter<'route' | 'status'> {
+  return new Counter({
+    name: `${metricPrefix}route_responses_total`,
+    help: 'Responses of the HTTP routes of the project, by the class of their status',
+    labelNames: ['route', 'status'],
+    registers: [registry],
+  });
 }
 
 /** Returns a function that adds to the number of examined rows of a space (table). */

@@ -3,6 +3,14 @@ import type { OperationDefinitionNode } from 'graphql';
 /** Request headers, of which `traceparent` and `tracestate` name a trace (https://www.w3.org/TR/trace-context/). */
 export type TraceContext = Readonly<Record<string, string | string[] | undefined>>;
 
+/** A request to an HTTP route of the project. The name and the method are declared, so they can be labels. */
+export interface ObservedRoute {
+  readonly name: string;
+  readonly method: string;
+  /** The status of the response; 0 until the request is completed. */
+  readonly status: number;
+}
+
 /** One GraphQL operation as observers see it; its fields are filled in while it is processed. */
 export interface ObservedOperation {
   readonly requestId: string;
@@ -17,6 +25,8 @@ export interface ObservedOperation {
   readonly text: string | null;
   /** Null until the document is parsed and validated. */
   readonly definition: OperationDefinitionNode | null;
+  /** Set for a request to a route, which has no document. */
+  readonly route?: ObservedRoute | null;
   /** True once the operation has passed every check, such as limits and permissions, and may be executed. */
   readonly isAdmitted: boolean;
 }

@@ -168,7 +168,12 @@ class OperationSpans {
     const span = this.#spans.get(operation);
     if (span === undefined) return;
 
-    const { definition } = operation;
+    const { definition, route } = operation;
+    if (route != null) {
+      span.updateName(`route ${route.name}`);
+      span.setAttributes({ 'http.request.method': route.method, 'http.response.status_code': route.status });
+      if (route.status >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
+    }
     if (definition !== null) {
       // The span is named by the type of the operation: collectors group spans by name, and clients can choose any operation name.
       span.updateName(definition.operation);

@@ -143,3 +143,12 @@ test('calls outside of operations are not traced, and stop() removes the listene
   stop();
   expect([calls.size, waits.size]).toEqual([0, 0]);
 });
+
+test('the span of a route has its name and its status', () => {
+  const { begin, spans } = trace();
+  const tracker = begin();
+  tracker.route = { name: 'receivePayment', method: 'POST', status: 503 };
+  tracker.end();
+  const attributes = { 'http.request.method': 'POST', 'http.response.status_code': 503 };
+  expect(spans()).toMatchObject([{ name: 'route receivePayment', attributes, status: { code: 2 } }]);
+});
