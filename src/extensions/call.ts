@@ -46,7 +46,7 @@ export const createPublicCaller = ({ subject, claims, permissions }: Identity): 
 
 /** Creates the context of one call. `store` gives access to rows; with `rows: 'all'`, it bypasses the caller's row-level rules. */
 export const createCallContext = (
-  { rows }: CustomOperation,
+  { rows }: Pick<CustomOperation, 'rows'>,
   context: CustomOperationContext,
 ): CustomCallContext => ({
   ...context,
@@ -55,11 +55,11 @@ export const createCallContext = (
 });
 
 /** Resolves to the result of `call`. Rejects with the error of `call`, or with OperationDeadlineError. */
-export async function callWithDeadline(
-  call: () => unknown,
+export async function callWithDeadline<T>(
+  call: () => T | Promise<T>,
   { name, place }: NamedCode,
   { deadlineAt, clock }: Pick<CustomOperationContext, 'deadlineAt' | 'clock'>,
-): Promise<unknown> {
+): Promise<T> {
   const timeLeftMs = Math.max(0, deadlineAt - clock.now());
   try {
     return await runWithTimeout(call, timeLeftMs + graceMs, () => new OperationDeadlineError(name));

@@ -5,17 +5,20 @@ import { describeUnknownPermission, listProjectPermissions } from '../auth/permi
 import { OperatorError } from '../base/errors.js';
 import type { CustomOperation } from './declaration.js';
 
+/** A custom operation or a route. */
+type GuardedCode = Pick<CustomOperation, 'name' | 'place' | 'permissions'>;
+
 /**
  * Checks that each custom permission is both required by an operation and granted by `access` of config.yaml. A name that
  * only one of the two has is misspelled, or useless.
  * @throws OperatorError
  */
-export function checkCustomPermissions(operations: readonly CustomOperation[], project: AccessSource): void {
+export function checkCustomPermissions(operations: readonly GuardedCode[], project: AccessSource): void {
   const problems = [...findUngranted(operations, project), ...findUnrequired(operations, project)];
   if (problems.length > 0) throw new OperatorError('Invalid permissions', [...new Set(problems)]);
 }
 
-function findUngranted(operations: readonly CustomOperation[], project: AccessSource): readonly string[] {
+function findUngranted(operations: readonly GuardedCode[], project: AccessSource): readonly string[] {
   const known = listProjectPermissions(project);
   const advice = `grant it under access in config.yaml, or use ${known.join(', ')}`;
   return operations.flatMap(({ place, name, permissions }) =>
@@ -26,7 +29,7 @@ function findUngranted(operations: readonly CustomOperation[], project: AccessSo
 }
 
 function findUnrequired(
-  operations: readonly CustomOperation[],
+  operations: readonly GuardedCode[],
   { spaces, access = null }: AccessSource,
 ): readonly string[] {
   const required = operations.flatMap(({ permissions }) => permissions);

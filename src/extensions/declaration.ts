@@ -55,9 +55,9 @@ export interface CustomOperation {
 /** What messages call a function of the project. */
 export type NamedCode = Pick<CustomOperation, 'name' | 'place'>;
 
-/** A function of the project that gets a `db`. Queries and computed fields can only read. */
+/** A function of the project that gets a `db`. Queries, computed fields and a route that serves a GET or HEAD can only read. */
 export interface DatabaseUser extends NamedCode, Pick<CustomOperation, 'args' | 'rows' | 'cost' | 'writes'> {
-  readonly root: CustomOperation['root'] | 'Task';
+  readonly root: CustomOperation['root'] | 'Task' | 'Route' | 'GetRoute';
 }
 
 /** Returns the GraphQL schema coordinate of an operation, such as `Mutation.pay` or `Article.isLiked`. */
@@ -86,7 +86,7 @@ export function copyFieldsToRenamedTypes(
 /** The most rows that `db.find` returns and that a computed field gets at once. Equals the size of the largest page. */
 export const maxRowsPerCall = 200;
 /** The default limit for the reads of one call: enough for twenty `db.find`, or one `db.count` and ten `db.find`. */
-const defaultCost = 200;
+export const defaultCost = 200;
 
 /** Matches an identifier that GraphQL does not reserve: no leading `__`, and not `true`, `false` or `null`. */
 const graphqlNamePattern = /^(?!__|(true|false|null)$)[A-Za-z_]\w*$/;
@@ -98,6 +98,12 @@ export const buildFunctionSchema = (message: string) =>
 
 export const buildChoiceSchema = <const Name extends string>(names: readonly Name[]) =>
   z.enum(names, { error: ({ input }) => `must be one of ${names.join(', ')}, not ${String(input)}` });
+
+/** Accepts one permission or a list. custom-permissions.ts checks that these permissions exist. */
+export const permissionsSchema = z.preprocess(
+  (given) => [given].flat(),
+  z.array(z.custom<string>(isPermission, 'must have the form salaries:read')),
+);
 
 /** Builds a schema that accepts the present or former name of a space, and outputs the space. */
 export function buildSpaceSchema(spaces: readonly Space[]) {
@@ -150,16 +156,13 @@ function buildDeclarationSchema(root: CustomOperation['root'], spaces: readonly 
       (shapes) => !(isMutation && 'idempotencyKey' in shapes),
       'every mutation has idempotencyKey already',
     );
-  // custom-permissions.ts checks that these permissions exist.
-  const permissionList = z.array(z.custom<string>(isPermission, 'must have the form salaries:read'));
-  const permissionOrList = z.preprocess((given) => [given].flat(), permissionList);
   const isolation = isMutation ? buildChoiceSchema(isolationLevels) : z.never('is for mutations only');
 
   const declaration = z.strictObject({
     description: z.string().optional(),
     args: args.default({}),
     returns: buildShapeSchema('object', spaces),
-    permission: permissionOrList.optional(),
+    permission: permissionsSchema.optional(),
     rows: buildChoiceSchema(['all', 'visible']).optional(),
     cost: z.int().nonnegative().default(defaultCost),
     isolation: isolation.optional(),
@@ -223,7 +226,7 @@ export function parseCustomOperation(
  * Returns the permissions that an operation requires if it has no option `permission`. They cover everything that its code
  * could read or write, so that a client gains no access by calling the operation.
  */
-function listDefaultPermissions(
+export function listDefaultPermissions(
   writtenSpaces: readonly Space[],
   allSpaces: readonly Space[],
 ): readonly string[] {

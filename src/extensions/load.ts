@@ -15,6 +15,7 @@ import { findExportedOperations } from './exported-operations.js';
 import type { ImportedFiles } from './imported-files.js';
 import { ProjectImporter } from './importer.js';
 import { findPluginFiles, findPluginProblem, parsePlugins } from './plugins.js';
+import { findRouteConflicts, parseRoute, type Route } from './routes/route.js';
 import { shareGraphQL } from './shared-graphql.js';
 import { findSources } from './sources.js';
 import { findTaskConflicts, parseTaskKind, type TaskKind } from './tasks/task-kind.js';
@@ -64,6 +65,7 @@ interface ExportedOperation extends Operation {
 interface ProjectCode {
   readonly operations: readonly CustomOperation[];
   readonly tasks: readonly TaskKind[];
+  readonly routes: readonly Route[];
   readonly plugins: readonly object[];
 }
 
@@ -88,16 +90,16 @@ export async function loadProject(
   const hasPlugins = pluginFile !== undefined;
   if (sources.size === 0 && !hasPlugins) {
     checkCustomPermissions([], project);
-    return { operations: [], tasks: [], plugins: [] };
+    return { operations: [], tasks: [], routes: [], plugins: [] };
   }
 
   // Plugins can import their own copy of the package graphql. `shareGraphQL` makes that copy accept the gateway's schema.
   if (hasPlugins) shareGraphQL();
   const context = { importer: new ProjectImporter(folder, sources, imported), warn };
-  const { operations, tasks } = await loadOperations([...sources.keys()], project, context);
-  checkCustomPermissions(operations, project);
+  const { operations, tasks, routes } = await loadOperations([...sources.keys()], project, context);
+  checkCustomPermissions([...operations, ...routes], project);
   const plugins = hasPlugins ? await loadPlugins(pluginFile, context) : [];
-  return { operations, tasks, plugins };
+  return { operations, tasks, routes, plugins };
 }
 
 async function loadPlugins(file: string, { importer, warn }: LoadContext): Promise<readonly object[]> {
@@ -132,12 +134,15 @@ async function loadOperations(
 
   const validOperations: CustomOperation[] = [];
   const tasks: TaskKind[] = [];
+  const routes: Route[] = [];
   for (const candidate of exported.filter(isDirectExport)) {
     const { root } = candidate;
     if (candidate.name === 'default') {
       problems.push(`${candidate.place}: an operation needs a name: export const name = …`);
     } else if (root === 'Task' || root === 'Schedule') {
       collect(parseTaskKind({ ...candidate, root }, project), tasks);
+    } else if (root === 'Route') {
+      collect(parseRoute(candidate, project), routes);
     } else {
       collect(parseCustomOperation({ ...candidate, root }, project), validOperations);
     }
@@ -145,8 +150,9 @@ async function loadOperations(
 
   const operations = copyFieldsToRenamedTypes(validOperations, project.spaces);
   problems.push(...findNameConflicts(operations, project.spaces), ...findTaskConflicts(tasks));
+  problems.push(...findRouteConflicts(routes));
   if (problems.length > 0) throw new OperatorError('Invalid operations', [...new Set(problems)]);
-  return { operations, tasks };
+  return { operations, tasks, routes };
 }
 
 /** Runs the files. Resolves to the operations that they export, and to a problem for each file that fails. */

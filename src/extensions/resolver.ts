@@ -1,58 +1,29 @@
 import type { GraphQLFieldResolver } from 'graphql';
 import { parseBoth } from '../base/errors.js';
 import { beginMutation, type MutationCall } from '../records/api/mutations/mutation.js';
-import {
-  ConflictError,
-  IdempotencyKeyReusedError,
-  ScanUnfinishedError,
-  UnconfirmedWriteError,
-} from '../records/model/errors.js';
+import { IdempotencyKeyReusedError } from '../records/model/errors.js';
 import { listSpaceNames } from '../records/model/former-names.js';
 import { getRowClass } from '../records/model/row.js';
 import type { Input } from '../records/query/inputs.js';
-import type { ReadLog } from '../records/query/read.js';
 import type { MaskedRow } from '../records/store/masks.js';
-import {
-  CancelledError,
-  ClusterUnavailableError,
-  NodeOutdatedError,
-  OverloadedError,
-  StoppingError,
-} from '../replicaset/errors.js';
 import type { Caller } from './api.js';
 import {
   createPublicCaller,
   callWithDeadline,
   createCallContext,
-  OperationDeadlineError,
   type CustomCallContext,
   type CustomOperationContext,
 } from './call.js';
-import { type QueuedWork, UnitOfWork } from './database/database.js';
+import { commitCall, type Attempt } from './commit.js';
+import { UnitOfWork } from './database/database.js';
 import type { CustomOperation } from './declaration.js';
-import { runSerializable } from './serializable.js';
 import type { TurnQueue } from './turns.js';
 import { parseOperationArguments, parseOperationResult } from './values.js';
 
 /*
  * Resolves the custom queries and mutations of a project. A query is one function, `run`. For a mutation, `run` queues
- * writes, the leader (the writable database node) applies them in one transaction, and a second function, `result`, builds
- * the response. The leader stores the outcome (the written rows, or a failure) under an idempotency key, and returns that
- * outcome for a retry.
+ * writes, commit.ts has them applied in one transaction, and a second function, `result`, builds the response.
  */
-
-/** Temporary failures, such as a timeout. They are not stored under the idempotency key, so that a retry can succeed. */
-const transientErrors = [
-  CancelledError,
-  ClusterUnavailableError,
-  ConflictError,
-  NodeOutdatedError,
-  OverloadedError,
-  ScanUnfinishedError,
-  StoppingError,
-  UnconfirmedWriteError,
-  OperationDeadlineError,
-];
 
 interface OperationCall {
   readonly operation: CustomOperation;
@@ -86,7 +57,9 @@ export function createOperationResolver(
 
     const isQuery = mutation === null;
     if (isQuery) {
-      const { value } = await callRunFunction(call, new UnitOfWork(operation, args, context));
+      const work = new UnitOfWork(operation, args, context);
+      const value = await callRunFunction(call, work.db);
+      work.finish();
       return parseOperationResult(returns, value, resultOptions);
     }
 
@@ -96,16 +69,12 @@ export function createOperationResolver(
   };
 }
 
-/** Calls the operation's `run`. Resolves to its return value, and to the writes that it has queued. */
-async function callRunFunction(
-  { operation, args, context }: OperationCall,
-  work: UnitOfWork,
-): Promise<{ value: unknown; queued: QueuedWork }> {
+/** Calls the operation's `run`, and resolves to its return value. */
+function callRunFunction({ operation, args, context }: OperationCall, db: object): Promise<unknown> {
   const caller = createPublicCaller(context.identity);
   // The leader compares the arguments of a retry with those of the first request, so they must not change. `run` gets a copy.
-  const run = () => operation.run(structuredClone(args), work.db, caller);
-  const value = await callWithDeadline(run, operation, context);
-  return { value, queued: work.finish() };
+  const run = () => operation.run(structuredClone(args), db, caller);
+  return callWithDeadline(run, operation, context);
 }
 
 /** Commits a mutation, and resolves to what its `result` function returns. */
@@ -114,8 +83,10 @@ async function executeMutation(
   mutation: MutationCall,
   turns: TurnQueue,
 ): Promise<unknown> {
-  const { operation, context } = call;
-  const { rows, bookmark } = await commitWithIsolation(call, mutation, turns);
+  const { operation, args, context } = call;
+  const run = (db: object) => callRunFunction(call, db);
+  const apply = (attempt: Attempt<unknown>) => applyAttempt(attempt, mutation);
+  const { rows, bookmark } = await commitCall({ operation, args, context, run }, turns, apply);
 
   const rowsBySpace: Record<string, readonly Input[]> = {};
   for (const space of operation.writes) {
@@ -132,51 +103,17 @@ async function executeMutation(
   return callWithDeadline(() => operation.result?.(rowsBySpace, committedCall), operation, context);
 }
 
-/** Makes one attempt to commit. A serializable mutation makes further attempts if the rows that it has read have changed. */
-function commitWithIsolation(call: OperationCall, mutation: MutationCall, turns: TurnQueue): Promise<Commit> {
-  const { name, isolation } = call.operation;
-  if (isolation !== 'serializable') return attemptCommit(call, mutation);
-
-  const { clock, deadlineAt, tracker } = call.context;
-  const attempt = (readLog: ReadLog) => attemptCommit(call, mutation, readLog);
-  const onRepetition = () => tracker.reportRepetition(name);
-  return runSerializable(attempt, { name, turns, clock, deadlineAt, onRepetition });
-}
-
-/**
- * Calls `run`, and sends its writes to the leader. With a `readLog`, the leader also checks that the reads are unchanged.
- *
- * The leader is called even if `run` has written nothing or has thrown, because only the leader knows whether this call is
- * a retry. In a retry, `run` sees the writes of the first request, and can act differently or fail because of them. The
- * client must still get the outcome of the first request.
- */
-async function attemptCommit(
-  call: OperationCall,
+/** Sends the write of an attempt to the leader. Rejects with the failure that is stored under the idempotency key. */
+async function applyAttempt(
+  { result, write }: Attempt<unknown>,
   { idempotencyKey, apply }: MutationCall,
-  readLog?: ReadLog,
 ): Promise<Commit> {
-  const { operation, args, context } = call;
-  const store = readLog ? context.store.withLog(readLog) : context.store;
-  const work = new UnitOfWork(operation, args, { ...context, store });
-  const runResult = await callRunFunction(call, work).catch((error: unknown) => {
-    if (transientErrors.some((errorClass) => error instanceof errorClass)) throw error;
-    return { error };
-  });
-  const hasFailed = 'error' in runResult;
-
-  const { rows, bookmark } = await apply({
-    origin: { kind: 'operation', name: operation.name, args, hasFailed },
-    spaces: operation.writes,
-    ...(hasFailed ? { steps: [] } : runResult.queued),
-    // The list is copied, because a failed `run` can still have reads in flight, which would append to it.
-    reads: readLog?.reads.slice(),
-    inputAt: work.findInputPath,
-  });
+  const { rows, bookmark } = await apply(write);
   if (rows !== null) return { rows, bookmark };
 
   // Null rows mean that the stored outcome is a failure, of this call or of an earlier call with the same key.
   // If `run` has succeeded this time, that failure belongs to an earlier call, so the client needs a new key.
-  if (hasFailed) throw runResult.error;
+  if ('error' in result) throw result.error;
   throw new IdempotencyKeyReusedError(idempotencyKey);
 }
 

@@ -1,4 +1,6 @@
 import { randomUUID } from 'node:crypto';
+import { RouteTable } from '../extensions/routes/route-table.js';
+import type { Route } from '../extensions/routes/route.js';
 import { Apollo, type ApolloOptions } from './apollo.js';
 import { printGatewaySchema } from './build-schema.js';
 import { Pipeline, type PipelineOptions } from './pipeline.js';
@@ -10,10 +12,12 @@ interface ApiOptions
   readonly directExecution: boolean;
   /** The Apollo Server plugins of the project. */
   readonly plugins?: readonly Plugin[] | undefined;
+  /** The HTTP routes of the project. */
+  readonly routes?: readonly Route[] | undefined;
 }
 
 /** What the files of a project declare, and from which an API is built. */
-export type ApiSource = Pick<ApiOptions, 'spaces' | 'access' | 'operations' | 'plugins'>;
+export type ApiSource = Pick<ApiOptions, 'spaces' | 'access' | 'operations' | 'plugins' | 'routes'>;
 
 /** The schema that is built from one `ApiSource`, with everything that executes its operations. */
 interface Api {
@@ -22,6 +26,7 @@ interface Api {
   readonly spaces: ApiSource['spaces'];
   readonly access: ApiSource['access'];
   readonly pipeline: Pipeline;
+  readonly routes: RouteTable;
   /** Null if operations are executed without Apollo Server. */
   readonly apollo: Apollo | null;
   readonly printSchema: () => string;
@@ -102,6 +107,7 @@ function createApi(options: ApiOptions): Api {
     spaces: options.spaces,
     access: options.access,
     pipeline,
+    routes: new RouteTable(options.routes ?? []),
     apollo: options.directExecution ? null : new Apollo(pipeline, { ...options, plugins }),
     printSchema,
   };

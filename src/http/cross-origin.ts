@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyRequest } from 'fastify';
 import type { Logger } from 'pino';
 import { ForbiddenError } from '../auth/errors.js';
 import { isLoopbackAuthority, isLoopbackHost } from '../auth/loopback.js';
@@ -140,7 +140,7 @@ function buildPreflightHeaders(requestHeaders: IncomingHttpHeaders): Record<stri
     .map((name) => name.trim())
     .filter((name) => name.toLowerCase() !== localControlHeader);
   return {
-    'access-control-allow-methods': 'GET, POST, PUT, DELETE',
+    'access-control-allow-methods': 'GET, POST, PUT, PATCH, DELETE',
     'access-control-allow-headers': allowedNames.join(', '),
     'access-control-max-age': preflightMaxAgeSeconds,
   };
@@ -159,10 +159,10 @@ export function hasLoopbackHost({ headers }: Pick<IncomingMessage, 'headers'>): 
 export const foreignHostMessage =
   'This gateway serves this machine only, under names such as localhost and 127.0.0.1';
 
-/** Rejects with 403 every request whose `Host` is not a loopback host. */
-export function addHostCheck(app: FastifyInstance): void {
+/** Rejects with 403 every request whose `Host` is not a loopback host, unless it is exempt. */
+export function addHostCheck(app: FastifyInstance, isExempt: (request: FastifyRequest) => boolean): void {
   app.addHook('onRequest', (request, _reply, done) => {
-    if (hasLoopbackHost(request)) return done();
+    if (hasLoopbackHost(request) || isExempt(request)) return done();
     done(new ForbiddenError(foreignHostMessage));
   });
 }

@@ -17,6 +17,7 @@ import { type LocalNodeControl, addLocalNodeRoutes, localNodePaths } from './loc
 import { addLocalTokenRoutes } from './local-tokens.js';
 import { addOperationsRoute, operationsPath } from './expensive-operations-route.js';
 import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
+import { addProjectRoutes, isPublicWebhook } from './project-routes/project-routes.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
 
@@ -70,7 +71,8 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   });
 
   addSecurityHeaders(app);
-  if (options.hostNames === 'loopback') addHostCheck(app);
+  if (options.hostNames === 'loopback')
+    addHostCheck(app, (request) => isPublicWebhook(request, api.current.routes));
   // CORS comes before the authentication, so that pages of other origins can read a 401.
   addCors(app, origins);
   addAuthentication(app, { paths: authenticatedPaths, authenticator, api });
@@ -89,6 +91,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   addOperationsRoute(app, options.expensiveOperations);
   addExportRoute(app, options);
   addImportRoute(app, options);
+  addProjectRoutes(app, options);
   addGraphQLRoutes(app, options);
   return app;
 }

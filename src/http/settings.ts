@@ -47,6 +47,8 @@ export interface HttpSettings {
   readonly isReadOnly?: boolean;
   /** Other origins whose pages may use the API. */
   readonly corsOrigins?: readonly string[];
+  /** The addresses and networks of proxies whose `X-Forwarded-For` is believed. */
+  readonly trustedProxies?: readonly string[];
   /** Limits of an operation that differ from `defaultLimits`. */
   readonly limits?: Partial<OperationLimits>;
   /** How long a shutdown only reports that the gateway is not ready, so that load balancers notice. */
@@ -74,6 +76,7 @@ export const defaultSettings: Required<Omit<HttpSettings, 'host' | 'port' | 'req
   projectName: 'Gateway',
   isReadOnly: false,
   corsOrigins: [],
+  trustedProxies: [],
   limits: {},
   stopDelayMs: 0,
   // Enough for two leader elections, and shorter than the time that process managers wait before they kill a process.

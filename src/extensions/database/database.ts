@@ -124,7 +124,9 @@ export class UnitOfWork {
     const { name, writes: writableSpaces } = this.#operation;
     const isWritable = writableSpaces.some((space) => space.name === step.space.name);
     if (!isWritable) {
-      if (this.#operation.root === 'Task')
+      const { root } = this.#operation;
+      if (root === 'GetRoute') throw new TypeError(`${name} cannot write in a GET or HEAD request: use POST`);
+      if (root === 'Task' || root === 'Route')
         throw new TypeError(`${name} must have ${step.space.name} in writes`);
       throw new TypeError(
         `${name} must be a mutation that has ${step.space.name} in writes, and must write in its run function, not in its result function`,

@@ -28,6 +28,8 @@ export class EnqueuedTasks {
   /** @throws TypeError for a mistake of the project's code, or BadInputError at a limit */
   add(task: { readonly origin: object }, args: unknown = {}, options: unknown = {}): void {
     const { root, name } = this.#user;
+    if (root === 'GetRoute')
+      throw new TypeError(`${name} cannot enqueue a task in a GET or HEAD request: use POST`);
     if (root === 'Query' || root === 'Field' || this.#isFinished)
       throw new TypeError(
         `${name} cannot enqueue a task: only the function that writes can, before it returns`,

@@ -52,6 +52,7 @@ export async function startGateway(
     clock?: Clock;
     observer?: OperationObserver;
     plugins?: HttpServerOptions['plugins'];
+    routes?: HttpServerOptions['routes'];
   } = {},
 ): Promise<GatewayUnderTest> {
   const lines: string[] = [];
@@ -73,6 +74,7 @@ export async function startGateway(
     ...(options.authenticator && { authenticator: options.authenticator }),
     ...(options.observer && { observers: [options.observer] }),
     ...(options.plugins && { plugins: options.plugins }),
+    routes: options.routes,
     settings: { host: '127.0.0.1', port: 0, requestTimeoutMs: 2_000, ...options.settings },
   });
   const { url } = await server.start();

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, expectTypeOf, onTestFinished, test } from 'vitest';
@@ -33,7 +33,7 @@ test('the generated types give the compiler the fields of the spaces', async () 
   expectTypeOf<keyof Database['employees']>().toEqualTypeOf<'get' | 'find' | 'count' | 'groups'>();
 });
 
-const checkedFile = `import type { Database } from 'employee-gateway';
+const checkedFile = `import { route, type Database } from 'employee-gateway';
 declare const both: Database<'users' | 'teams'>;
 declare const name: string | undefined;
 export const one: Database<'users'> = both;
@@ -52,6 +52,15 @@ one.users.add({ id: name?.length, name: '' });
 one.users.update(1, { name }, { expected: { name } });
 one.users.remove(1, { expected: { name } });
 [1].forEach(one.users.remove);
+route({ method: 'PUT', path: '/teams/:team/users/:id', writes: ['users'] }, async (request, db, _caller, params) => {
+  db.users.update(Number(params.id), { name: params.team + (await request.text()) });
+  // @ts-expect-error
+  db.teams.remove(1);
+  // @ts-expect-error
+  return Response.json(params.users);
+});
+// @ts-expect-error
+route({ method: 'GET', path: '/' }, () => 'ok');
 `;
 
 test('in a project, a db can be passed on with fewer spaces, and a condition needs a value', async () => {
@@ -59,6 +68,7 @@ test('in a project, a db can be passed on with fewer spaces, and a condition nee
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const name of ['operations', 'node_modules']) mkdirSync(join(folder, name));
   writeFileSync(join(folder, 'node_modules/employee-gateway.ts'), read('src/extensions/api.ts'));
+  cpSync(`${packageRoot}src/extensions/api`, join(folder, 'node_modules/api'), { recursive: true });
   writeFileSync(join(folder, 'operations/a.ts'), checkedFile);
   const fields = [
     { name: 'id', type: 'unsigned' },

@@ -1,0 +1,124 @@
+import type { CustomPermissions, Database, Row, SpaceName, SpaceType } from './database.js';
+import type { Type, Types, Values } from './types.js';
+
+export type Permission =
+  | Extract<SpaceType<SpaceName, 'permission'>, string>
+  // oxlint-disable-next-line typescript/no-redundant-type-constituents -- Only a project fills this interface.
+  | keyof CustomPermissions
+  | 'cluster:read'
+  | 'cluster:manage'
+  | 'subgraph:compose'
+  | 'history:view';
+
+/** The client of an operation. */
+export interface Caller {
+  /** The subject of the token. For a client without a token, the subject is derived from its network address. */
+  readonly subject: string;
+  /** The claims of the token. Empty for a client without a token. */
+  readonly claims: Readonly<Record<string, unknown>>;
+  has(permission: Permission): boolean;
+}
+
+/** The `contextValue` of a plugin of Apollo Server: docs/apollo.md. */
+export interface PluginContext {
+  readonly caller: Caller;
+  /** A string that callers share only if they get the same responses. A response cache must include it in its keys. */
+  readonly cacheKey: string;
+}
+
+interface Declaration<Args extends Types, Result> {
+  readonly description?: string;
+  readonly args?: Args;
+  readonly returns: Type<Result>;
+  /**
+   * The permissions that the client needs, all of them. By default, it needs the permissions to read every space and
+   * field, and to write the spaces in `writes`.
+   */
+  readonly permission?: Permission | readonly Permission[];
+  /** With `all`, the function bypasses the caller's row-level rules, and `permission` is required. Default: `visible`. */
+  readonly rows?: 'all' | 'visible';
+  /**
+   * The limit for the total cost of the reads in one call; 200 by default. `get` costs 1, `find` 10, and `count` and
+   * `groups` 100 each. A read with nested filters costs more.
+   */
+  readonly cost?: number;
+}
+
+/** A query, mutation, computed field, task or route. Export it from a file in operations/. The name of the export becomes its name. */
+export interface Operation {
+  readonly root: 'Query' | 'Mutation' | 'Field' | 'Task' | 'Schedule' | 'Route';
+}
+
+export function createOperation(root: Operation['root'], properties: object): Operation {
+  // This error is never thrown. Its stack records the file and line of the declaration, for messages.
+  return Object.assign({ root }, properties, { origin: new Error() });
+}
+
+/** Declares a query, whose result `run` returns. The type parameter `Returned` keeps an enum value from widening to `string`. */
+export function query<Result, const Returned extends Result, Args extends Types = {}>(
+  declaration: Declaration<Args, Result>,
+  run: (args: Values<Args>, db: Database, caller: Caller) => Returned | Promise<Returned>,
+): Operation {
+  return createOperation('Query', { declaration, run });
+}
+
+/** Adds a field to the type of a space. `run` gets up to 200 rows at once, and returns a value for each, in their order. */
+export function field<Name extends SpaceName, Result, const Returned extends Result, Args extends Types = {}>(
+  space: Name,
+  declaration: Declaration<Args, Result>,
+  run: (
+    rows: readonly Row<Name>[],
+    args: Values<Args>,
+    db: Database,
+    caller: Caller,
+  ) => readonly Returned[] | Promise<readonly Returned[]>,
+): Operation {
+  return createOperation('Field', { space, declaration, run });
+}
+
+/**
+ * Declares a mutation. `run` reads and writes. After the commit, `result` builds the result from the written rows of each
+ * space, as the leader has stored them.
+ *
+ * In a retry with the same idempotency key, `run` is called again, but its writes are not applied. `result` then gets
+ * the rows of the first attempt.
+ */
+export function mutation<
+  Result,
+  const Returned extends Result,
+  Written extends SpaceName,
+  Args extends Types = {},
+>(
+  declaration: Declaration<Args, Result> & {
+    /** The spaces that the mutation can change. */
+    readonly writes: readonly Written[];
+    /** With `serializable`, `run` is repeated if what it has read has changed. The default is in config.yaml. */
+    readonly isolation?: 'serializable' | 'none';
+  },
+  run: (args: Values<Args>, db: Database<Written>, caller: Caller) => void | Promise<void>,
+  result: (
+    written: { readonly [Name in Written]: Row<Name>[] },
+    call: {
+      readonly args: Values<Args>;
+      /** A token by which a later read can demand to include this write. */
+      readonly bookmark: string;
+      readonly db: Database;
+      readonly caller: Caller;
+    },
+  ) => Returned | Promise<Returned> | undefined,
+): Operation {
+  return createOperation('Mutation', { declaration, run, result });
+}
+
+/** An error for the client, with `code` and `details` in its `extensions`. Other errors of a function are logged and masked. */
+export class OperationError extends Error {
+  override readonly name = 'OperationError';
+  readonly code: string;
+  readonly details: Readonly<Record<string, string | number | boolean | null>>;
+
+  constructor(code: string, message: string, details: OperationError['details'] = {}) {
+    super(message);
+    this.code = code;
+    this.details = details;
+  }
+}

@@ -1,0 +1,55 @@
+import type { Database, SpaceName } from './database.js';
+import { createOperation, type Caller, type Operation, type Permission } from './operations.js';
+
+declare global {
+  // The library `dom` and Node's types fill these interfaces. A project that has neither, and no routes, must still compile.
+  interface Request {}
+  interface Response {}
+}
+
+type Method = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
+
+/** The names of the parameters in a path: `'/teams/:team/users/:id'` becomes `'team' | 'id'`. */
+type ParameterName<Path extends string> = Path extends `${string}/:${infer Rest}`
+  ? Rest extends `${infer Name}/${infer Tail}`
+    ? Name | ParameterName<`/${Tail}`>
+    : Rest
+  : never;
+
+interface RouteDeclaration<Path extends string, Written extends SpaceName> {
+  /** A route for `GET` also serves `HEAD`. Neither can write. */
+  readonly method: Method | readonly Method[];
+  /** The path below `/routes`. A segment such as `:id` matches any value, which the handler gets in `params`. */
+  readonly path: Path;
+  /** True if the route needs no token. The gateway then ignores `Authorization`, and the caller has no permissions or claims. */
+  readonly public?: boolean;
+  /**
+   * The permissions that the client needs, all of them. By default, it needs the permissions to read every space and
+   * field, and to write the spaces in `writes`.
+   */
+  readonly permission?: Permission | readonly Permission[];
+  /** With `all`, the handler bypasses row-level rules, and `permission` or `public` is required. Default: `visible`. */
+  readonly rows?: 'all' | 'visible';
+  /** The spaces that the route can change. */
+  readonly writes?: readonly Written[];
+  /** With `serializable`, the handler is repeated if what it has read has changed. The default is in config.yaml. */
+  readonly isolation?: 'serializable' | 'none';
+  /** The limit for the total cost of the reads in one call; 200 by default. */
+  readonly cost?: number;
+}
+
+/**
+ * Declares an HTTP route below `/routes`. The response is sent after the writes have committed. A status of 400 or more
+ * discards the writes and tasks. The handler can run more than once for a request, so outside effects belong in a task.
+ */
+export function route<Path extends string, Written extends SpaceName = never>(
+  declaration: RouteDeclaration<Path, Written>,
+  run: (
+    request: Request,
+    db: Database<Written>,
+    caller: Caller,
+    params: { readonly [Name in ParameterName<Path>]: string },
+  ) => Response | Promise<Response>,
+): Operation {
+  return createOperation('Route', { declaration, run });
+}

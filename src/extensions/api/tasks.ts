@@ -1,0 +1,97 @@
+import type { Database, Row, SpaceName } from './database.js';
+import { createOperation, type Operation } from './operations.js';
+import type { Types, Values } from './types.js';
+
+declare global {
+  // The library `dom` and Node's types fill this interface. A project that has neither, and no tasks, must still compile.
+  interface AbortSignal {}
+}
+
+/** The options that all tasks and schedules have. */
+interface TaskOptions<Written extends SpaceName> {
+  /** The spaces that the task can change. */
+  readonly writes?: readonly Written[];
+  /** With `serializable`, an attempt fails if what it has read has changed. The default is in config.yaml. */
+  readonly isolation?: 'serializable' | 'none';
+  /** The limit for the total cost of the reads in one attempt; 2,000 by default. */
+  readonly cost?: number;
+  /** The time limit of one attempt; 30 seconds by default. */
+  readonly timeoutMs?: number;
+  /** How many of these tasks run at the same time, on all gateways together; 10 by default. With shards, this applies to each. */
+  readonly concurrency?: number;
+  /** For how long a failing task is retried; three days by default. With 0, it is tried once. */
+  readonly retryForMs?: number;
+  /** How many of these tasks can be stored; a million by default. */
+  readonly maxQueued?: number;
+  /** How many bytes these tasks can take; by default an eighth of the memory of a node. */
+  readonly maxQueuedBytes?: number;
+}
+
+/** One attempt at a task. */
+export interface TaskRun {
+  /** The same in each attempt. Pass it to other services as an idempotency key. */
+  readonly id: string;
+  /** Counts from 1. */
+  readonly attempt: number;
+  /** Aborts at the time limit, when the gateway has lost the task, and when the gateway stops. Pass it to `fetch`. */
+  readonly signal: AbortSignal;
+}
+
+/** A task that code can ask for. */
+export interface Task<Args> extends Operation {
+  /** Stores the task in the transaction of `db`. It runs after the commit, or at the time `at`. */
+  enqueue(db: Database, args: Args, options?: { readonly at?: Date | string | undefined }): void;
+}
+
+type ChangeKind = 'ADDED' | 'UPDATED' | 'REMOVED';
+
+/** The change of one row, which a task with `on` gets. */
+export type Change<Name extends SpaceName, Kind extends ChangeKind = ChangeKind> = Kind extends ChangeKind
+  ? {
+      readonly kind: Kind;
+      readonly at: string;
+      readonly before: Kind extends 'ADDED' ? null : Row<Name>;
+      readonly after: Kind extends 'REMOVED' ? null : Row<Name>;
+    }
+  : never;
+
+type TaskFunction<Input, Written extends SpaceName> = (
+  input: Input,
+  db: Database<Written>,
+  run: TaskRun,
+) => unknown;
+
+/** Declares a task that runs once for each change of a space, in the order of the changes for each row. */
+export function task<
+  Name extends SpaceName,
+  Kind extends ChangeKind = ChangeKind,
+  Written extends SpaceName = never,
+>(
+  declaration: TaskOptions<Written> & {
+    readonly on: { readonly space: Name; readonly kinds?: readonly Kind[] };
+  },
+  run: TaskFunction<Change<Name, Kind>, Written>,
+): Operation;
+/** Declares a task that runs after the commit that has enqueued it, until it succeeds. Its writes are applied exactly once. */
+export function task<Args extends Types = {}, Written extends SpaceName = never>(
+  declaration: TaskOptions<Written> & { readonly args?: Args },
+  run: TaskFunction<Values<Args>, Written>,
+): Task<Values<Args>>;
+export function task(declaration: object, run: unknown): Task<unknown> {
+  const operation = createOperation('Task', { declaration, run });
+  const enqueue = (db: object, ...args: readonly unknown[]): void => {
+    // database/database.ts adds this method to each `db`.
+    const method: unknown = db && Reflect.get(db, Symbol.for('employee-gateway.enqueue'));
+    if (typeof method !== 'function') throw new TypeError('The first argument of enqueue must be db');
+    method(operation, ...args);
+  };
+  return Object.assign(operation, { enqueue });
+}
+
+/** Declares a task that runs once at each time of a cron expression. The default `timeZone` is UTC. */
+export function schedule<Written extends SpaceName = never>(
+  declaration: TaskOptions<Written> & { readonly cron: string; readonly timeZone?: string },
+  run: TaskFunction<{ readonly at: string }, Written>,
+): Operation {
+  return createOperation('Schedule', { declaration, run });
+}

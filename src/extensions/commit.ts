@@ -1,0 +1,104 @@
+import { ConflictError, ScanUnfinishedError, UnconfirmedWriteError } from '../records/model/errors.js';
+import type { Input } from '../records/query/inputs.js';
+import type { ReadLog } from '../records/query/read.js';
+import type { Write } from '../records/query/write.js';
+import {
+  CancelledError,
+  ClusterUnavailableError,
+  NodeOutdatedError,
+  OverloadedError,
+  StoppingError,
+} from '../replicaset/errors.js';
+import { OperationDeadlineError, type CustomCallContext } from './call.js';
+import { type QueuedWork, UnitOfWork } from './database/database.js';
+import type { DatabaseUser, Isolation } from './declaration.js';
+import { runSerializable } from './serializable.js';
+import type { TurnQueue } from './turns.js';
+
+/*
+ * Turns a call of a custom mutation or a route into one transaction. The project's function queues writes, and the leader (the
+ * writable database node) applies them. The leader stores the outcome (the written rows, or a failure) under an idempotency key, and
+ * returns that outcome for a retry.
+ */
+
+/** Temporary failures, such as a timeout. They are not stored under the idempotency key, so that a retry can succeed. */
+const transientErrors = [
+  CancelledError,
+  ClusterUnavailableError,
+  ConflictError,
+  NodeOutdatedError,
+  OverloadedError,
+  ScanUnfinishedError,
+  StoppingError,
+  UnconfirmedWriteError,
+  OperationDeadlineError,
+];
+
+/** A call of a function that can write. */
+export interface WritingCall<Value> {
+  readonly operation: DatabaseUser & { readonly isolation?: Isolation | undefined };
+  /** What the client has sent. The leader refuses a retry that has other `args`. */
+  readonly args: Input;
+  readonly context: CustomCallContext;
+  /** Calls the project's function, with a deadline. */
+  readonly run: (db: object) => Promise<Value>;
+  /** True for a returned value that discards the queued writes, as a thrown error does. */
+  readonly isFailure?: (value: Value) => boolean;
+}
+
+/** One run of the function, and the transaction that it asks for. After a failure, the write has no steps. */
+export interface Attempt<Value> {
+  readonly result: { readonly value: Value } | { readonly error: unknown };
+  readonly write: Write;
+}
+
+/**
+ * Runs the function, and resolves to what `apply` makes of its write. A serializable call makes further attempts while the leader
+ * finds that the rows which it has read have changed. In `turns`, such calls wait for each other.
+ *
+ * `apply` is called even if the function has written nothing or has failed, because only the leader knows whether this call is a
+ * retry. In a retry, the function sees the writes of the first request, and can act differently or fail because of them. The client
+ * must still get the outcome of the first request.
+ */
+export function commitCall<Value, Outcome>(
+  call: WritingCall<Value>,
+  turns: TurnQueue,
+  apply: (attempt: Attempt<Value>) => Promise<Outcome>,
+): Promise<Outcome> {
+  const attemptCommit = async (readLog?: ReadLog) => apply(await runAttempt(call, readLog));
+  const { name, isolation } = call.operation;
+  if (isolation !== 'serializable') return attemptCommit();
+
+  const { clock, deadlineAt, tracker } = call.context;
+  const onRepetition = () => tracker.reportRepetition(name);
+  return runSerializable(attemptCommit, { name, turns, clock, deadlineAt, onRepetition });
+}
+
+/** With a `readLog`, the write asks the leader to check that the reads are unchanged. Rejects only with a transient error. */
+async function runAttempt<Value>(call: WritingCall<Value>, readLog?: ReadLog): Promise<Attempt<Value>> {
+  const { operation, args, context } = call;
+  const store = readLog ? context.store.withLog(readLog) : context.store;
+  const work = new UnitOfWork(operation, args, { ...context, store });
+
+  let result: Attempt<Value>['result'];
+  let queued: QueuedWork | null = null;
+  try {
+    const value = await call.run(work.db);
+    const finished = work.finish();
+    if (call.isFailure?.(value) !== true) queued = finished;
+    result = { value };
+  } catch (error) {
+    if (transientErrors.some((errorClass) => error instanceof errorClass)) throw error;
+    result = { error };
+  }
+
+  const write: Write = {
+    origin: { kind: 'operation', name: operation.name, args, hasFailed: queued === null },
+    spaces: operation.writes,
+    ...(queued ?? { steps: [] }),
+    // The list is copied, because a failed function can still have reads in flight, which would append to it.
+    reads: readLog?.reads.slice(),
+    inputAt: work.findInputPath,
+  };
+  return { result, write };
+}

@@ -1,0 +1,147 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { IdempotencyKeyReusedError } from '../../records/model/errors.js';
+import type { Input } from '../../records/query/inputs.js';
+import { KeyUnusedError, type Write } from '../../records/query/write.js';
+import {
+  callWithDeadline,
+  createCallContext,
+  createPublicCaller,
+  type CustomCallContext,
+  type CustomOperationContext,
+} from '../call.js';
+import { commitCall, type Attempt } from '../commit.js';
+import { UnitOfWork } from '../database/database.js';
+import type { TurnQueue } from '../turns.js';
+import { encodeStoredResponse, parseStoredResponse, readResponse, type RouteResponse } from './responses.js';
+import type { RouteMatch } from './route-table.js';
+import { isSafeMethod } from './route.js';
+
+/*
+ * Calls the handler of a route, and commits its writes as those of a custom mutation. A mutation builds its result from the stored
+ * rows, but a handler builds its response before the commit. So the leader stores the response with the outcome, and a retry gets
+ * that response, whatever the handler returns when it sees the writes of the first request.
+ */
+
+/** A complete HTTP request. */
+export interface RouteRequest {
+  readonly method: string;
+  readonly url: URL;
+  readonly headers: Headers;
+  readonly body: Buffer;
+  /** Aborts when the request has ended, or its client has disconnected. */
+  readonly signal: AbortSignal;
+}
+
+interface RouteCall extends RouteMatch {
+  readonly request: RouteRequest;
+  readonly context: CustomCallContext;
+}
+
+interface CallOptions {
+  readonly context: CustomOperationContext;
+  readonly turns: TurnQueue;
+}
+
+const isFailure = ({ status }: RouteResponse): boolean => status >= 400;
+
+/** True for a status that asks the client to send the same request again. */
+const isTemporaryFailure = ({ status }: RouteResponse): boolean => status === 429 || status >= 500;
+
+/** Resolves to the response once the writes have committed. Rejects with the errors of a custom mutation. */
+export async function callRoute(
+  match: RouteMatch,
+  request: RouteRequest,
+  options: CallOptions,
+): Promise<RouteResponse> {
+  const { route } = match;
+  const context = createCallContext(route, options.context);
+  const call = { ...match, request, context };
+
+  const isGet = isSafeMethod(request.method);
+  const operation = { ...route, root: isGet ? 'GetRoute' : 'Route', args: {} } as const;
+  // In select-only mode, a route can declare no writes, and the nodes store no outcomes.
+  if (isGet || context.store.isSelectOnly) {
+    const work = new UnitOfWork({ ...operation, writes: [] }, {}, context);
+    const response = await runHandler(call, work.db);
+    work.finish();
+    return response;
+  }
+
+  const idempotencyKey = context.idempotencyKeys.next(null, route.name);
+  const run = (db: object) => runHandler(call, db);
+  const apply = (attempt: Attempt<RouteResponse>) => applyAttempt(attempt, call, idempotencyKey);
+  return commitCall(
+    { operation, args: describeRequest(call), context, run, isFailure },
+    options.turns,
+    apply,
+  );
+}
+
+/** Returns what a retry must have in common with the first request. Headers can differ, because senders sign each delivery anew. */
+function describeRequest({ route, request, context }: RouteCall): Input {
+  const { method, url, body } = request;
+  return {
+    method,
+    target: url.pathname + url.search,
+    bodyHash: createHash('sha256').update(body).digest('base64'),
+    // A response can be personal, even if its rows are not. The subject of a public route is only a network address.
+    subject: route.isPublic ? null : context.identity.subject,
+  };
+}
+
+async function runHandler(
+  { route, params, request, context }: RouteCall,
+  db: object,
+): Promise<RouteResponse> {
+  const { method, url, headers, body, signal } = request;
+  const freshRequest = new Request(url, { method, headers, signal, body: body.length > 0 ? body : null });
+  const caller = createPublicCaller(context.identity);
+  const run = async () =>
+    readResponse(await route.run(freshRequest, db, caller, { ...params }), route, signal);
+  return callWithDeadline(run, route, context);
+}
+
+/** Sends the write of an attempt to the leader, and resolves to the response of the first request with the idempotency key. */
+async function applyAttempt(
+  { result, write }: Attempt<RouteResponse>,
+  { route, request, context }: RouteCall,
+  idempotencyKey: string,
+): Promise<RouteResponse> {
+  const response = 'value' in result ? result.value : null;
+  // A sender that the handler has not authenticated must neither get a stored response nor use up a key.
+  if (response?.status === 401) return response;
+  const canBeRetry = request.headers.has('idempotency-key');
+  if (!canBeRetry && isEmpty(write)) return unwrap(result);
+
+  const ownResponse = response === null ? undefined : encodeStoredResponse(response, randomUUID());
+  const fullWrite: Write = {
+    ...write,
+    response: ownResponse,
+    // A temporary failure is not stored, so that a retry can succeed.
+    isProbe: response !== null && isTemporaryFailure(response),
+    isRepeatableByAnyone: route.isPublic,
+  };
+  let storedResponse: string | undefined;
+  try {
+    const outcome = await context.store.write(fullWrite, idempotencyKey, route.name);
+    storedResponse = outcome.response;
+  } catch (error) {
+    if (error instanceof KeyUnusedError) return unwrap(result);
+    throw error;
+  }
+
+  if (storedResponse === ownResponse) return unwrap(result);
+  // The first request has thrown an error, and this request has not. As with a mutation, the client needs a new key.
+  if (storedResponse === undefined) throw new IdempotencyKeyReusedError(idempotencyKey);
+  return parseStoredResponse(storedResponse);
+}
+
+/** True if the leader would have nothing to apply and no reads to check. */
+function isEmpty({ steps, enqueued = [], reads = [] }: Write): boolean {
+  return steps.length === 0 && enqueued.length === 0 && reads.length === 0;
+}
+
+function unwrap(result: Attempt<RouteResponse>['result']): RouteResponse {
+  if ('error' in result) throw result.error;
+  return result.value;
+}
