@@ -65,21 +65,25 @@ async function readSettingsFacts(environmentFile: string | undefined) {
   checkAccessMode(configuration);
 
   const warnings = [...configuration.warnings];
-  const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  const { operations, routes, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
 
-  warnings.push(...warnOfMixedWrites(operations));
-  warnings.push(...warnOfMissingIsolation(operations));
+  warnings.push(...warnOfMixedWrites([...operations, ...routes]));
+  const mutations = operations.filter(({ root }) => root === 'Mutation');
+  const writingRoutes = routes.filter(({ writes }) => writes.length > 0);
+  warnings.push(...warnOfMissingIsolation([...mutations, ...writingRoutes]));
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   return gatherSettingsFacts({ ...configuration, warnings });
 }
 
-/** Returns a warning if the project has custom mutations without an isolation level. */
-function warnOfMissingIsolation(operations: readonly CustomOperation[]): readonly string[] {
-  const mutations = operations.filter(({ root, isolation }) => root === 'Mutation' && !isolation);
-  if (mutations.length === 0) return [];
+/** Returns a warning if the project has custom mutations or writing routes without an isolation level. */
+function warnOfMissingIsolation(
+  writers: readonly Pick<CustomOperation, 'name' | 'isolation'>[],
+): readonly string[] {
+  const unisolated = writers.filter(({ isolation }) => !isolation);
+  if (unisolated.length === 0) return [];
 
-  const names = mutations.map(({ name }) => name).join(', ');
+  const names = unisolated.map(({ name }) => name).join(', ');
   return [
     `The reads of ${names} can be outdated when the writes are applied: add "isolation: serializable" to roles_cfg["roles.records"] when all nodes have version 0.5, or "isolation: none" to keep that (docs/own-operations.md)`,
   ];

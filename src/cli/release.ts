@@ -129,7 +129,7 @@ function runWithPrintedPlan(
 async function inspectProject(configuration: Configuration): Promise<ProjectReport> {
   const { cluster, settings } = configuration;
   const warnings = [...configuration.warnings];
-  const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  const { operations, routes, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
   // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
   buildGatewaySchema(cluster.spaces, undefined, operations);
@@ -139,7 +139,7 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   if (mayBeClosed) warnings.push(closedToVisitorsWarning);
 
   warnings.push(...(await findStaleTypesWarnings(cluster)));
-  return { warnings, hasOperations: operations.length > 0 };
+  return { warnings, hasOperations: operations.length > 0 || routes.length > 0 };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */
