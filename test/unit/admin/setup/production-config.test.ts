@@ -80,7 +80,7 @@ test('overrides add a shard, whose login gets an address and a password', async 
     iproto: { advertise: { sharding: { login: 'storage', uri: 'db4:3301' } } },
   });
   expect(await project.read('deploy/systemd/passwords.env')).toMatch(/^STORAGE_PASSWORD=\w{48}$/m);
-  expect(await project.read('deploy/systemd/services')).not.toContain('employee-archive');
+  expect(await project.read('deploy/systemd/services')).toContain('employee-archive');
   await expect(project.setUp({ platform: 'kubernetes' })).rejects.toThrow('have one replica set');
 });
 
