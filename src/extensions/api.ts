@@ -339,6 +339,8 @@ export type Change<Name extends SpaceName, Kind extends ChangeKind = ChangeKind>
       readonly at: string;
       readonly before: Kind extends 'ADDED' ? null : Row<Name>;
       readonly after: Kind extends 'REMOVED' ? null : Row<Name>;
+      /** Set if the command `erase` has erased the row. All fields outside its primary key are then null, whatever their types say. */
+      readonly isErased?: true;
     }
   : never;
 

@@ -4,7 +4,7 @@ import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { toPlainRow } from '../extensions/values.js';
 import { isNameOfSpace } from '../records/model/former-names.js';
-import { parseRows } from '../records/model/row.js';
+import { parseRows, Row } from '../records/model/row.js';
 import { findSpace, type Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
@@ -34,8 +34,18 @@ export function buildTaskInput(
 function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {
   function toPlain(values: readonly unknown[] | null | undefined): Input | null {
     const [row] = values == null ? [] : parseRows(space, [values], change.columns);
-    return row === undefined ? null : addFormerProperties(space, toPlainRow(space, row));
+    if (row === undefined) return null;
+    // An erased value must neither throw because its field is required, nor appear as the default of its field.
+    const shownRow = change.is_erased
+      ? Row.without(
+          space,
+          row,
+          space.fields.filter(({ isKey }) => !isKey),
+        )
+      : row;
+    return addFormerProperties(space, toPlainRow(space, shownRow));
   }
   const at = new Date(change.at).toISOString();
-  return { kind: change.kind, at, before: toPlain(change.before), after: toPlain(change.after) };
+  const plain = { kind: change.kind, at, before: toPlain(change.before), after: toPlain(change.after) };
+  return change.is_erased ? { ...plain, isErased: true } : plain;
 }

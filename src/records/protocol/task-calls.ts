@@ -50,6 +50,8 @@ const claimedTaskSchema = z.object({
       before: listSchema.nullish(),
       after: listSchema.nullish(),
       columns: columnsSchema,
+      /** True if `erase` has left only the primary key of the rows. */
+      is_erased: z.boolean().optional(),
     })
     .optional(),
 });
