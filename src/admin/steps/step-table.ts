@@ -114,10 +114,10 @@ export const stepTable = {
 
   /** Returns the buckets of the shard, as ranges such as `1-1500,1502`. */
   'erasure.buckets': { arguments: takesNothing, result: z.string() },
-  /** Returns the numbers of erased changes and of erased results that were stored for idempotency keys. */
+  /** Returns the numbers of erased changes, of erased results that were stored for idempotency keys, and of tasks that had the rows. */
   'erasure.erase': {
     arguments: takes<ErasureRequest>(),
-    result: z.object({ changes: z.number(), results: z.number() }),
+    result: z.object({ changes: z.number(), results: z.number(), tasks: z.number().default(0) }),
   },
 
   /** Returns an entry for each row of the request: null if the row is restored. */

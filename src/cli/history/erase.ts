@@ -14,8 +14,8 @@ import { runOnSpaceAsOperator } from '../space-command.js';
 import { countNoun, quoteUnlessPlain } from './change-text.js';
 
 /**
- * `employee-gateway erase`: after a row is removed, the nodes still have copies of it in the change log, and in the results that
- * they store for retries of writes. This command erases these copies. `job` has the space, and unrestricted access to its rows.
+ * `employee-gateway erase`: after a row is removed, the nodes still have copies of it in the change log, in tasks, and in the results
+ * that they store for retries of writes. This command erases these copies. `job` has the space, and unrestricted access to its rows.
  */
 export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   return runOnSpaceAsOperator(args, signal, async (job, session) => {
@@ -23,9 +23,10 @@ export function runEraseCommand(args: CommandArguments, { signal }: Shutdown): P
     const ids = args.operands.slice(1).map((text) => parseId(job.space, text, 'ID'));
     await assertRemoved(ids, job);
 
-    const { changes, results } = await eraseCopies(ids, job, session);
+    const { changes, results, tasks } = await eraseCopies(ids, job, session);
     terminal.say(`Erased ${countNoun(changes, 'change')} and ${countNoun(results, 'stored result')}`);
-    if (changes + results === 0)
+    if (tasks > 0) terminal.say(`Erased the rows in ${countNoun(tasks, 'task')}, except for their ids`);
+    if (changes + results + tasks === 0)
       terminal.say('No copy was found. If these rows were not erased before, check the space and the ids');
 
     for (const warning of await warnOfRemovedReferrers(ids, job))
@@ -48,7 +49,7 @@ async function assertRemoved(ids: readonly Id[], job: FileJob): Promise<void> {
   if (problems.length > 0) throw new OperatorError('Nothing was erased', problems);
 }
 
-/** Erases on the leader of each shard. Resolves to the numbers of erased changes and stored results. */
+/** Erases on the leader of each shard. Resolves to the numbers of erased changes, stored results and tasks. */
 async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, terminal }: OperatorSession) {
   const request = { hash: space.declarationHash, space: space.name, ids };
   async function readBuckets(): Promise<readonly string[]> {
@@ -73,6 +74,7 @@ async function eraseCopies(ids: readonly Id[], { space }: FileJob, { nodes, term
   return {
     changes: countsByShard.reduce((sum, { changes }) => sum + changes, 0),
     results: countsByShard.reduce((sum, { results }) => sum + results, 0),
+    tasks: countsByShard.reduce((sum, { tasks }) => sum + tasks, 0),
   };
 }
 
