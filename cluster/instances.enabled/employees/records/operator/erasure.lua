@@ -1,8 +1,9 @@
--- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log and from stored outcomes.
+-- The steps of `employee-gateway erase`: removes the copies of removed rows from the change log, stored outcomes and tasks.
 -- An outcome is the reply to a write, kept so that a retry gets the same reply. In all functions, `is_erased` is the set of the rows
 -- to erase, keyed by history.encode_id().
 local batches = require('records.storage.batches')
 local buckets = require('records.catalog.buckets')
+local carried_rows = require('records.tasks.carried_rows')
 local history = require('records.changes.history')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
@@ -102,8 +103,8 @@ erasure.buckets = steps.on_leader(function()
     return readable.text
 end)
 
--- Erases the copies of rows, and returns how many were erased in the log (`changes`) and in outcomes (`results`). `request` is
--- {hash, space, ids}, where `hash` selects the version of config.yaml that the command has. Idempotent.
+-- Erases the copies of rows, and returns how many were erased in the log (`changes`), in outcomes (`results`) and in `tasks`.
+-- `request` is {hash, space, ids}, where `hash` selects the version of config.yaml that the command has. Idempotent.
 erasure.erase = steps.writing_on_leader(function(request)
     local catalog = spaces.catalog(request.hash)
     local stored_name = catalog.stored_names[request.space]
@@ -119,7 +120,10 @@ erasure.erase = steps.writing_on_leader(function(request)
         is_erased[key] = true
     end
 
-    return {changes = erase_changes(space, is_erased), results = erase_outcomes(space, is_erased)}
+    local changes = erase_changes(space, is_erased)
+    local results = erase_outcomes(space, is_erased)
+    local tasks = carried_rows.erase_rows(space, is_erased)
+    return {changes = changes, results = results, tasks = tasks}
 end)
 
 return erasure

@@ -1,7 +1,8 @@
--- Erases the copies of a removed field: its values in the change log, and in outcomes. An outcome is the stored reply to a write,
--- which a retry with the same idempotency key gets again. The log entries and the outcomes themselves stay.
+-- Erases the copies of a removed field: its values in the change log, in tasks, and in outcomes. An outcome is the stored reply to a
+-- write, which a retry with the same idempotency key gets again. The log entries, the tasks and the outcomes themselves stay.
 -- Runs on the leader, after the field was erased in the rows. Idempotent.
 local batches = require('records.storage.batches')
+local carried_rows = require('records.tasks.carried_rows')
 local log = require('records.changes.log')
 local outcomes = require('records.storage.outcomes')
 
@@ -95,12 +96,13 @@ local function erase_in_outcome(space, column, outcome, options)
     end
 end
 
---- Erases the values of a field in the change log and in all outcomes. Yields.
+--- Erases the values of a field in the change log, in tasks and in all outcomes. Yields.
 ---@param space table A bound space: catalog/binding.lua.
 ---@param number integer The position of the field.
 ---@param options {is_recent: boolean} `is_recent` is true if the field had values until now.
 function field_copies.erase(space, number, options)
     erase_in_log(space, number)
+    carried_rows.erase_field(space, number)
     local column = find_column(space, number)
     for _, outcome_space in ipairs(outcomes.spaces()) do
         batches.change_rows(outcome_space.index[0], nil, function(outcome)

@@ -1,0 +1,94 @@
+-- Erases values in the rows that the tasks of `on` carry (tasks/change_tasks.lua). The tasks stay, and run with what is left.
+-- The functions run on the leader, yield, and are idempotent. Call them after the same erasure in the change log, which could
+-- otherwise make new tasks with the values.
+local batches = require('records.storage.batches')
+local change_tasks = require('records.tasks.change_tasks')
+local queue = require('records.tasks.queue')
+local storage = require('records.tasks.storage')
+
+local carried_rows = {}
+
+-- The error of an attempt can quote the values.
+local ERASED_MESSAGE = 'The message was erased together with values of the row'
+
+-- Sets the values to null for whose positions `is_erased` is true. Returns true if one of them was not null yet.
+---@param change {before: table?, after: table?}
+local function clear_values(change, is_erased)
+    local has_changed = false
+    for _, side in ipairs({'before', 'after'}) do
+        local row = change[side] ~= nil and change[side] or {}
+        for number = 1, #row do
+            if row[number] ~= nil and is_erased(number) then
+                row[number] = box.NULL
+                has_changed = true
+            end
+        end
+    end
+    return has_changed
+end
+
+---@param task Task
+local function store_erased(task, payload)
+    local failure = box.NULL
+    if task.failure ~= nil then
+        failure = {code = task.failure.code, message = ERASED_MESSAGE}
+    end
+    storage.tasks():update(task.id, {{'=', 'size', queue.measure(payload)}, {'=', 'payload', payload}, {'=', 'failure', failure}})
+end
+
+-- Calls `change` for each task, and returns how often it has returned true.
+local function change_each_task(change)
+    if storage.tasks() == nil then
+        return 0
+    end
+    storage.open()
+    -- In the index of the lanes, a task moves when its state changes, so a search in several transactions could miss it.
+    return batches.change_rows(storage.tasks().index.id, nil, change)
+end
+
+--- Leaves only the primary key of these rows in all tasks. Returns the number of the changed tasks.
+---@param space BoundSpace
+---@param keys table<string, boolean> The set of the rows, keyed by history.encode_id().
+---@return integer
+function carried_rows.erase_rows(space, keys)
+    local is_erased_lane = {}
+    for key in pairs(keys) do
+        is_erased_lane[change_tasks.get_lane(space.name, key)] = true
+    end
+    local is_key = {}
+    for _, field in ipairs(space.key) do
+        is_key[field.number] = true
+    end
+
+    return change_each_task(function(task)
+        local payload = is_erased_lane[task.lane] and task.payload
+        if not payload or payload.change == nil then
+            return false
+        end
+        -- An attempt that was running during an earlier erasure can have failed with the values since.
+        local has_message = task.failure ~= nil and task.failure.message ~= ERASED_MESSAGE
+        if payload.change.is_erased and not has_message then
+            return false
+        end
+        clear_values(payload.change, function(number) return not is_key[number] end)
+        payload.change.is_erased = true
+        store_erased(task, payload)
+        -- The tasks of a bucket that has left stay here for a minute, and the next shard counts them.
+        return storage.has_bucket(task.bucket_id)
+    end)
+end
+
+--- Erases one field in the rows of all tasks about a space.
+---@param space BoundSpace
+---@param erased_number integer The position of the field.
+function carried_rows.erase_field(space, erased_number)
+    local lane_prefix = change_tasks.get_lane(space.name, '')
+    change_each_task(function(task)
+        local payload = task.lane:startswith(lane_prefix) and task.payload
+        if payload and payload.change ~= nil and clear_values(payload.change, function(number) return number == erased_number end) then
+            store_erased(task, payload)
+        end
+    end)
+end
+
+return carried_rows
