@@ -23,6 +23,8 @@ export interface NodeDiagnosis {
   };
   /** Why vshard, Tarantool's sharding module, would lose rows when it moves them between shards. Absent if it would not. */
   readonly shardingConflict?: string | undefined;
+  /** An entry for each space with `expires`. Only a leader reports them. */
+  readonly expiry?: readonly ExpiryReport[] | undefined;
   /** Tarantool's `election_fencing_mode`; null if the node does not report it. */
   readonly fencing: string | null;
   /** The number of nodes that confirm a write; null if this version of Tarantool does not report it. */
@@ -33,6 +35,15 @@ export interface NodeDiagnosis {
   readonly netMsgMax: number;
   /** Tarantool's `wal_mode`. Absent from nodes that run an older version of this package. */
   readonly walMode?: string | undefined;
+}
+
+/** What keeps the expired rows of one space from being removed. */
+export interface ExpiryReport {
+  readonly space: string;
+  /** Why no row is removed now. */
+  readonly hindrance?: string | undefined;
+  /** The rows that cannot be removed, as a text such as `rows 7 and 9`. */
+  readonly refused?: { readonly rows: string; readonly firstReason: string } | undefined;
 }
 
 /** Privileges on one object of Tarantool. */
@@ -54,6 +65,15 @@ const spaceSchema = z
   .object({ name: shortString, is_synchronous: z.boolean() })
   .transform(({ name, is_synchronous }) => ({ name, isSynchronous: is_synchronous }));
 
+const refusedRowsSchema = z
+  .object({ rows: z.string(), first_reason: z.string() })
+  .transform(({ rows, first_reason }) => ({ rows, firstReason: first_reason }));
+const expirySchema = z.object({
+  space: shortString,
+  hindrance: z.string().optional(),
+  refused: refusedRowsSchema.optional(),
+});
+
 /** Validates the reply, and converts its snake_case names. */
 const diagnosisSchema = z
   .object({
@@ -68,6 +88,7 @@ const diagnosisSchema = z
       problems: z.array(shortString).max(1_000).default([]),
     }),
     sharding_conflict: shortString.optional(),
+    expiry: z.array(expirySchema).optional(),
     fencing: orNull(shortString),
     quorum: orNull(nonNegative),
     replication_timeout: nonNegative,
