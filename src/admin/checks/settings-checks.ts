@@ -14,6 +14,7 @@ import {
 import type { Configuration } from '../../config/configuration.js';
 import { readNextPasswordFile } from '../../config/setting-files.js';
 import type { Settings } from '../../config/settings.js';
+import { expiresFieldCheck } from './expiry-checks.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 import { rolesCheck, visitorsCheck } from './permission-checks.js';
 import { omitRuleAndOptionWarnings } from './remaining-warnings.js';
@@ -122,6 +123,7 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   },
   rules: rulesCheck,
   'write-only': writeOnlyCheck,
+  'expires-field': expiresFieldCheck,
   passwords: {
     rule: 'Nodes that other machines can reach have no default passwords.',
     run: ({ cluster, login }) => {

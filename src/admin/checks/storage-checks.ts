@@ -2,6 +2,7 @@ import { joinItemNames } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
 import { archiveCheck } from './archive-check.js';
 import { type ClusterFacts, listDiagnosedNodes, groupNodesBy, listReachableNodes } from './cluster-facts.js';
+import { expiryCheck } from './expiry-checks.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /**
@@ -30,6 +31,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
     },
   },
   archive: archiveCheck,
+  expiry: expiryCheck,
   disk: {
     rule: 'Every node has disk space for its next snapshot, and for the logs until then.',
     run: (facts) => {

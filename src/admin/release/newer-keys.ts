@@ -20,6 +20,7 @@ export interface ObservedNode {
   readonly status: Pick<NodeStatus, 'packageVersion' | 'declaration'> | null;
 }
 
+const newerSpaceKeys = ['checks', 'expires'];
 const newerFieldKeys = ['immutable', 'same', 'transitions', 'pattern', 'lowercase'];
 const newerBytesKeys = ['min', 'max'];
 const inheritedRules: readonly unknown[] = ['readable', 'writable'];
@@ -38,8 +39,8 @@ function listNewerKeysOfSpace(space: Readonly<Record<string, unknown>>, path: st
   const fieldPaths = asDeclaredList(space['fields']).flatMap((field, index) =>
     listNewerKeysOfField(asObject(field), `${path}.fields[${index}]`),
   );
-  const checkPaths = 'checks' in space ? [`${path}.checks`] : [];
-  return [...checkPaths, ...listInheritedRulesOfEntry(space, path), ...fieldPaths];
+  const keyPaths = newerSpaceKeys.filter((key) => key in space).map((key) => `${path}.${key}`);
+  return [...keyPaths, ...listInheritedRulesOfEntry(space, path), ...fieldPaths];
 }
 
 function listNewerKeysOfField(field: Readonly<Record<string, unknown>>, path: string): readonly string[] {

@@ -27,6 +27,13 @@ const minShownSeconds = 0.1;
 
 const formatMegabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6).toLocaleString('en')} MB`;
 
+const formatRowCount = (rows: number): string =>
+  `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
+
+/** Describes what a new `expires` does to the stored rows whose time has passed. */
+export const describeExpiry = (dueRows: number): string =>
+  dueRows === 0 ? 'no row is due now' : `REMOVES ${formatRowCount(dueRows)} now`;
+
 function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): string {
   const seconds = Math.max(minShownSeconds, replicationFactor * estimate.seconds);
   const parts = [`about ${seconds.toFixed(1)} s`];
@@ -39,10 +46,11 @@ function describeEstimate(estimate: NonNullable<PlannedStep['estimate']>): strin
 
 /** Describes the cost of a step, by the leader's estimate or else by the typical time per row. Empty if the step touches no rows. */
 function describeWork({ work, rows, estimate }: PlannedStep): string {
+  if (work === 'expire') return describeExpiry(rows);
   if (work === undefined || rows === 0) return '';
 
   const { text, microseconds } = workKinds[work];
-  const rowCount = `${rows.toLocaleString('en')} ${rows === 1 ? 'row' : 'rows'}`;
+  const rowCount = formatRowCount(rows);
   if (estimate !== undefined) return `${text}: ${rowCount}, ${describeEstimate(estimate)}`;
 
   const seconds = Math.round((rows * microseconds) / 1e6);

@@ -125,12 +125,19 @@ function mergeLayouts(layouts: readonly StoredSpaceLayout[]): readonly StoredSpa
   return [...byName.values()].toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Keeps each step once, as planned by the shard with the most rows: shards work in parallel, so that shard decides the duration. */
+/**
+ * Keeps each step once, as planned by the shard with the most rows: shards work in parallel, so that shard decides the duration. The
+ * rows that expire are added up instead.
+ */
 function mergeSteps(steps: readonly PlannedStep[]): readonly PlannedStep[] {
   const smallestFirst = steps.toSorted((a, b) => a.rows - b.rows);
-  // A later entry replaces an earlier entry with the same key.
-  const largestByText = new Map(smallestFirst.map((step) => [`${step.subject} ${step.text}`, step]));
-  return [...largestByText.values()].toSorted(
+  const stepsByText = new Map<string, PlannedStep>();
+  for (const step of smallestFirst) {
+    const text = `${step.subject} ${step.text}`;
+    const rowsOfOtherShards = step.work === 'expire' ? (stepsByText.get(text)?.rows ?? 0) : 0;
+    stepsByText.set(text, { ...step, rows: step.rows + rowsOfOtherShards });
+  }
+  return [...stepsByText.values()].toSorted(
     (a, b) => a.stage - b.stage || getSpaceName(a).localeCompare(getSpaceName(b)),
   );
 }

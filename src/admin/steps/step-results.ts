@@ -13,8 +13,8 @@ const plannedStepSchema = z.object({
   /** When the change may run: a value of `releaseStages`. */
   stage: z.number(),
   /** What the change does with each row. Absent if it touches no rows. */
-  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words']).optional(),
-  /** The number of rows in the space. */
+  work: z.enum(['scan', 'pause', 'rewrite', 'erase', 'words', 'expire']).optional(),
+  /** The number of rows in the space. With the work `expire`, the number of rows whose time has passed. */
   rows: z.number(),
   /** True if the nodes then refuse some writes that the former config.yaml allowed. */
   refuses_older_gateways: z.boolean().default(false),

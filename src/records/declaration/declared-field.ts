@@ -92,7 +92,8 @@ function buildBaseField(
   const isWholeKey = isKey && space.keyPositions.length === 1;
   const isGeneratedId = isKey && space.hasGeneratedIds;
   const hasDeclaredIndex = keys.index === true || keys.unique === true;
-  const hasImplicitIndex = space.keyPositions[0] === index || references !== null;
+  const isExpiryTime = type === 'datetime' && name === space.expires;
+  const hasImplicitIndex = space.keyPositions[0] === index || references !== null || isExpiryTime;
   // In GraphQL, `id` always means the whole primary key.
   const reservedNames = isWholeKey ? [] : ['id'];
 

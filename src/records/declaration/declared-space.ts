@@ -11,6 +11,7 @@ import {
   type DeclaredMap,
   type ReportProblem,
 } from './declared-entries.js';
+import { parseExpiry } from './declared-expiry.js';
 import { parseField, findDeclaredValueProblem, findIndexProblem } from './declared-field.js';
 import { parseSharding } from './declared-sharding.js';
 import type { FirstRows } from './first-rows.js';
@@ -27,6 +28,7 @@ const spaceKeys = {
   checks: 'any',
   description: 'string',
   existing: 'boolean',
+  expires: 'string',
   fields: 'any',
   indexes: 'list',
   is_sync: 'boolean',
@@ -111,7 +113,10 @@ export function parseSpace(
 
   const fields = parseFields(keys, { path, declaration }, report);
   if (!hasFields(fields)) return null;
-  const { rows, ...structure } = parseStructure({ name, isExisting }, { keys, path, fields, report });
+  const { rows, ...structure } = parseStructure(
+    { name, isExisting, isReadOnly },
+    { keys, path, fields, report },
+  );
   if (names === null) return null;
 
   const fieldNames = fields.map(({ graphqlName }) => graphqlName);
@@ -140,19 +145,25 @@ export function parseSpace(
   return { space, rows, removed: keys.removed ?? [] };
 }
 
-/** Parses everything that refers to the fields: indexes, search, label, sharding and seed rows. */
-function parseStructure({ name, isExisting }: Pick<Space, 'name' | 'isExisting'>, context: SpaceContext) {
+/** Parses everything that refers to the fields: indexes, search, label, sharding, expiry and seed rows. */
+function parseStructure(
+  { name, isExisting, isReadOnly }: Pick<Space, 'name' | 'isExisting' | 'isReadOnly'>,
+  context: SpaceContext,
+) {
   const { keys, fields, report } = context;
   const indexes = parseIndexes(context);
   const search = parseSearch(context);
   const label = parseFieldList('label', context);
 
-  // Invalid fields are missing from `fields`, so checking the sharding key and the rows would report false problems.
+  // Invalid fields are missing from `fields`, so checking the sharding key, `expires` and the rows would report false problems.
   const areAllFieldsValid = fields.length === asDeclaredList(keys['fields']).length;
   const shardingKey = areAllFieldsValid ? parseFieldList('sharding_key', context) : null;
   const sharding = parseSharding({ name, isExisting, fields, unique: indexes.unique }, shardingKey, report);
+  const expiresName = keys['expires'];
+  const hasExpires = areAllFieldsValid && typeof expiresName === 'string';
+  const expires = hasExpires ? parseExpiry({ name, isReadOnly, fields }, expiresName, report) : null;
   const rows = areAllFieldsValid ? parseRows(context) : [];
-  return { label, ...search, ...indexes, ...sharding, rows };
+  return { label, ...search, ...indexes, ...sharding, expires, rows };
 }
 
 /** Builds the GraphQL names from the declared or derived singular and plural. Returns null if either is invalid. */

@@ -15,6 +15,8 @@ export interface SpaceOutline {
   /** True if the database numbers new rows itself. */
   readonly hasGeneratedIds: boolean;
   readonly isReadOnly: boolean;
+  /** The value of `expires`: the name of a field, if it is valid. */
+  readonly expires: unknown;
 }
 
 export function readSpaceOutline(entry: DeclaredMap): SpaceOutline {
@@ -38,6 +40,7 @@ export function readSpaceOutline(entry: DeclaredMap): SpaceOutline {
     keyType,
     hasGeneratedIds: wantsGeneratedIds && canGenerateIds,
     isReadOnly: entry['read_only'] === true,
+    expires: entry['expires'],
   };
 }
 

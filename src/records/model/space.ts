@@ -128,6 +128,8 @@ export interface Space {
   readonly shardingKey: NonEmptyFields | null;
   /** The field in which an existing sharded space stores the bucket of a row, otherwise null. The node fills it. */
   readonly bucketField: SpaceField | null;
+  /** The field with the time at which the leader removes a row. Null if rows do not expire. */
+  readonly expires: SpaceField | null;
   /** The fields that refer to this space. */
   readonly referrers: readonly Referrer[];
 }

@@ -55,6 +55,23 @@ const declarations: readonly Story[] = [
     ['as', 'bs'].map((name) => `spaces.${name}.label: must be a list of different fields of the space`),
   ],
   [
+    'expires where it does not fit',
+    `
+  as: {expires: until, fields: [${id}]}
+  bs: {expires: until, fields: [${id}, {name: until, type: date}]}
+  cs: {expires: until, fields: [${id}, {name: until, type: datetime, default: now}]}
+  ds: {expires: until, read_only: true, fields: [${id}, {name: until, type: datetime}]}
+  es: {expires: [until], fields: [${id}, {name: until, type: datetime}]}
+  fs: {expires: until, fields: [${id}, {name: until, type: datetime, is_nullable: true}]}`,
+    [
+      'spaces.as.expires: must be the name of a field of type datetime',
+      'spaces.bs.expires: must be the name of a field of type datetime',
+      'spaces.cs.expires: until is set to now, so rows would be removed at once; use a field that has the time of the removal',
+      'spaces.ds.expires: is not for a space with read_only: true',
+      'spaces.es.expires: must be a string',
+    ],
+  ],
+  [
     'lowercase, patterns and limits of bytes where they do not fit',
     `
   as:
@@ -179,7 +196,7 @@ const declarations: readonly Story[] = [
     `,
     [
       'spaces.a: must be a map with fields',
-      'spaces.bs.colour: is unknown; use add, checks, description, existing, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
+      'spaces.bs.colour: is unknown; use add, checks, description, existing, expires, fields, indexes, is_sync, key, label, mutations, plural, read, read_only, remove, removed, renamed_from, rows, search, sharding_key, singular, unique, update, write',
       'spaces.cs.description: must be a string',
       'spaces.cs.rows: must be a list',
       'spaces.cs.fields: must be a list of 1 to 100 fields',

@@ -6,6 +6,7 @@ const declaring = (space: object) => ({ given: { rooms: space }, givenAccess: un
 test('each key of version 0.6.0 is found with its path', () => {
   const space = {
     checks: {},
+    expires: 'until',
     read: { or: [{ organization: 'readable' }, { owner: { not: 'writable' } }] },
     fields: [
       { immutable: false, same: [], transitions: {}, pattern: 'a', lowercase: true },
@@ -16,6 +17,7 @@ test('each key of version 0.6.0 is found with its path', () => {
   expect(paths.map((path) => path.replace('spaces.rooms.', ''))).toEqual([
     'access',
     'checks',
+    'expires',
     'read.or[0].organization',
     'read.or[1].owner.not',
     ...['immutable', 'same', 'transitions', 'pattern', 'lowercase'].map((key) => `fields[0].${key}`),

@@ -15,6 +15,7 @@ const order = [
   'records',
   'records/schema',
   'records/sharding',
+  'records/expiry',
   'records/write',
   'records/tasks',
   'records/constraints',

@@ -1,6 +1,7 @@
 -- records.diagnosis(): the configuration and state of this node, for `employee-gateway check`. Changes nothing.
 local capacity = require('records.storage.capacity')
 local clock = require('clock')
+local expiry = require('records.expiry.expiry')
 local leadership = require('replicaset.leadership')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
@@ -62,6 +63,7 @@ local function diagnosis()
         spaces = durable_spaces(),
         schema = {version = schema.version, stored = schema.stored_version(), problems = problems.texts(schema.problems())},
         sharding_conflict = shard.conflict(),
+        expiry = expiry.report(),
         fencing = leadership.fencing(),
         quorum = box.info.synchro and box.info.synchro.quorum,
         replication_timeout = box.cfg.replication_timeout,

@@ -7,6 +7,7 @@ local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
 local entries = require('records.declaration.entries')
+local expiry = require('records.expiry.expiry')
 local globals = require('records.schema.globals')
 local grants = require('replicaset.grants')
 local layout = require('records.catalog.layout')
@@ -108,7 +109,7 @@ local CHANGES = {max_bytes = true, max_rows = true, ttl = true}
 -- By the names of their fibers.
 local SWEEPERS = {
     outcome_sweeper = outcomes, change_sweeper = retention, vinyl_sweeper = vinyl_writes, agreement = agreement,
-    word_backlog = word_backlog, row_versions = row_versions, task_cleanup = task_cleanup,
+    word_backlog = word_backlog, row_versions = row_versions, task_cleanup = task_cleanup, expiry = expiry,
     declarations = {idle_pause = 0.1, sweep = function()
         agreement.publish()
         spaces.follow_stored()

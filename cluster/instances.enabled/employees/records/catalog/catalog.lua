@@ -6,6 +6,7 @@
 local binding = require('records.catalog.binding')
 local bucket_field = require('records.catalog.bucket_field')
 local buckets = require('records.catalog.buckets')
+local expiry_needs = require('records.catalog.expiry_needs')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
 local ownership = require('records.catalog.ownership')
@@ -259,6 +260,10 @@ local function add_space(self, space, source)
         served.catalog = self
         self.served[space.name] = served
         self.is_translated = self.is_translated or needs_translation(served)
+        served.expiry_obstacle = space.expires and expiry_needs.find_obstacle(space, self.declared)
+        if served.expiry_obstacle ~= nil then
+            table.insert(space_problems, problems.new(space, nil, served.expiry_obstacle))
+        end
     elseif #space_problems > 0 then
         self.differences[space.name] = space_problems
     end

@@ -168,6 +168,8 @@ local function is_plain(handle, count)
     return handle.func == nil and (handle.type == 'TREE' or handle.type == 'HASH')
 end
 
+indexes.is_plain = is_plain
+
 -- The indexes that can serve reads of a served space (catalog/spaces.lua).
 function indexes.of(space, existing)
     local found = {}

@@ -45,6 +45,11 @@ local function collect_obstacles(declared)
     return {by_field = by_field, by_target = by_target}
 end
 
+-- Returns why one transaction cannot read a row of `target` together with all rows that refer to it; nil if it can.
+function referrers.find_removal_obstacle(target, declared)
+    return collect_obstacles(declared).by_target[target]
+end
+
 -- Returns why the `on_remove` of a field cannot be applied, or nil.
 local function find_action_obstacle(obstacles, space, field)
     if not field.on_remove then

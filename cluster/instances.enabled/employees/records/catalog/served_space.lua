@@ -11,6 +11,7 @@
 --   text_types          {field number -> type} of the values that travel as text
 --   is_filled           the set of the fields whose default the leader has written into older rows
 --   write_obstacle, add_obstacle   messages, if such writes are refused
+--   expiry_obstacle     a message, if `expires` is refused: catalog/expiry_needs.lua
 --   sharding_key        only on a node with `sharding`
 --   bucket_number, bucket_index    the field that has the bucket of a row, and its index of Tarantool, once they exist
 local binding = require('records.catalog.binding')

@@ -30,11 +30,11 @@ end
 local own = {}
 
 -- Begins a transaction that yields only as a long write before recorder.commit(), which gets the result. Recording it is cheaper than
--- recording one of another client. `author` is {subject, operation} or nil.
-function recorder.begin(author)
+-- recording one of another client. `author` is {subject, operation} or nil. `options`, if any, are those of box.begin().
+function recorder.begin(author, options)
     -- A long write would lose its author with `own`.
     long_writes.disturb()
-    box.begin()
+    box.begin(options)
     triggers.observe_at_once()
     own = {id = triggers.transaction_id(), author = author}
     return own

@@ -126,6 +126,7 @@ local function field_of(given, place)
     end
     local is_key, is_first_of_key = space.is_key[place.number] == true, space.key[1] == place.number
     local is_unique = given.unique == true and not (is_key and #space.key == 1)
+    local is_expiry_time = given.type == 'datetime' and given.name == space.expires
     return {
         name = given.name,
         number = place.number,
@@ -137,7 +138,7 @@ local function field_of(given, place)
         is_nullable = given.is_nullable == true,
         is_unique = is_unique,
         is_multiline = given.multiline == true,
-        is_indexed = not is_first_of_key and (given.index == true or is_unique or given.references ~= nil),
+        is_indexed = not is_first_of_key and (given.index == true or is_unique or given.references ~= nil or is_expiry_time),
         references = given.references,
         inverse = entries.is_name(given.inverse) and given.inverse or nil,
         on_remove = given.on_remove ~= 'restrict' and given.on_remove or nil,

@@ -2,9 +2,10 @@
 -- sorted_by, unique, rows, has_rules, renamed_from, removed}. `key` is a list of fields. `sorted_by` has such a list for each secondary
 -- index, `unique` for each unique key, whether the space or a field declares it. `existing` can be nil: catalog/ownership.lua decides then.
 -- `entry` is the space as config.yaml has it, from which constraints/compilation.lua builds the constraints if it `has_constraints`.
--- `search` is a list of fields, or nil.
+-- `search` is a list of fields, or nil. `expires` is a field, or nil.
 -- A sharded space also has `sharding_key`, a list of fields; `is_sharded_by_id` if that is a generated id or a reference to
 -- one; and `bucket_field` if it is an existing one.
+local declared_expiry = require('records.declaration.declared_expiry')
 local declared_field = require('records.declaration.declared_field')
 local declared_sharding = require('records.declaration.declared_sharding')
 local entries = require('records.declaration.entries')
@@ -15,10 +16,10 @@ local values = require('records.values.values')
 local declared_space = {}
 
 local SPACE_KEYS = {
-    add = 'any', checks = 'any', description = 'string', existing = 'boolean', fields = 'any', indexes = 'list', is_sync = 'boolean', key = 'list',
-    label = 'list', mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean', remove = 'any', removed = 'list',
-    renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string', unique = 'list', update = 'any',
-    write = 'any',
+    add = 'any', checks = 'any', description = 'string', existing = 'boolean', expires = 'string', fields = 'any', indexes = 'list',
+    is_sync = 'boolean', key = 'list', label = 'list', mutations = 'boolean', plural = 'string', read = 'any', read_only = 'boolean',
+    remove = 'any', removed = 'list', renamed_from = 'string', rows = 'list', search = 'list', sharding_key = 'list', singular = 'string',
+    unique = 'list', update = 'any', write = 'any',
 }
 -- Used by permissions, JavaScript objects, and an internal space.
 local RESERVED_SPACES = validation.set({'cluster', 'constructor', 'election_terms'})
@@ -73,7 +74,7 @@ local function outline_of(given)
     local is_serial = not is_existing and #key == 1 and key_type == 'unsigned' and is_generated
     return {
         key = key, is_key = validation.set(key), key_type = key_type, is_existing = is_existing, is_serial = is_serial,
-        is_read_only = given.read_only == true,
+        is_read_only = given.read_only == true, expires = given.expires,
     }
 end
 
@@ -262,6 +263,9 @@ function declared_space.parse(name, all, report, has_text_times)
     if is_complete and given.sharding_key ~= nil then
         add_sharding(space, given, all, report)
     end
+    if is_complete and given.expires ~= nil then
+        space.expires = declared_expiry.parse(space, given.expires, report)
+    end
     space.rows = is_complete and parse_rows(space.fields, given.rows or {}, path .. '.rows', report) or {}
     return space.singular and space
 end
@@ -283,6 +287,7 @@ function declared_space.copy(declared, change)
     for _, key in ipairs({'fields', 'listed', 'key', 'sorted_by', 'unique', 'search', 'sharding_key'}) do
         space[key] = declared[key] and copy_of(declared[key])
     end
+    space.expires = copies[declared.expires]
     return space
 end
 

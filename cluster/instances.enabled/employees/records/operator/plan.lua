@@ -5,6 +5,7 @@ local buckets = require('records.catalog.buckets')
 local catalog = require('records.catalog.catalog')
 local constraint_plan = require('records.operator.constraint_plan')
 local declaration = require('records.declaration.declaration')
+local expiry_plan = require('records.operator.expiry_plan')
 local hash = require('records.declaration.hash')
 local layout = require('records.catalog.layout')
 local needs = require('records.catalog.needs')
@@ -103,6 +104,7 @@ local function make_plan(given, options)
     for _, space in pairs(new_spaces) do
         add_space(plan, space, catalogs_in_use)
         constraint_plan.add(plan, space, new_spaces, options and options.tests_all)
+        expiry_plan.add(plan, space, new_spaces)
     end
 
     -- A space with a mistake is missing from `new_spaces` although the file declares it, and would get a false warning.

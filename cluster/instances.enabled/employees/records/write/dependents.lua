@@ -142,6 +142,11 @@ local function delete_all(removals)
     end
 end
 
+-- Returns a value for `progress.spent` that leaves a write only this share of the limits.
+function dependents.leave_share(share)
+    return {rows = (1 - share) * MAX_ROWS, bytes = (1 - share) * MAX_BYTES}
+end
+
 -- Removes or updates all dependents of `rows`, but does not remove `rows` themselves. Returns the removed dependents for
 -- find_used(), or nil and a rejection. `progress.spent` adds up the dependents of all steps of a write. Raises the errors of
 -- triggers.

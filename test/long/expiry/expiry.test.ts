@@ -1,0 +1,264 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { writeOperations } from '../../../tools/testkit/private-config.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { fieldsOf } from '../../support/existing-spaces.js';
+import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
+import { setClockOffset } from '../tasks/project.js';
+import { defineTime, past, patience, removeDue, runCommand } from './project.js';
+
+/* docs/spaces.md, "Rows that expire", and the tasks of docs/erasure.md. The tests build on each other. */
+
+const referToHolds = (onRemove: string) => ({
+  fields: fieldsOf('id:unsigned hold_id:unsigned?', {
+    hold_id: { references: 'holds', on_remove: onRemove },
+  }),
+});
+const spaces = {
+  holds: {
+    expires: 'until',
+    search: ['note'],
+    fields: fieldsOf('id:unsigned until:datetime? note:string fax:string?', { note: { default: 'none' } }),
+  },
+  seats: referToHolds('cascade'),
+  visits: referToHolds('set_null'),
+  bills: referToHolds('restrict'),
+  offers: { fields: fieldsOf('id:unsigned until:datetime?') },
+  people: { fields: fieldsOf('id:unsigned name:string born:date fax:string?') },
+};
+const operations = `
+import { task } from 'employee-gateway';
+${probeSource}
+export const onSeat = task({ on: { space: 'seats', kinds: ['REMOVED'] }, maxQueued: 10 }, (change, _db, run) => probe('onSeat', change, run));
+export const onPerson = task({ on: { space: 'people' } }, (change, _db, run) => probe('onPerson', JSON.parse(JSON.stringify(change)), run));
+`;
+
+const cluster = useCluster({ adjust: withSettings({ spaces }) });
+const probe = TaskProbe.install();
+let gateway: TestGateway;
+
+const lua = async (chunk: string, ...args: unknown[]) =>
+  cluster().evaluate(await cluster().waitForLeader(), `${defineTime}\n${chunk}`, ...args);
+const listIds = (space: string) =>
+  lua('return box.space[...]:pairs():map(function(row) return row[1] end):totable()', space);
+const waitForIds = (space: string, ids: readonly number[]) =>
+  waitFor(
+    `${space} has the ids ${ids.join()}`,
+    async () => String(await listIds(space)) === ids.join(),
+    patience,
+  );
+const command = (line: string) => runCommand(cluster(), line);
+const declare = (changed: object) =>
+  cluster().reconfigure(withSettings({ spaces: { ...spaces, ...changed } }));
+async function reloadNodes(names: readonly string[]): Promise<void> {
+  for (const name of names) await cluster().evaluate(name, "require('config'):reload()");
+}
+
+beforeAll(async () => {
+  await writeOperations(cluster().definition.path, operations);
+  gateway = await startGateway(cluster(), { RATE_LIMIT: '0', STOP_TIMEOUT_MS: '100' });
+});
+afterAll(() => gateway?.stop());
+
+test('a row is removed at its time, as by a mutation', async () => {
+  const inAnHour = new Date(Date.now() + 3_600_000).toISOString();
+  await gateway.ask(`mutation {
+    addHolds(input: { holds: [{ id: 1, until: "${inAnHour}", note: "window" }, { id: 2 }, { id: 3, until: "2999-01-01T00:00:00Z" }] }) { bookmark }
+    addSeat(input: { id: 1, holdId: 1 }) { bookmark }
+    addVisit(input: { id: 1, holdId: 1 }) { bookmark }
+  }`);
+  const counts = gateway.subscribe(
+    'subscription { live { holds(filter: { search: "window" }) { totalCount } } }',
+  );
+  await waitFor('the live query has a result', () => counts[0], patience);
+  expect(await lua(removeDue)).toBe(0);
+
+  await lua(setClockOffset, 3_600_000);
+  await waitForIds('holds', [2, 3]);
+  expect(await gateway.ask('{ seat(id: 1) { id } visit(id: 1) { holdId } }')).toEqual({
+    seat: null,
+    visit: { holdId: null },
+  });
+  expect(await waitFor('the live query follows', () => counts[1], patience)).toEqual({
+    holds: { totalCount: 0 },
+  });
+  expect(await probe.waitForCalls('onSeat', 1)).toMatchObject([{ input: { before: { id: 1, holdId: 1 } } }]);
+  expect((await command('history holds --operation expires')).output).toContain('leader (expires)');
+  await lua(setClockOffset, 0);
+});
+
+test('rows that cannot be removed stop no other, and check names them until they can', async () => {
+  await lua(
+    `rawset(_G, 'keep', function(row) if row ~= nil and row.id == 30 then error('kept by a trigger') end end)
+    box.space.holds:on_replace(keep)
+    box.begin()
+    for id = 10, 300 do box.space.holds:insert({id, time(...), 'old'}) end
+    box.space.bills:insert({1, 10})
+    for id = 200, 202 do box.space.bills:insert({id, id}) end
+    for id = 10, 12010 do box.space.visits:insert({id, 20}) end
+    for id = 20000, 21000 do box.space.visits:insert({id, 21}) end
+    box.commit()`,
+    past,
+  );
+  await lua(removeDue);
+  expect(await listIds('holds')).toEqual([2, 3, 10, 20, 30, 200, 201, 202]);
+  const { output } = await command('check');
+  expect(output).toMatch(
+    /warning +expiry +the expired rows 10, 20, 30, 200, 201 and 202 of holds cannot be removed; the first because a row of bills refers/,
+  );
+  expect(output).toMatch(/warning +expires-field +clients can write holds.until/);
+
+  await lua('box.space.holds:on_replace(nil, keep) box.space.visits:truncate() box.space.bills:truncate()');
+  await lua(removeDue);
+  expect(await listIds('holds')).toEqual([2, 3]);
+});
+
+test('a row whose time is changed between the search and the removal stays', async () => {
+  const status = await lua(
+    `local space = require('records.expiry.eligibility').list().holds.space
+    local found_earlier = box.space.holds:get(3):update({{'=', 2, time(...)}})
+    return require('records.expiry.removal').remove(space, {found_earlier}, function() return true end).status`,
+    past,
+  );
+  expect([status, await listIds('holds')]).toEqual(['postponed', [2, 3]]);
+});
+
+test('no row expires during the pause after a restore, and the next leader continues', async () => {
+  await lua(`require('records.tasks.pause').begin()`);
+  await gateway.ask(`mutation { addHold(input: { id: 400, until: "${past}" }) { bookmark } }`);
+  expect([await lua(removeDue), await listIds('holds')]).toEqual([0, [2, 3, 400]]);
+
+  const formerLeader = await cluster().waitForLeader();
+  await cluster().kill(formerLeader);
+  await lua(`require('records.tasks.pause').finish()`);
+  await waitForIds('holds', [2, 3]);
+  await cluster().restart(formerLeader);
+});
+
+test('erase leaves only the id in the tasks of a row, which still run', async () => {
+  const gate = createGate();
+  probe.behave = ({ input }) => (input['kind'] === 'ADDED' ? gate.promise : null);
+  for (const id of [1, 2])
+    await gateway.ask(`mutation {
+      addPerson(input: { id: ${id}, name: "NAME-${id}", born: "1990-01-01", fax: "FAX-${id}" }) { bookmark }
+      removePerson(input: { id: ${id} }) { bookmark }
+    }`);
+  const countTasks = `return box.space['records.tasks'].index.queue:count('onPerson')`;
+  await waitFor('the changes have their tasks', async () => (await lua(countTasks)) === 4, patience);
+  await lua(`local tasks = box.space['records.tasks']
+    for _, task in ipairs(tasks.index.queue:select({'onPerson', 'blocked'})) do
+      local before = task.payload.change.before
+      tasks:update(task.id, {{'=', 'failure', {code = 'REFUSED', message = before[2] .. before[4]}}})
+    end`);
+  const tasksHave = (text: string) =>
+    lua(
+      `return require('msgpack').encode(box.space['records.tasks']:select()):find(..., 1, true) ~= nil`,
+      text,
+    );
+
+  expect((await command('erase people 1')).output).toContain('Erased the rows in 2 tasks');
+  expect([await tasksHave('NAME-1'), await tasksHave('FAX-1'), await tasksHave('FAX-2')]).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  expect((await command('erase people 1')).output).not.toContain('task');
+
+  gate.resolve();
+  const calls = await probe.waitForCalls('onPerson', 4);
+  expect(calls.map(({ input }) => input).filter((input) => input['isErased'])).toMatchObject([
+    { kind: 'REMOVED', before: { id: 1, name: null, born: null, fax: null }, after: null },
+  ]);
+  await waitFor('the tasks are done', async () => (await lua(countTasks)) === 0, patience);
+  expect(await lua(`return box.space['records.task_kinds']:get('onPerson').bytes`)).toBe(0);
+});
+
+const expiringOffers = { offers: { ...spaces.offers, expires: 'until' } };
+
+test('a new expires is counted by plan, and removes nothing if its release is rolled back', async () => {
+  await gateway.ask(
+    `mutation { addOffers(input: { offers: [{ until: "${past}" }, { until: "${past}" }, {}] }) { bookmark } }`,
+  );
+  await declare(expiringOffers);
+  expect((await command('plan')).output).toMatch(
+    /offers\.until +remove the rows whose time has passed +REMOVES 2 rows now/,
+  );
+
+  // The gateway keeps the former file, so the release is not complete.
+  await reloadNodes(cluster().names);
+  await waitFor('the index is built', () => lua('return box.space.offers.index["until"] ~= nil'), patience);
+  await gateway.ask(`mutation { addHold(input: { id: 500, until: "${past}" }) { bookmark } }`);
+  await lua(removeDue);
+  expect([await listIds('offers'), await listIds('holds')]).toEqual([
+    [1, 2, 3],
+    [2, 3],
+  ]);
+  expect((await command('check')).output).toContain('no row of offers expires: not all nodes and gateways');
+
+  await declare({});
+  await reloadNodes(cluster().names);
+  await lua(removeDue);
+  expect(await listIds('offers')).toEqual([1, 2, 3]);
+});
+
+const renamedFields = fieldsOf('id:unsigned ends_at:datetime? note:string fax:string?', {
+  ends_at: { renamed_from: 'until' },
+  note: { default: 'none' },
+});
+const releasedSpaces = {
+  ...expiringOffers,
+  holds: { ...spaces.holds, expires: 'ends_at', fields: renamedFields },
+  people: { fields: fieldsOf('id:unsigned name:string born:date'), removed: ['fax'] },
+};
+
+test('a release begins an expires, follows a rename, and erases a removed field in tasks', async () => {
+  probe.behave = () => Promise.reject(new Error('FAX-3 is busy'));
+  await gateway.ask(
+    'mutation { addPerson(input: { id: 3, name: "NAME-3", born: "1990-01-01", fax: "FAX-3" }) { bookmark } }',
+  );
+  const readTasks = async () =>
+    String(await lua(`return tostring(box.space['records.tasks'].index.queue:min('onPerson'))`));
+  await waitFor('the task has failed', async () => (await readTasks()).includes('is busy'), patience);
+  await gateway.stop();
+
+  await declare(releasedSpaces);
+  expect((await command('plan')).output).not.toMatch(/holds\S* +remove the rows/);
+  expect(await command('release')).toEqual({ code: 0, output: expect.stringContaining('Released') });
+
+  await lua(`box.space.holds:insert({600, time(...), 'old'})`, past);
+  await lua(removeDue);
+  expect([await listIds('offers'), await listIds('holds')]).toEqual([[3], [2, 3]]);
+  expect(await readTasks()).toContain('NAME-3');
+  expect(await readTasks()).not.toContain('FAX-3');
+});
+
+test('a space of another program needs an index, and must not be in vinyl', async ({ skip }) => {
+  skip(cluster().tarantool.engine === 'tarantool2', 'Tarantool 2.6 has no datetime');
+  await lua(
+    `for name, engine in pairs({tokens = 'memtx', files = 'vinyl'}) do
+      local format = {{'id', 'string'}, {'until', 'datetime', is_nullable = true}}
+      local space = box.schema.space.create(name, {engine = engine, is_sync = true, format = format})
+      space:create_index('id')
+    end
+    box.begin()
+    for id = 1, 350 do box.space.tokens:insert({'t' .. id, time(...)}) end
+    box.space.tokens:insert({'forever'})
+    box.commit()
+    box.space.tokens:before_replace(function(old) return old and old.id == 't1' and old or nil end)`,
+    past,
+  );
+  const existing = { existing: true, expires: 'until', fields: fieldsOf('id:string until:datetime?') };
+  await declare({ ...releasedSpaces, tokens: existing, files: existing });
+  const { output } = await command('plan');
+  expect(output).toContain('spaces.files: expires is not for a space in vinyl');
+  expect(output).toContain('spaces.tokens: expires needs an index: box.space.tokens:create_index(');
+
+  await lua(
+    `box.space.tokens:create_index('until', {unique = false, parts = {{2, 'datetime', is_nullable = true}}})`,
+  );
+  await declare({ ...releasedSpaces, tokens: existing });
+  expect(await command('release')).toEqual({ code: 0, output: expect.stringContaining('Released') });
+  await lua(removeDue);
+  expect(await listIds('tokens')).toEqual(['forever', 't1']);
+});
