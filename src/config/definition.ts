@@ -161,6 +161,11 @@ function interpretRoleSettings(
   // so if the nodes use elections and a declared space is not marked `existing`: only the role can create such a space.
   const impliesRole = usesElections && parsed.spaces.some(({ isExisting }) => !isExisting);
   const isSelectOnly = !namesRole && !impliesRole;
+  const expiringSpaces = listDeclaredSpaces(parsed.spaces).filter(({ expires }) => expires !== null);
+  for (const { name } of isSelectOnly ? expiringSpaces : [])
+    report(
+      `roles_cfg["roles.records"].spaces.${name}.expires: is not for select-only mode: only nodes with roles.records remove rows`,
+    );
   // In select-only mode no node reads the declaration, so `{{ }}` in its strings does no harm.
   const templateWarnings = isSelectOnly ? [] : warnOfTemplates(declaration, 'spaces');
   const wildcardWarnings = new AccessPolicy({ spaces: parsed.spaces, access }).warnOfWithheldPermissions();

@@ -5,6 +5,7 @@ import { parseTarantoolYaml } from '../config/tarantool-yaml.js';
 import { OperatorError } from '../base/errors.js';
 import { NodeSteps } from '../admin/node-steps.js';
 import { planRelease, type ReleasePlan, releaseStages } from '../admin/release/plan.js';
+import { describeExpiry } from '../admin/release/plan-text.js';
 import { Release } from '../admin/release/release.js';
 import { listAllNodes, type ObservedShards } from '../shards/observed-shards.js';
 import { getAppliedConfigPath, writeAppliedConfig } from './applied-config.js';
@@ -132,7 +133,9 @@ function listWarnings(plan: ReleasePlan): string[] {
   const grantLines = plan.grantChanges.map((line) => `Permissions: ${line}`);
   const erasingSteps = plan.steps.filter((step) => step.work === 'erase');
   const erasureWarnings = erasingSteps.map((step) => `ERASES values: ${step.subject}: ${step.text}`);
-  return [...plan.warnings, ...accessWarnings, ...grantLines, ...erasureWarnings];
+  const expiringSteps = plan.steps.filter((step) => step.work === 'expire' && step.rows > 0);
+  const expiryWarnings = expiringSteps.map((step) => `expires: ${step.subject} ${describeExpiry(step.rows)}`);
+  return [...plan.warnings, ...accessWarnings, ...grantLines, ...erasureWarnings, ...expiryWarnings];
 }
 
 /** @throws OperatorError if a shard has no leader */

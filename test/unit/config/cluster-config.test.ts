@@ -45,6 +45,14 @@ describe('reading a cluster configuration', () => {
     expect(cluster.nodes.map(({ isAnonymous }) => isAnonymous)).toEqual([true, undefined]);
   });
 
+  test('refuses expires in select-only mode', async () => {
+    const fields = '[{ name: id, type: unsigned }, { name: until, type: datetime }]';
+    const existing = `roles_cfg: { roles.records: { spaces: { holds: { existing: true, expires: until, fields: ${fields} } } } }`;
+    expect(await rejectionOf(readText(existing + nodes))).toContain(
+      'spaces.holds.expires: is not for select-only mode',
+    );
+  });
+
   test('returns the nodes of the default config.yaml', async () => {
     const path = join(packageRoot, 'cluster/instances.enabled/employees/config.yaml');
     const cluster = await readClusterConfig(path);
