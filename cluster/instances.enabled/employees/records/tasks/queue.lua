@@ -42,6 +42,12 @@ local function is_lane_busy(lane, kind)
     return index:min({lane, kind, 'waiting'}) ~= nil or index:min({lane, kind, 'running'}) ~= nil
 end
 
+-- Returns the `sequence` of a task that must wait for all others of its lane.
+local function find_next_sequence(lane, kind)
+    local last = storage.tasks().index.lane:max({lane, kind, 'blocked'})
+    return (last and last.sequence or 0) + 1
+end
+
 -- Lets the next task of a lane run, if it is its turn.
 ---@param task Task A task that has just ended.
 local function advance_lane(task)
@@ -75,9 +81,8 @@ function queue.add(new)
         state = 'failed'
         due_at = now + KEEP_FAILED_MS
     elseif new.is_ordered and is_lane_busy(new.lane, new.kind) then
-        local last = storage.tasks().index.lane:max({new.lane, new.kind, 'blocked'})
         state = 'blocked'
-        sequence = (last and last.sequence or 0) + 1
+        sequence = find_next_sequence(new.lane, new.kind)
     end
 
     local attempt = 0
@@ -136,6 +141,7 @@ function queue.restart(task)
     local must_wait = task.state == 'failed' and task.lane ~= '' and is_lane_busy(task.lane, task.kind)
     storage.tasks():update(task.id, {
         {'=', 'state', must_wait and 'blocked' or 'waiting'},
+        {'=', 'sequence', must_wait and find_next_sequence(task.lane, task.kind) or 0},
         {'=', 'due_at', task_clock.now()},
         {'=', 'first_run_at', 0},
         {'=', 'depth', 0},

@@ -122,7 +122,8 @@ function storage.create()
     local tasks = internal_spaces.create(storage.TASKS, {format = TASK_FORMAT})
     attach_trigger(tasks)
     tasks:create_index('id', {parts = {'id'}, if_not_exists = true})
-    tasks:create_index('queue', {parts = {'kind', 'state', 'due_at'}, unique = false, if_not_exists = true})
+    -- With the id, a listing can continue among any number of tasks that are due at the same time.
+    tasks:create_index('queue', {parts = {'kind', 'state', 'due_at', 'id'}, if_not_exists = true})
     if buckets.is_on() then
         tasks:create_index(vshard.index_name(), {parts = {'bucket_id'}, unique = false, if_not_exists = true})
     end
