@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { type ArchiveStatus, archiveStatusSchema } from './archive-status.js';
 import { nodeHealthSchema, type NodeHealth } from './node-health.js';
+import { type TasksStatus, tasksStatusSchema } from './tasks-status.js';
 
 /** The result of the Lua function `replicaset.status`. */
 export interface NodeStatus {
@@ -43,6 +44,8 @@ export interface NodeStatus {
   readonly disk?: { readonly directory: string; readonly free: number; readonly needed: number } | undefined;
   /** Absent if the cluster has no archive, and from older nodes. */
   readonly archive?: ArchiveStatus | undefined;
+  /** Absent if the shard has no tasks and is not paused, and from older nodes. */
+  readonly tasks?: TasksStatus | undefined;
   /** The members of the replica set; absent from older nodes. The quorum is null on Tarantool 2.6, where only config.yaml decides it. */
   readonly membership?:
     { readonly members: readonly RegisteredMember[]; readonly quorum: number | null } | undefined;
@@ -275,6 +278,7 @@ const statusSchema = z
     memory: orNull(memorySchema),
     disk: z.object({ directory: text, free: z.number(), needed: z.number() }).optional(),
     archive: archiveStatusSchema.optional(),
+    tasks: tasksStatusSchema.optional(),
     membership: z.object({ members: z.array(memberSchema).max(100), quorum: orNull(count) }).optional(),
     handover_term: term.optional(),
     package_version: text.optional(),

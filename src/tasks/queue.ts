@@ -15,6 +15,12 @@ const callTimeoutMs = 5_000;
 
 type Arguments<Name extends QueueOperation> = QueueRequest<Name>['arguments'];
 
+interface ShardCall {
+  readonly shard: Shard;
+  readonly signal?: CancelSignal | null;
+  readonly timeoutMs?: number;
+}
+
 /** The queues of tasks on all shards. All calls reject like `ReplicaSet.read`, or with NotAvailableError. */
 export class TaskQueue {
   readonly shards: Shards;
@@ -29,11 +35,11 @@ export class TaskQueue {
   }
 
   async callShard<Name extends QueueOperation>(
-    { shard, signal = null }: { readonly shard: Shard; readonly signal?: CancelSignal | null },
+    { shard, signal = null, timeoutMs = callTimeoutMs }: ShardCall,
     queue: Name,
     args: Arguments<Name>,
   ): Promise<QueueReply<Name>> {
-    const options = { deadlineAt: this.#clock.now() + callTimeoutMs, signal };
+    const options = { deadlineAt: this.#clock.now() + timeoutMs, signal };
     const reply = await sendQueueRequest(shard.replicaSet, { queue, arguments: args }, options);
     return parseQueueReply(queue, reply);
   }

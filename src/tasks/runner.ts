@@ -6,6 +6,7 @@ import { getErrorMessage } from '../base/errors.js';
 import type { Log } from '../observability/log.js';
 import { ClusterUnavailableError } from '../replicaset/errors.js';
 import { attachToShards, type Shard, type Shards } from '../shards/shards.js';
+import { describeUnrecorded, findUnrecordedKinds, unrecordedAdvice } from './admin/unrecorded.js';
 import { AttemptAbortedError } from './failures.js';
 import { TaskQueue } from './queue.js';
 import { type AttemptReport, RunningAttempts, type TaskObserver } from './running-attempts.js';
@@ -15,6 +16,8 @@ import { ServedTasks, type TaskProject } from './served-tasks.js';
 const failurePauseMs = 1_000;
 /** The longest pause after claims that have found nothing, because other gateways were faster. */
 const maxIdlePauseMs = 50;
+/** How often a gateway asks whether the spaces of `on` are recorded. A reload of the nodes can change that. */
+const recordingCheckIntervalMs = 30_000;
 
 export interface TaskRunnerOptions {
   readonly shards: Shards;
@@ -32,6 +35,7 @@ export class TaskRunner {
   readonly #attempts: RunningAttempts;
   readonly #loops = new Set<Promise<void>>();
   #queue: TaskQueue | undefined;
+  #project: Pick<TaskProject, 'tasks' | 'spaces'> = { tasks: [], spaces: [] };
   #served: ServedTasks | undefined;
   #schedulers: readonly Scheduler[] = [];
   /** Ends the loops of the served project. Undefined unless the runner is started. */
@@ -47,9 +51,15 @@ export class TaskRunner {
     return this.#queue;
   }
 
+  /** The project of the last call of `serve`. */
+  get project(): Pick<TaskProject, 'tasks' | 'spaces'> {
+    return this.#project;
+  }
+
   /** Runs the tasks of this project from now on. Attempts that have begun end with their former functions. */
   serve(project: TaskProject): void {
     const { tasks } = project;
+    this.#project = project;
     this.#served =
       tasks.length === 0 ? undefined : new ServedTasks(project, { ...this.#options, queue: this.queue });
     this.#schedulers = tasks.flatMap((kind) =>
@@ -104,6 +114,7 @@ export class TaskRunner {
     const detachShards = attachToShards(this.#options.shards, (shard) => {
       const detached = new AbortController();
       this.#repeat(this.#createPoll(shard, served, detached.signal), detached.signal);
+      this.#repeat(this.#createRecordingCheck(shard, served, detached.signal), detached.signal);
       return () => detached.abort();
     });
     return () => {
@@ -122,6 +133,19 @@ export class TaskRunner {
       const { hasProgressed } = await this.#claim(shard, served, signal);
       idleClaims = hasProgressed ? 0 : idleClaims + 1;
       return Math.min(2 ** idleClaims - 1, maxIdlePauseMs);
+    };
+  }
+
+  /** Returns a function that logs each kind with `on` when a shard does not record its space, and resolves to the pause after that. */
+  #createRecordingCheck(shard: Shard, served: ServedTasks, signal: AbortSignal): () => Promise<number> {
+    const query = { kinds: served.kinds, hash: served.buildKindsRequest().hash, signal };
+    let loggedNames = new Set<string>();
+    return async () => {
+      const unrecorded = await findUnrecordedKinds(this.queue, shard, query);
+      for (const kind of unrecorded.filter(({ name }) => !loggedNames.has(name)))
+        this.#options.log.error({ task: kind.name }, `Task ${describeUnrecorded(kind)}: ${unrecordedAdvice}`);
+      loggedNames = new Set(unrecorded.map(({ name }) => name));
+      return recordingCheckIntervalMs;
     };
   }
 

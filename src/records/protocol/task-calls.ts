@@ -4,6 +4,7 @@ import type { ReplicaSet, ReplicaSetRequestOptions } from '../../replicaset/repl
 import type { Reply } from '../../tarantool/reply.js';
 import type { NewTask, QueueLimits, TaskCompletion } from '../query/tasks.js';
 import { columnsSchema, listSchema, parseReplyFields } from './replies.js';
+import { type AdminArguments, adminReplySchemas } from './task-admin-calls.js';
 
 /* The requests about the queue of tasks, which go through `records.write`: records/tasks/calls.lua. */
 
@@ -71,7 +72,7 @@ export interface TaskFailure {
   readonly message: string;
 }
 
-interface QueueArguments {
+interface QueueArguments extends AdminArguments {
   wait: KindsRequest;
   claim: KindsRequest & { readonly claim_id: string };
   renew: AttemptId;
@@ -98,6 +99,7 @@ const replySchemas = {
   resolve: z.object({ is_applied: z.boolean() }),
   forget: z.object({}),
   finish: z.object({}),
+  ...adminReplySchemas,
 } satisfies Record<keyof QueueArguments, z.ZodType>;
 
 export type QueueOperation = keyof QueueArguments;

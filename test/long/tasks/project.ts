@@ -63,3 +63,16 @@ export const storedTasksSchema = z.array(
 
 /** Lua that sets the clock of tasks ahead of the real time. */
 export const setClockOffset = `require('records.tasks.clock').set_offset(...)`;
+
+/** Lua that stores due tasks without a gateway. Its argument is `{ kind, count, bucket?, lane?, is_failed? }`. */
+export const addTasks = `local wanted = ...
+  local queue = require('records.tasks.queue')
+  local storage = require('records.tasks.storage')
+  local failure = wanted.is_failed and {code = 'ADDED', message = 'Added as failed'} or nil
+  local task = {kind = wanted.kind, payload = {args = '{}'}, bucket = wanted.bucket or 1, lane = wanted.lane, failure = failure}
+  storage.open()
+  for first = 1, wanted.count, 1000 do
+    box.begin()
+    for _ = first, math.min(first + 999, wanted.count) do queue.add(task) end
+    require('replicaset.leadership').commit()
+  end`;

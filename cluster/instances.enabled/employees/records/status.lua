@@ -8,6 +8,7 @@ local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local shard = require('records.sharding.shard')
 local stored = require('records.releases.stored')
+local task_inspection = require('records.tasks.inspection')
 local tunnel = require('records.tunnel')
 local uuid = require('uuid')
 local fibers = require('replicaset.fibers')
@@ -157,6 +158,7 @@ local function status(caller, tunnel_request)
         memory = capacity.memory(),
         disk = capacity.disk(),
         archive = archive(),
+        tasks = task_inspection.get_status(),
         membership = membership(),
         replication = setmetatable(links(), {__serialize = 'seq'}),
     }

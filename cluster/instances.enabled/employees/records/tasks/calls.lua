@@ -1,10 +1,12 @@
 -- Serves the requests of gateways about the queue of tasks: {queue = name of an operation, arguments, bucket}. They arrive through
 -- records.write, because an existing config.yaml would not grant a function of their own. Each operation is idempotent.
+local admin = require('records.tasks.admin')
 local admission = require('replicaset.joins.admission')
 local buckets = require('records.catalog.buckets')
 local declared_kinds = require('records.tasks.declared_kinds')
 local fiber = require('fiber')
 local forwarding = require('records.tasks.forwarding')
+local inspection = require('records.tasks.inspection')
 local leadership = require('replicaset.leadership')
 local leases = require('records.tasks.leases')
 local long_writes = require('records.storage.long_writes')
@@ -32,7 +34,21 @@ local TRANSACTIONS = {
     resolve = forwarding.resolve,
     forget = forwarding.forget,
     finish = forwarding.finish,
+    change_one = admin.change_one,
+    change_batch = admin.change_batch,
+    set_pause = admin.set_pause,
 }
+
+-- Each changes nothing, and returns the fields of its reply.
+local READS = {
+    summarize = inspection.summarize,
+    list = inspection.list,
+    find = inspection.find,
+    find_unrecorded = inspection.find_unrecorded,
+}
+
+-- The transactions of operators, which must not create the spaces in a project without tasks.
+local NEEDS_NO_SPACES = validation.set({'change_one', 'change_batch', 'set_pause'})
 
 -- Returns when a claim would change something, or after a while. Taking no tasks itself, it cannot give them to a gateway that has
 -- frozen or stopped meanwhile.
@@ -74,10 +90,18 @@ local function serve(request)
     validation.check_keys(request, REQUEST, 'a request about tasks')
     if readiness.problem() then
         validation.lack(readiness.problem())
-    elseif request.queue ~= 'wait' and TRANSACTIONS[request.queue] == nil then
+    elseif request.queue ~= 'wait' and TRANSACTIONS[request.queue] == nil and READS[request.queue] == nil then
         validation.refuse('the operation %s on tasks', request.queue)
     elseif not leadership.may_write() or ownership.requests() == nil then
         return NOT_LEADER
+    end
+
+    if READS[request.queue] ~= nil then
+        local reply = READS[request.queue](request.arguments)
+        reply.status = 'ok'
+        return reply
+    elseif NEEDS_NO_SPACES[request.queue] and storage.tasks() == nil then
+        return run_transaction(request)
     end
 
     local refusal = storage.open()

@@ -1,0 +1,86 @@
+import { z } from 'zod';
+
+/* The requests of operators about tasks: records/tasks/inspection.lua and records/tasks/admin.lua. task-calls.ts sends them. */
+
+/** A `blocked` task waits for an earlier task about the same row. */
+export const storedTaskStates = ['failed', 'running', 'waiting', 'blocked'] as const;
+export type StoredTaskState = (typeof storedTaskStates)[number];
+
+export type TaskAction = 'retry' | 'cancel';
+
+/** The place of a task in a list. */
+export const taskPositionSchema = z.object({
+  kind: z.string(),
+  state: z.enum(storedTaskStates),
+  due_at: z.number(),
+  id: z.string(),
+});
+export type TaskPosition = z.infer<typeof taskPositionSchema>;
+
+export interface StoredTaskSelection {
+  /** Absent for all kinds. */
+  readonly kind?: string;
+  /** In the order in which they are visited. */
+  readonly states: readonly StoredTaskState[];
+  readonly after?: TaskPosition;
+}
+
+export interface AdminArguments {
+  summarize: Record<string, never>;
+  list: StoredTaskSelection & { readonly limit: number };
+  find: { readonly id: string };
+  find_unrecorded: { readonly hash: string | null; readonly spaces: readonly string[] };
+  change_one: { readonly action: TaskAction; readonly id: string };
+  change_batch: StoredTaskSelection & { readonly action: TaskAction; readonly began_at?: number };
+  set_pause: { readonly is_paused: boolean };
+}
+
+/** The ranges of the buckets that a shard had when it replied. Absent without sharding. */
+const buckets = z.string().optional();
+
+const kindSummarySchema = z.object({
+  name: z.string(),
+  waiting: z.number(),
+  running: z.number(),
+  failed: z.number(),
+  overdue_ms: z.number(),
+  is_declared: z.boolean(),
+  is_full: z.boolean().default(false),
+  backlog: z.number().optional(),
+  unrecorded_space: z.string().optional(),
+});
+
+const storedTaskSchema = taskPositionSchema.extend({
+  attempts: z.number(),
+  created_at: z.number(),
+  bucket: z.number(),
+  failure: z.object({ code: z.string(), message: z.string() }).nullish(),
+});
+export type StoredTask = z.infer<typeof storedTaskSchema>;
+
+const taskListSchema = z.object({ tasks: z.array(storedTaskSchema), buckets });
+
+/** The records that canceled tasks leave on other shards: records/tasks/forwarding.lua. */
+const forwarded = z.array(z.object({ id: z.string(), attempt: z.number(), bucket: z.number() }));
+
+export const adminReplySchemas = {
+  summarize: z.object({ kinds: z.array(kindSummarySchema), is_paused: z.boolean(), buckets }),
+  list: taskListSchema,
+  find: taskListSchema,
+  find_unrecorded: z.object({ spaces: z.array(z.string()) }),
+  change_one: z.object({
+    outcome: z.enum(['changed', 'missing', 'running', 'blocked', 'no_input']),
+    forwarded,
+  }),
+  change_batch: z.object({
+    changed: z.number(),
+    /** The tasks that were left because their bucket is being sent. */
+    moving: z.number(),
+    without_input: z.number(),
+    forwarded,
+    began_at: z.number(),
+    after: taskPositionSchema.optional(),
+    buckets,
+  }),
+  set_pause: z.object({}),
+} satisfies Record<keyof AdminArguments, z.ZodType>;
