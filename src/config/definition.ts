@@ -48,6 +48,8 @@ export interface ClusterContent {
   readonly declaration: { readonly given: unknown; readonly givenAccess: unknown; readonly hash: string };
   /** The default isolation level of custom mutations; undefined if config.yaml sets no level. */
   readonly isolation?: Isolation | undefined;
+  /** True if config.yaml has `changes: false` for any node. */
+  readonly isChangeLogOff?: boolean | undefined;
   /** True if the nodes lack the role: the gateway only reads, with SELECT requests. */
   readonly isSelectOnly: boolean;
   /** Options that at least one release or edition of Tarantool 3 refuses. */
@@ -134,7 +136,10 @@ const getSetting = ({ options }: Instance, key: string): unknown => getRecordsRo
 function interpretRoleSettings(
   instances: readonly Instance[],
   report: ReportProblem,
-): Pick<ClusterContent, 'spaces' | 'access' | 'declaration' | 'warnings' | 'isSelectOnly' | 'isolation'> {
+): Pick<
+  ClusterContent,
+  'spaces' | 'access' | 'declaration' | 'warnings' | 'isSelectOnly' | 'isolation' | 'isChangeLogOff'
+> {
   // The declaration of the first instance is used for all instances. An instance with another declaration is reported below.
   const [declaration] = instances.map((instance) => getSetting(instance, 'spaces'));
   const [givenAccess] = instances.map((instance) => getSetting(instance, 'access'));
@@ -175,6 +180,7 @@ function interpretRoleSettings(
     warnings: [...warnOfClosedSpaces(spaces), ...parsed.warnings, ...templateWarnings, ...wildcardWarnings],
     isSelectOnly,
     isolation: isolations.find((level) => level !== undefined),
+    isChangeLogOff: instances.some((instance) => getSetting(instance, 'changes') === false),
   };
 }
 

@@ -31,6 +31,7 @@ export interface ProjectConfig extends AccessSource {
   /** The default for mutations that declare no isolation. */
   readonly isolation?: Isolation | undefined;
   readonly isSelectOnly?: boolean | undefined;
+  readonly isChangeLogOff?: boolean | undefined;
 }
 
 export const getOperationsFolder = ({ path }: Pick<ProjectConfig, 'path'>): string =>

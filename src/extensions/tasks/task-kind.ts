@@ -115,6 +115,14 @@ interface TaskProject {
   readonly spaces: readonly Space[];
   readonly isolation?: Isolation | undefined;
   readonly isSelectOnly?: boolean | undefined;
+  readonly isChangeLogOff?: boolean | undefined;
+}
+
+/** Returns why the changes of a space can make no tasks, or null. The nodes know further reasons: src/tasks/admin/unrecorded.ts. */
+function explainUnrecorded({ name, isSync }: Space, { isChangeLogOff }: TaskProject): string | null {
+  if (isChangeLogOff === true) return 'needs the change log: remove "changes: false" from config.yaml';
+  if (isSync) return null;
+  return `needs the change log, which lacks asynchronous spaces: make ${name} synchronous, or enqueue the task in a custom mutation`;
 }
 
 /** The code of a project names a task by the object that `task` has returned. */
@@ -138,6 +146,9 @@ export function parseTaskKind(
   if (error !== undefined) return describeProblems(error, given);
 
   const options = data.declaration;
+  const recordingProblem = options.on === undefined ? null : explainUnrecorded(options.on.space, project);
+  if (recordingProblem !== null) return [`${place}: ${name}: on ${recordingProblem}`];
+
   const kind: TaskKind = {
     ...options,
     root: 'Task',
