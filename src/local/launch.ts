@@ -47,6 +47,8 @@ interface ClusterService {
   readonly gateway?: ReloadableGateway;
   /** Resolves when every shard has a writable leader. Rejects with the signal's reason. */
   ready(signal: AbortSignal): Promise<void>;
+  /** Returns what the user must know about the state of the ready cluster. */
+  listWarnings?(): readonly string[];
   stop(): Promise<void>;
 }
 
@@ -172,6 +174,7 @@ async function runCluster(context: LaunchContext): Promise<void> {
   await waitForFollowers(service, shutdown);
   nodeExit.signal.throwIfAborted();
   printSummary(context, { service, nodes, startupSeconds });
+  printWarnings(terminal, service.listWarnings?.() ?? []);
 
   const stopReporting = reportShards(shards, { terminal, configPath: configuration.cluster.path });
   releases.push(stopReporting);
