@@ -20,6 +20,7 @@ import { releaseChecks } from '../admin/checks/release-checks.js';
 import { gatherSettingsFacts, settingsChecks } from '../admin/checks/settings-checks.js';
 import { shardingChecks } from '../admin/checks/sharding-checks.js';
 import { storageChecks } from '../admin/checks/storage-checks.js';
+import { gatherTaskFacts, taskChecks } from '../admin/checks/task-checks.js';
 import { timingChecks } from '../admin/checks/timing-checks.js';
 import { systemClock } from '../base/clock.js';
 import { OperatorError } from '../base/errors.js';
@@ -30,6 +31,7 @@ import { warnOfMixedWrites } from '../config/sharding.js';
 import type { CustomOperation } from '../extensions/declaration.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
+import type { TaskKind } from '../extensions/tasks/task-kind.js';
 import { checkPlugins } from '../graphql/plugins.js';
 import { findOtherProjectWarnings } from '../local/locks.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -48,7 +50,7 @@ export async function runCheckCommand(args: CommandArguments): Promise<number> {
   const settingsFindings = runChecks(settingsChecks, facts);
   const clusterFindings = args.has('--settings')
     ? runChecks(optionChecks, { cluster: facts.cluster, versions: [] })
-    : await checkRunningNodes(facts);
+    : await checkRunningNodes(facts, facts.tasks);
   const findings = [...clusterFindings, ...settingsFindings];
 
   const terminal = openTerminal(process.stdout, process.env);
@@ -65,13 +67,14 @@ async function readSettingsFacts(environmentFile: string | undefined) {
   checkAccessMode(configuration);
 
   const warnings = [...configuration.warnings];
-  const { operations, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  const { operations, tasks, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
   checkPlugins(plugins, settings);
 
   warnings.push(...warnOfMixedWrites(operations));
   warnings.push(...warnOfMissingIsolation(operations));
   warnings.push(...(await findStaleTypesWarnings(cluster)));
-  return gatherSettingsFacts({ ...configuration, warnings });
+  const settingsFacts = await gatherSettingsFacts({ ...configuration, warnings });
+  return { ...settingsFacts, tasks };
 }
 
 /** Returns a warning if the project has custom mutations without an isolation level. */
@@ -85,12 +88,16 @@ function warnOfMissingIsolation(operations: readonly CustomOperation[]): readonl
   ];
 }
 
-async function checkRunningNodes(configuration: Configuration): Promise<readonly CheckFinding[]> {
+async function checkRunningNodes(
+  configuration: Configuration,
+  tasks: readonly TaskKind[],
+): Promise<readonly CheckFinding[]> {
   const [warning] = await findOtherProjectWarnings(configuration.cluster);
   if (warning !== undefined) throw new OperatorError('These nodes cannot be checked', [warning]);
 
   const facts = await gatherClusterFacts(configuration, systemClock);
-  return [...checkEachReplicaSet(facts), ...checkWholeCluster(facts)];
+  const taskFacts = await gatherTaskFacts(configuration, facts, tasks);
+  return [...checkEachReplicaSet(facts), ...checkWholeCluster(facts), ...runChecks(taskChecks, taskFacts)];
 }
 
 /** Nodes without the gateway's Lua role (`isSelectOnly`) report less, and have their own checks. With sharding, a finding names its shard. */

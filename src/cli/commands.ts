@@ -10,6 +10,7 @@ import { historyCommands } from './history/commands.js';
 import { fileCommands } from './import-export/commands.js';
 import { nodeCommands } from './nodes/commands.js';
 import { defineTimeoutOption } from './nodes/timeout.js';
+import { taskCommands } from './tasks/commands.js';
 
 const developmentCommands: CommandDefinitions = {
   init: {
@@ -175,7 +176,7 @@ const deploymentCommands: CommandDefinitions = {
 /** All commands of `employee-gateway`, under the headings of `--help`. */
 export const commandGroups = [
   { heading: 'Develop:', commands: developmentCommands },
-  { heading: 'Operate:', commands: { ...deploymentCommands, ...nodeCommands } },
+  { heading: 'Operate:', commands: { ...deploymentCommands, ...taskCommands, ...nodeCommands } },
   { heading: 'Manage data:', commands: { ...fileCommands, ...historyCommands, ...backupCommands } },
 ];
 

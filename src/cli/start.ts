@@ -3,6 +3,7 @@ import { ConfigError } from '../base/errors.js';
 import { type ClusterServiceFactory, launchLocalCluster, type StartBackup } from '../local/launch.js';
 import { describeLoggedError } from '../local/messages.js';
 import { waitForViews } from '../shards/observed-shards.js';
+import { isAnyShardPaused, isPausable, pauseMessage } from '../tasks/pause.js';
 import { parseRestoreChoices } from './backup/restore-choices.js';
 import { restoreOptions } from './backup/restore-options.js';
 import type { CommandArguments } from './command-arguments.js';
@@ -46,7 +47,11 @@ const gatewayFactory: ClusterServiceFactory = {
       await waitForViews(shards, ({ state }) => state === 'led', signal);
     }
 
-    return { shards, url, gateway, ready: waitUntilReady, stop: () => gateway.stop() };
+    function listWarnings(): readonly string[] {
+      return isAnyShardPaused(shards) && isPausable(gateway.tasks.project) ? [pauseMessage] : [];
+    }
+
+    return { shards, url, gateway, ready: waitUntilReady, listWarnings, stop: () => gateway.stop() };
   },
 };
 

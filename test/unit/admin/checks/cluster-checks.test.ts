@@ -16,6 +16,7 @@ import { optionChecks } from '../../../../src/admin/checks/option-checks.js';
 import { releaseChecks } from '../../../../src/admin/checks/release-checks.js';
 import { shardingChecks } from '../../../../src/admin/checks/sharding-checks.js';
 import { storageChecks } from '../../../../src/admin/checks/storage-checks.js';
+import { taskChecks } from '../../../../src/admin/checks/task-checks.js';
 import { timingChecks } from '../../../../src/admin/checks/timing-checks.js';
 import { calledFunctions, nodeConfigChecks } from '../../../../src/admin/checks/node-config-checks.js';
 import { readClusterConfig } from '../../../../src/config/cluster-config.js';
@@ -747,7 +748,7 @@ test('docs/monitoring.md lists the checks of the cluster', async () => {
   const section = /^## Diagnosis$[^]*/m.exec(text)?.[0] ?? '';
   const rows = section.matchAll(/^\| `(?<item>[a-z-]+)` *\| (?<rule>[^|]*?) *\|$/gm);
   expect([...rows].map(({ groups }) => [groups?.['item'], groups?.['rule']])).toEqual(
-    Object.entries({ ...all, ...optionChecks }).map(([item, { rule }]) => [item, rule]),
+    Object.entries({ ...all, ...optionChecks, ...taskChecks }).map(([item, { rule }]) => [item, rule]),
   );
 });
 

@@ -1,0 +1,62 @@
+import { formatDuration } from '../../base/format-duration.js';
+import { alignColumns } from '../../base/terminal.js';
+import type { KindSummary, ListedTask } from '../../tasks/admin/model.js';
+import { quoteUnlessPlain, toTerminalSafeJson } from '../history/change-text.js';
+
+export const formatCount = (count: number): string => count.toLocaleString('en-US');
+
+export const formatTaskCount = (count: number): string =>
+  `${formatCount(count)} ${count === 1 ? 'task' : 'tasks'}`;
+
+function listNotes({ isFull, isKnown, unrecordedSpace }: KindSummary): readonly string[] {
+  const notes = [];
+  if (isFull) notes.push('full');
+  if (!isKnown) notes.push('no running gateway knows this name');
+  if (unrecordedSpace !== null)
+    notes.push(`gets no tasks: the changes of ${unrecordedSpace} are not recorded`);
+  return notes;
+}
+
+/** Renders a table with a line for each kind. */
+export function renderKinds(kinds: readonly KindSummary[]): string {
+  if (kinds.length === 0) return 'No tasks';
+  const rows = kinds.map((kind) => [
+    kind.name,
+    formatCount(kind.waiting),
+    formatCount(kind.running),
+    formatCount(kind.failed),
+    kind.oldestDueSeconds > 0 ? formatDuration(kind.oldestDueSeconds) : '-',
+    kind.backlog === null ? '-' : formatCount(kind.backlog),
+    listNotes(kind).join('; '),
+  ]);
+  const headings = ['Kind', 'Waiting', 'Running', 'Failed', 'Oldest due', 'Backlog'];
+  return alignColumns([headings, ...rows]).join('\n');
+}
+
+const dropMilliseconds = (time: string): string => time.replace(/\.\d+Z$/, 'Z');
+
+function describeTime({ state, dueAt, keptUntil }: ListedTask): string {
+  if (dueAt !== null) return dropMilliseconds(dueAt);
+  if (keptUntil !== null) return `never; kept until ${dropMilliseconds(keptUntil)}`;
+  return state === 'waiting' ? 'after an earlier task' : '-';
+}
+
+/** Renders a table with a line for each task, and a further line for its error. */
+export function renderTasks(tasks: readonly ListedTask[]): string {
+  if (tasks.length === 0) return 'No tasks';
+  const rows = tasks.map((task) => [
+    task.id,
+    task.kind,
+    task.state,
+    String(task.attempts),
+    describeTime(task),
+  ]);
+  const [headings = '', ...lines] = alignColumns([['Id', 'Kind', 'State', 'Attempts', 'Due'], ...rows]);
+
+  const entries = tasks.map(({ error }, index) => {
+    // An error can quote what users or other services have written.
+    const errorLine = error && `\n  ${quoteUnlessPlain(error.code)}: ${toTerminalSafeJson(error.message)}`;
+    return `${lines[index]}${errorLine ?? ''}`;
+  });
+  return [headings, ...entries].join('\n');
+}
