@@ -7,6 +7,7 @@ import { createNodeDirectories } from '../../node-setup/data-directory.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import { readOrReport, type Shutdown } from '../run-command.js';
+import { mentionPauseOfRestore } from '../tasks/restore-notice.js';
 import { runOnLocalBackup } from './local-files.js';
 import { parseRestoreChoices } from './restore-choices.js';
 
@@ -34,6 +35,7 @@ export function runRestoreCommand(args: CommandArguments, { signal }: Shutdown):
     }
 
     terminal.say('When every host has its data, start the nodes, and run check');
+    await mentionPauseOfRestore(cluster, terminal);
     return exitCodes.success;
   });
 }
