@@ -19,6 +19,7 @@ import { addOperationsRoute, operationsPath } from './expensive-operations-route
 import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
+import { addTaskRoutes, type ConsoleTasks, tasksPath } from './tasks-route.js';
 
 export const graphqlPath = '/graphql';
 const streamPath = '/graphql/stream';
@@ -28,6 +29,7 @@ const authenticatedPaths = [
   schemaPath,
   spaceDescriptionsPath,
   operationsPath,
+  tasksPath,
   exportPath,
   importPath,
   ...localNodePaths,
@@ -40,6 +42,7 @@ interface RoutesOptions
     Pick<ExportRouteOptions, 'connections' | 'isStopping'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly expensiveOperations: ExpensiveOperations;
+  readonly taskRunner?: ConsoleTasks;
   /** Controls the processes of the database nodes; null if this process has not started them. */
   readonly localNodes: LocalNodeControl | null;
   /** Signs tokens for local development; null or absent on any other gateway. */
@@ -87,6 +90,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (options.developmentTokens && options.pages.length > 0)
     addLocalTokenRoutes(app, options.developmentTokens, authenticator);
   addOperationsRoute(app, options.expensiveOperations);
+  if (options.taskRunner !== undefined) addTaskRoutes(app, options.taskRunner, origins);
   addExportRoute(app, options);
   addImportRoute(app, options);
   addGraphQLRoutes(app, options);

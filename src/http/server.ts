@@ -18,6 +18,7 @@ import { createRoutes, graphqlPath } from './routes.js';
 import { defaultSettings, type HttpSettings } from './settings.js';
 import { SocketServer } from './sockets/socket-server.js';
 import { EventStreams } from './streams/event-streams.js';
+import type { ConsoleTasks } from './tasks-route.js';
 
 export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutMs'>, ApiSource {
   readonly logger: Logger;
@@ -30,6 +31,8 @@ export interface HttpServerOptions extends Omit<ContextOptions, 'requestTimeoutM
   readonly localNodes?: LocalNodeControl | null;
   /** Signs tokens for local development; null or absent unless `npm start` serves only this machine. */
   readonly developmentTokens?: DevelopmentTokens | null;
+  /** Gives the console access to the tasks. */
+  readonly taskRunner?: ConsoleTasks;
 }
 
 export interface HttpServer {

@@ -8,6 +8,7 @@ import type { ServedApi } from '../../graphql/served-api.js';
 import { describeSpaces } from '../../records/api/description.js';
 import { buildPageSecurityHeaders, type CspPolicy } from '../security-headers.js';
 import { canListOperations } from '../expensive-operations-route.js';
+import { type ConsoleTasks, seesTasks } from '../tasks-route.js';
 import type { PageName } from './page-names.js';
 import { hashPageScript } from './page-script.js';
 
@@ -37,6 +38,7 @@ interface PagesOptions {
   readonly isReloadable: boolean;
   /** True if the pages must offer no mutation. */
   readonly isReadOnly: boolean;
+  readonly taskRunner?: ConsoleTasks;
 }
 
 const knownPages: readonly Page[] = [
@@ -150,12 +152,16 @@ function addPageRoutes(app: FastifyInstance, pages: readonly Page[], options: Pa
   }
 }
 
-function addSpaceDescriptionsRoute(app: FastifyInstance, { api, isReadOnly }: PagesOptions): void {
+function addSpaceDescriptionsRoute(
+  app: FastifyInstance,
+  { api, isReadOnly, taskRunner }: PagesOptions,
+): void {
   app.get(spaceDescriptionsPath, async ({ permissions }, reply) => {
     // These headers tell the console which administrative features to offer.
     const canManageCluster = !isReadOnly && permissions.has('cluster:manage');
     if (canManageCluster) void reply.header('x-can-manage', '1');
     if (canListOperations(permissions)) void reply.header('x-sees-operations', '1');
+    if (seesTasks(permissions, taskRunner)) void reply.header('x-sees-tasks', '1');
 
     const { spaces, pipeline } = api.current;
     return describeSpaces({ spaces, schema: pipeline.schema, isReadOnly }, permissions);
