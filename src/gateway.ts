@@ -30,6 +30,7 @@ import type { HttpSettings } from './http/settings.js';
 import type { LogOutput } from './observability/log-output.js';
 import type { Metrics } from './observability/metrics.js';
 import { logOperations } from './observability/operation-log.js';
+import type { TaskSource } from './observability/task-source.js';
 import type { Tracing } from './observability/tracing.js';
 import { ImportedFiles } from './extensions/imported-files.js';
 import { loadProject } from './extensions/load.js';
@@ -41,6 +42,8 @@ import type { OpenReplicaSet } from './replicaset/open-replica-set.js';
 import { createClusterSource } from './shards/cluster-source.js';
 import { OpenShards } from './shards/open-shards.js';
 import { attachToShards, getFirstShard, type Shards } from './shards/shards.js';
+import { createTaskSource } from './tasks/metrics-source.js';
+import { isPausable, logPauses } from './tasks/pause.js';
 import { TaskRunner } from './tasks/runner.js';
 
 /**
@@ -121,10 +124,25 @@ export async function createGateway(
     log: logger,
   });
 
-  const metrics = settings.metricsAddress === null ? null : await loadMetrics(shards, { cluster, logOutput });
+  // The runner is created below, because it reports to the metrics.
+  const taskSource = createTaskSource(shards, () => tasks);
+  const metricsOptions = { cluster, logOutput, tasks: taskSource };
+  const metrics = settings.metricsAddress === null ? null : await loadMetrics(shards, metricsOptions);
   const tracing = tracesUrl === null ? null : await loadTracing(shards, { url: tracesUrl, logger });
   const operationLog = logOperations({ logger, clock, slowMs: settings.slowOperationMs });
   const observers = [metrics?.operations, tracing?.operations, operationLog];
+
+  const attemptObservers = [metrics?.attempts, tracing?.attempts].filter(
+    (observer) => observer !== undefined,
+  );
+  const tasks: TaskRunner = new TaskRunner({
+    ...settings,
+    shards,
+    clock,
+    log: logger,
+    observers: attemptObservers,
+  });
+  tasks.serve({ ...cluster, tasks: extensions.tasks });
 
   const server = createHttpServer({
     spaces: cluster.spaces,
@@ -135,6 +153,7 @@ export async function createGateway(
     logger,
     localNodes,
     developmentTokens,
+    taskRunner: tasks,
     authenticator: combineAuthenticators(
       { tokens: tokenAuthenticator, development: developmentTokens },
       settings,
@@ -143,9 +162,6 @@ export async function createGateway(
     observers: observers.filter((observer) => observer !== undefined),
     settings: await buildHttpSettings(configuration),
   });
-
-  const tasks = new TaskRunner({ ...settings, shards, clock, log: logger, observers: [] });
-  tasks.serve({ ...cluster, tasks: extensions.tasks });
 
   const configWatcher = new ConfigWatcher({
     cluster,
@@ -207,6 +223,7 @@ export async function createGateway(
     cleanups.push(() => shards.stop());
     shards.start();
     watchForChanges();
+    cleanups.push(logPauses(shards, { log: logger, isConcerned: () => isPausable(tasks.project) }));
     cleanups.push(() => tasks.stop());
     if (startsTasks) tasks.start();
     cleanups.push(() => server.stop());
@@ -299,16 +316,19 @@ async function loadTracing(
   }
 }
 
+interface GatewayMetricsOptions {
+  readonly cluster: ClusterDefinition;
+  readonly logOutput: Pick<LogOutput, 'dropped'>;
+  readonly tasks: TaskSource;
+}
+
 /** Creates the metrics. Their module is imported on demand, because its library is a tenth of the code read at startup. */
 async function loadMetrics(
   shards: OpenShards,
-  {
-    cluster,
-    logOutput,
-  }: { readonly cluster: ClusterDefinition; readonly logOutput: Pick<LogOutput, 'dropped'> },
+  { cluster, logOutput, tasks }: GatewayMetricsOptions,
 ): Promise<Metrics> {
   const source = createClusterSource(shards);
   const allErrorCodes = [...Object.keys(errorCodes), ...cluster.spaces.flatMap(listRecordErrorCodes)];
   const { createMetrics } = await import('./observability/metrics.js');
-  return createMetrics(source, { clock: systemClock, logOutput, errorCodes: allErrorCodes });
+  return createMetrics(source, { clock: systemClock, logOutput, errorCodes: allErrorCodes, tasks });
 }

@@ -130,6 +130,29 @@ groups:
           {
             summary: 'The archive{{ with $labels.shard }} of {{ . }}{{ end }} is {{ $value | humanizeDuration }} behind: newer writes have no backup',
           }
+      - alert: TasksOverdue
+        expr: |
+          max by (shard, task) (last_over_time(employee_gateway_task_oldest_due_seconds[1m])) > 300
+          unless on (shard) max_over_time(employee_gateway_tasks_paused[1m]) == 1
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          { summary: 'A task of {{ $labels.task }} has been due for {{ $value | humanizeDuration }}' }
+      - alert: TasksFailed
+        expr: sum by (task) (max by (shard, task) (last_over_time(employee_gateway_tasks{state="failed"}[1m]))) > 0
+        labels: { severity: ticket }
+        annotations:
+          { summary: '{{ $value }} tasks of {{ $labels.task }} have failed, and wait for an operator' }
+      - alert: TaskQueueFull
+        expr: max by (shard, task) (last_over_time(employee_gateway_task_queue_full[1m])) == 1
+        for: 2m
+        labels: { severity: page }
+        annotations: { summary: 'The queue of {{ $labels.task }} is full, and takes no new tasks' }
+      - alert: TasksPaused
+        expr: max(last_over_time(employee_gateway_tasks_paused[1m])) == 1
+        for: 5m
+        labels: { severity: page }
+        annotations: { summary: 'Tasks, schedules and expiry are paused' }
       - alert: NodeFiberFailed
         expr: max by (shard, node) (increase(employee_gateway_node_fiber_failures_total[15m])) > 0
         labels: { severity: ticket }

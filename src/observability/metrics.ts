@@ -7,6 +7,8 @@ import type { LogOutput } from './log-output.js';
 import { type OperationMetrics, observeOperations } from './operation-metrics.js';
 import { addCounter } from './prometheus.js';
 import { observeReplicaSets } from './replica-set-metrics.js';
+import { observeTasks } from './task-metrics.js';
+import type { AttemptObserver, TaskSource } from './task-source.js';
 
 /** The state and the events of the cluster, from which metrics are computed. */
 export type MetricsSource = ClusterSource<Omit<ReplicaSetSource, 'onWait'>>;
@@ -16,6 +18,8 @@ export interface Metrics {
   readonly contentType: string;
   /** The observer to which the gateway reports each GraphQL operation. */
   readonly operations: OperationMetrics;
+  /** The observer to which the gateway reports each attempt at a task. */
+  readonly attempts: AttemptObserver;
   /** Resolves to the response body for a scrape. */
   text(): Promise<string>;
   /** Removes all listeners. */
@@ -27,12 +31,15 @@ interface MetricsOptions {
   readonly logOutput: Pick<LogOutput, 'dropped'>;
   /** The error codes whose counters are exported as 0 from the start. Otherwise an alert on an increase would miss the first error. */
   readonly errorCodes: readonly string[];
+  readonly tasks?: TaskSource;
 }
+
+const noTasks: TaskSource = { listNames: () => [], readQueues: async () => [] };
 
 /** Registers all metrics, and starts to listen to the cluster. */
 export function createMetrics(
   source: MetricsSource,
-  { clock, logOutput, errorCodes }: MetricsOptions,
+  { clock, logOutput, errorCodes, tasks = noTasks }: MetricsOptions,
 ): Metrics {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
@@ -49,11 +56,16 @@ export function createMetrics(
     },
     () => [{ value: logOutput.dropped }],
   );
+  const taskMetrics = observeTasks(registry, tasks);
 
   return {
     contentType: registry.contentType,
     operations: observeOperations(registry, errorCodes),
-    text: () => registry.metrics(),
+    attempts: taskMetrics,
+    async text() {
+      await taskMetrics.refresh();
+      return registry.metrics();
+    },
     stop() {
       stopReplicaSets();
       stopCalls();

@@ -33,10 +33,13 @@ import type {
   ShardLabel,
 } from './cluster-source.js';
 import type { ObservedOperation, OperationObserver } from './operation-observer.js';
+import type { AttemptObserver, BegunAttempt, EndedAttempt } from './task-source.js';
 
 export interface Tracing {
   /** The observer to which the gateway reports each GraphQL operation. */
   readonly operations: OperationObserver;
+  /** The observer to which the gateway reports each attempt at a task. */
+  readonly attempts: AttemptObserver;
   /** Sends the remaining spans, for up to {@link flushTimeoutMs}. */
   stop(): Promise<void>;
 }
@@ -68,9 +71,14 @@ export function startTracing({ url, logger, source }: TracingOptions): Tracing {
     spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ url }))],
   });
   const tracer = provider.getTracer('employee-gateway');
-  const { observer, stop } = traceOperations({ tracer, propagator: new W3CTraceContextPropagator(), source });
+  const { observer, attempts, stop } = traceOperations({
+    tracer,
+    propagator: new W3CTraceContextPropagator(),
+    source,
+  });
   return {
     operations: observer,
+    attempts,
     stop: async () => {
       stop();
       const timeout = new Promise<void>((resolve) => setTimeout(resolve, flushTimeoutMs).unref());
@@ -98,14 +106,15 @@ interface OperationTracesOptions extends Pick<TracingOptions, 'source'> {
 }
 
 /**
- * Creates a span for each operation, with a child span for each wait for a node and for each call to a node. The parent span
- * travels in an AsyncLocalStorage, so the request path needs no code for tracing. A call that several operations share belongs
- * to the trace of the first operation.
+ * Creates a span for each operation and each attempt at a task, with a child span for each wait for a node and for each call to a
+ * node. The parent span travels in an AsyncLocalStorage, so the request path needs no code for tracing. A call that several
+ * operations share belongs to the trace of the first operation.
  *
  * No attribute contains a document or variables: they can contain personal data.
  */
 export function traceOperations({ tracer, propagator, source }: OperationTracesOptions): {
   readonly observer: OperationObserver;
+  readonly attempts: AttemptObserver;
   readonly stop: () => void;
 } {
   const spans = new OperationSpans(tracer, propagator);
@@ -124,6 +133,7 @@ export function traceOperations({ tracer, propagator, source }: OperationTracesO
       started: (operation) => spans.makeCurrent(operation),
       completed: (operation, { codes }) => spans.end(operation, codes),
     },
+    attempts: { began: (attempt) => spans.startAttempt(attempt) },
     stop: () => {
       stopTracingCalls();
       stopTracingWaits();
@@ -183,6 +193,26 @@ class OperationSpans {
       span.setStatus({ code: SpanStatusCode.ERROR });
     }
     span.end(performance.now());
+  }
+
+  /** Starts a trace for an attempt, as the parent of the calls that follow in this asynchronous context. Returns a function that ends it. */
+  startAttempt({ name, id, attempt }: BegunAttempt): (ended: EndedAttempt) => void {
+    const attributes = {
+      'employee_gateway.task.name': name,
+      'employee_gateway.task.id': id,
+      'employee_gateway.task.attempt': attempt,
+    };
+    const options = { kind: SpanKind.CONSUMER, startTime: performance.now(), attributes };
+    const span = this.#tracer.startSpan(`task ${name}`, options, ROOT_CONTEXT);
+    this.#currentContext.enterWith(trace.setSpan(ROOT_CONTEXT, span));
+
+    return ({ result }) => {
+      span.setAttribute('employee_gateway.task.outcome', result.outcome);
+      // The message of the error is left out, because it can quote arguments and rows.
+      if (result.failure !== undefined) span.setAttribute('error.type', result.failure.code);
+      if (result.outcome !== 'succeeded') span.setStatus({ code: SpanStatusCode.ERROR });
+      span.end(performance.now());
+    };
   }
 
   recordCall({ node, fn, attempt, durationMs, failure }: FinishedCall, { shard }: ShardLabel): void {

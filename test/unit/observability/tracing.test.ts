@@ -9,6 +9,7 @@ import { expect, test } from 'vitest';
 import { OperationTracker } from '../../../src/graphql/operation-tracker.js';
 import type { FinishedCall, FinishedWait } from '../../../src/observability/cluster-source.js';
 import type { TraceContext } from '../../../src/observability/operation-observer.js';
+import type { EndedAttempt } from '../../../src/observability/task-source.js';
 import { traceOperations } from '../../../src/observability/tracing.js';
 
 function trace(label = {}) {
@@ -16,7 +17,7 @@ function trace(label = {}) {
   const provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   const calls = new Set<(call: FinishedCall) => void>();
   const waits = new Set<(wait: FinishedWait) => void>();
-  const { observer, stop } = traceOperations({
+  const { observer, attempts, stop } = traceOperations({
     tracer: provider.getTracer('test'),
     propagator: new W3CTraceContextPropagator(),
     source: {
@@ -52,7 +53,7 @@ function trace(label = {}) {
   const wait = () => {
     for (const listener of waits) listener({ target: 'leader', durationMs: 5, result: 'expired' });
   };
-  return { begin, call, wait, stop, spans: () => exporter.getFinishedSpans(), calls, waits };
+  return { begin, attempts, call, wait, stop, spans: () => exporter.getFinishedSpans(), calls, waits };
 }
 
 /** Runs an operation whose calls are made in a later event-loop iteration, as a resolver's are. */
@@ -142,4 +143,29 @@ test('calls outside of operations are not traced, and stop() removes the listene
   expect(spans()).toEqual([]);
   stop();
   expect([calls.size, waits.size]).toEqual([0, 0]);
+});
+
+test('each attempt at a task has its own trace, with its calls and the code of its error', async () => {
+  const { attempts, call, spans } = trace();
+  async function runAttempt(name: string, result: EndedAttempt['result']): Promise<void> {
+    const end = attempts.began({ name, id: 'a', attempt: 2 });
+    await new Promise(setImmediate);
+    call(`call of ${name}`);
+    end({ durationMs: 1, result });
+  }
+  await Promise.all([
+    runAttempt('mail', { outcome: 'retried', failure: { code: 'TIMEOUT' } }),
+    runAttempt('audit', { outcome: 'succeeded' }),
+  ]);
+
+  const find = (name: string) => spans().find((span) => span.name === name);
+  for (const name of ['mail', 'audit']) {
+    expect(find(`task ${name}`)?.parentSpanContext).toBeUndefined();
+    expect(find(`call of ${name}`)?.parentSpanContext).toEqual(find(`task ${name}`)?.spanContext());
+  }
+  expect(find('task mail')?.attributes).toMatchObject({
+    'employee_gateway.task.attempt': 2,
+    'employee_gateway.task.outcome': 'retried',
+    'error.type': 'TIMEOUT',
+  });
 });
