@@ -13,6 +13,8 @@ export interface Abilities {
   readonly canManage: boolean;
   /** True if the user may view the statistics of expensive operations. */
   readonly seesOperations: boolean;
+  /** True if the project has tasks, and the user may manage them. */
+  readonly seesTasks: boolean;
 }
 
 /** Asks the gateway what the current user may do. Resolves to null if the gateway is unreachable or rejects the token. */
@@ -28,6 +30,7 @@ export async function fetchAbilities(): Promise<Abilities | null> {
       spaces: await response.json(),
       canManage: response.headers.has('x-can-manage'),
       seesOperations: response.headers.has('x-sees-operations'),
+      seesTasks: response.headers.has('x-sees-tasks'),
     };
   } catch {
     return null;

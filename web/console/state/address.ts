@@ -18,7 +18,7 @@ export const formatConditionKey = ({ path, operator }: AddressCondition): string
 
 /** All URL parameters other than conditions, with their default values. An empty string means that nothing is chosen. */
 const defaults = {
-  /** `data`, `relations` or `cluster`. */
+  /** `data`, `relations`, `tasks` or `cluster`. */
   view: 'data',
   space: '',
   /** The consistency of reads. Ignored if `node` names the node to read from. */

@@ -6,7 +6,7 @@ import type { ConsoleAddress } from '../state/address.js';
 import { initialLiveState, type LiveState } from '../state/live-state.js';
 import { describeChange } from '../state/messages.js';
 import { DataView } from './data-view.js';
-import { ConsoleHeader } from './header.js';
+import { ConsoleHeader, type ConsoleTab } from './header.js';
 import { useAbilities, useToken } from './hooks.js';
 import { lazy } from './lazy.js';
 import { useAddress } from './navigation.js';
@@ -16,6 +16,7 @@ import { UnsavedSpaces } from './table/unsaved-cells.js';
 import { TokenForm } from './token-form.js';
 
 const ClusterView = lazy(async () => (await import('./cluster/cluster-view.js')).ClusterView);
+const TasksView = lazy(async () => (await import('./tasks/tasks-view.js')).TasksView);
 
 /** The root component. Shows the web console, or a form for an access token if the gateway requires a new token. */
 export function App() {
@@ -41,24 +42,29 @@ function Console() {
   }, [lastChange?.shard, lastChange?.kind, lastChange?.term, lastChange?.via]);
 
   const spaces = abilities?.spaces ?? [];
-  const isClusterView = address.view === 'cluster';
+  const seesTasks = abilities?.seesTasks === true;
+  const tab = chooseTab(address, abilities);
   return (
     <>
-      {!isClusterView && <SkipButton spaces={spaces} />}
-      <ConsoleHeader live={live} address={address} />
+      {tab === 'data' && <SkipButton spaces={spaces} />}
+      <ConsoleHeader live={live} address={address} tab={tab} hasTasksTab={seesTasks} />
       <main>
         <UnsavedSpaces spaces={spaces} address={address} />
-        {isClusterView ? (
-          <ClusterView live={live} abilities={abilities} onAnnounce={announce} />
-        ) : (
-          <ReadableData abilities={abilities} address={address} live={live} />
-        )}
+        {tab === 'cluster' && <ClusterView live={live} abilities={abilities} onAnnounce={announce} />}
+        {tab === 'tasks' && <TasksView />}
+        {tab === 'data' && <ReadableData abilities={abilities} address={address} live={live} />}
       </main>
       <p class="visually-hidden" role="status" aria-live="polite">
         {announcement}
       </p>
     </>
   );
+}
+
+/** A link to the tasks leads to the data if the user may not see them. */
+function chooseTab({ view }: ConsoleAddress, abilities: Abilities | null): ConsoleTab {
+  if (view === 'tasks' && abilities?.seesTasks === true) return 'tasks';
+  return view === 'cluster' ? 'cluster' : 'data';
 }
 
 /** Subscribes to the topology and the leadership history of the cluster while the component is mounted. */

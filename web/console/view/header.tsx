@@ -16,12 +16,24 @@ import { useNow, useToken } from './hooks.js';
 import { ProjectHeading } from './project-heading.js';
 import { Tabs } from './tabs.js';
 
+export type ConsoleTab = 'data' | 'tasks' | 'cluster';
+
+interface Props {
+  readonly live: LiveState;
+  readonly address: ConsoleAddress;
+  readonly tab: ConsoleTab;
+  readonly hasTasksTab: boolean;
+}
+
+const tabNames = { data: 'Data', tasks: 'Tasks', cluster: 'Cluster' };
+
 /**
  * The top of every view: navigation, the status of the cluster, and banners for problems.
  * `live` has the last snapshot of the cluster, and in `link` the state of the connection to the gateway.
  */
-export function ConsoleHeader({ live, address }: { live: LiveState; address: ConsoleAddress }) {
-  const isCluster = address.view === 'cluster';
+export function ConsoleHeader({ live, address, tab, hasTasksTab }: Props) {
+  const isCluster = tab === 'cluster';
+  const tabs: readonly ConsoleTab[] = hasTasksTab ? ['data', 'tasks', 'cluster'] : ['data', 'cluster'];
   const { tone, headline } = describeClusterStatus(live);
   const problems = listDeclarationProblems(live);
 
@@ -31,10 +43,11 @@ export function ConsoleHeader({ live, address }: { live: LiveState; address: Con
         <ProjectHeading status={headline} />
         <Tabs
           label="Views"
-          tabs={[
-            { name: 'Data', to: { ...address, view: 'data' }, isCurrent: !isCluster },
-            { name: 'Cluster', to: { ...address, view: 'cluster' }, isCurrent: isCluster },
-          ]}
+          tabs={tabs.map((view) => ({
+            name: tabNames[view],
+            to: { ...address, view },
+            isCurrent: view === tab,
+          }))}
         />
         <PageLinks />
         <ViewAs onChange={dropDrafts} />

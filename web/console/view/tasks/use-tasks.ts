@@ -1,0 +1,64 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { TaskCommand, TasksOverview } from '../../../../src/tasks/admin/model.js';
+import { fetchTasks, runTaskCommand } from '../../api/tasks.js';
+import { formatCountWithNoun } from '../../state/format.js';
+import { describeTaskResult, type TaskFilter } from '../../state/tasks.js';
+
+export interface TaskNotice {
+  /** Also the CSS class. */
+  readonly tone: 'notice' | 'pending' | 'problem';
+  readonly text: string;
+}
+
+const toProblem = (error: unknown): TaskNotice => ({
+  tone: 'problem',
+  text: error instanceof Error ? error.message : String(error),
+});
+
+/** Loads the counts and one page of tasks, and runs commands. Loads again only on request, so that no row moves under the pointer. */
+export function useTasks(filter: TaskFilter, after: string) {
+  const [overview, setOverview] = useState<TasksOverview | null>(null);
+  const [loadProblem, setLoadProblem] = useState<TaskNotice | null>(null);
+  const [notice, setNotice] = useState<TaskNotice | null>(null);
+  const [loadCount, setLoadCount] = useState(0);
+  const refresh = () => setLoadCount((count) => count + 1);
+
+  const [unmounted] = useState(() => new AbortController());
+  useEffect(() => () => unmounted.abort(), []);
+
+  useEffect(() => {
+    let isCurrent = true;
+    async function load(): Promise<void> {
+      try {
+        const loaded = await fetchTasks({ ...filter, after });
+        if (!isCurrent) return;
+        setOverview(loaded);
+        setLoadProblem(null);
+      } catch (error) {
+        if (isCurrent) setLoadProblem(toProblem(error));
+      }
+    }
+    void load();
+    return () => {
+      isCurrent = false;
+    };
+  }, [filter.kind, filter.state, after, loadCount]);
+
+  async function run(command: TaskCommand): Promise<void> {
+    setNotice({ tone: 'pending', text: 'Working…' });
+    const onProgress = (changed: number) =>
+      setNotice({
+        tone: 'pending',
+        text: `${formatCountWithNoun(changed, 'task')} so far. Keep this page open…`,
+      });
+    try {
+      const result = await runTaskCommand(command, { signal: unmounted.signal, onProgress });
+      setNotice({ tone: 'notice', text: describeTaskResult(command, result) });
+    } catch (error) {
+      setNotice(toProblem(error));
+    }
+    refresh();
+  }
+
+  return { overview, notice: loadProblem ?? notice, isBusy: notice?.tone === 'pending', refresh, run };
+}
