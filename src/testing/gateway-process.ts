@@ -15,6 +15,10 @@ export type TestProcessCall =
   | { readonly kind: 'explain'; readonly requestId: string }
   /** Restores the rows that the database had at the start. */
   | { readonly kind: 'reset' }
+  /** Runs the due tasks, and returns their attempts as JSON. */
+  | { readonly kind: 'runTasks' }
+  /** Moves the clock of tasks, schedules and expiry ahead. */
+  | { readonly kind: 'advanceClock'; readonly ms: number }
   /** Causes a failover, and returns the name of the killed node. An undefined `shard` means the first shard. */
   | { readonly kind: 'killLeader'; readonly shard: string | undefined };
 

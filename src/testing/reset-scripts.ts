@@ -13,13 +13,15 @@ local FIRST_USER_SPACE_ID = 512
 local ROWS_PER_TRANSACTION = 1000
 
 -- The copies, the change log and the state of the cluster survive a reset. All other spaces are reset, including the
--- results of writes that are stored for retries, so that idempotency keys can be used again.
+-- results of writes that are stored for retries, so that idempotency keys can be used again. Tasks have their own script.
 local survives_reset = {
     [COPIES] = true,
     election_terms = true,
     _bucket = true,
     ['records.changes'] = true,
     ['records.handovers'] = true,
+    ['records.task_kinds'] = true,
+    ['records.tasks'] = true,
 }
 
 local spaces = {}

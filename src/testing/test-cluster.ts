@@ -6,7 +6,7 @@ import { evaluateInConsole, createConsoleEvaluator } from '../local/node-console
 import { prepareStepCall, type StepCall } from '../admin/steps/step-protocol.js';
 import { type ReplicaSetObserver, waitForView } from '../replicaset/replica-set.js';
 import { explainNotWritable, isSetUp, type NodeView, type ReplicaSetView } from '../replicaset/view.js';
-import { type ObservedShards, findLeaderStatus } from '../shards/observed-shards.js';
+import { type ObservedShards, findLeaderStatus, listAllNodes } from '../shards/observed-shards.js';
 import { restoreRowsScript, saveRowsScript } from './reset-scripts.js';
 
 /** The time limit for each wait. An election takes a second, or several seconds on a busy machine. */
@@ -16,6 +16,15 @@ const minNodesForFailover = 3;
 
 /** Matches what Tarantool's console prints around a result: everything up to the YAML item, and the closing `...`. */
 const consoleFramePattern = /^[^]*?---\n- |\n\.\.\.\n$/g;
+
+/** Returns a Lua expression of one line for any string. */
+const toLuaString = (text: string): string => `('${Buffer.from(text).toString('hex')}'):fromhex()`;
+
+interface ScriptCall {
+  readonly script: string;
+  /** The only argument of the script. */
+  readonly input: unknown;
+}
 
 /**
  * Resets the data of the local Tarantool nodes of a test, and causes failovers. Each shard is a replica set with one elected
@@ -33,12 +42,12 @@ export class TestCluster {
   async save(): Promise<void> {
     // No shard is copied while another shard can still send buckets to it.
     for (const { replicaSet } of this.shards.all) await this.#waitForStableLeader(replicaSet);
-    await this.#runOnLeaders(saveRowsScript);
+    await this.runOnLeaders(saveRowsScript);
   }
 
   /** Restores the rows that `save` has copied. */
   reset(): Promise<void> {
-    return this.#runOnLeaders(restoreRowsScript);
+    return this.runOnLeaders(restoreRowsScript);
   }
 
   /** Kills the leader of a shard, and restarts it after the election. Resolves to its name when it follows the new leader. */
@@ -71,12 +80,12 @@ export class TestCluster {
   }
 
   /** Runs a Lua script on each leader. Resolves when all nodes have the changes, because a test can read from any node. */
-  async #runOnLeaders(script: string): Promise<void> {
+  async runOnLeaders(script: string, input: unknown = null): Promise<void> {
     for (const { replicaSet } of this.shards.all) {
       const leader = await this.#waitForStableLeader(replicaSet);
       const signal = createTimeoutSignal(timeoutMs);
       await this.#waitForMigrations(leader, signal);
-      await this.#runScript(leader, script, signal);
+      await this.#runScript(leader, { script, input }, signal);
 
       // This step also returns the leader's replication position, which now includes the changes of the script.
       const position = await this.#runStep(leader, prepareStepCall('release.wait_for_schema'), signal);
@@ -84,6 +93,12 @@ export class TestCluster {
         await this.#runStep(name, prepareStepCall('release.wait_for_position', position), signal);
       }
     }
+  }
+
+  /** Runs a Lua script that writes nothing on every node. */
+  async runOnAllNodes(script: string, input: unknown): Promise<void> {
+    const signal = createTimeoutSignal(timeoutMs);
+    for (const { name } of listAllNodes(this.shards)) await this.#runScript(name, { script, input }, signal);
   }
 
   async #waitForMigrations(leader: string, signal: AbortSignal): Promise<void> {
@@ -103,11 +118,11 @@ export class TestCluster {
     return call.parseOutput(node, output);
   }
 
-  async #runScript(node: string, script: string, signal: AbortSignal): Promise<void> {
+  async #runScript(node: string, { script, input }: ScriptCall, signal: AbortSignal): Promise<void> {
     // The console reads a single line, so the script is sent in hex. The rollback ends the transaction of a failed script.
-    const hex = Buffer.from(script).toString('hex');
     const line = [
-      `local ok, err = pcall(loadstring(('${hex}'):fromhex(), 'reset'))`,
+      `local input = require('json').decode(${toLuaString(JSON.stringify(input))})`,
+      `local ok, err = pcall(loadstring(${toLuaString(script)}, 'test'), input)`,
       'box.rollback()',
       "return ok and 'finished' or tostring(err)",
     ].join(' ');
@@ -118,7 +133,7 @@ export class TestCluster {
     if (hasFinished) return;
 
     const luaError = output.replace(consoleFramePattern, '');
-    throw new OperatorError(`${node} cannot reset its rows`, [luaError]);
+    throw new OperatorError(`${node} cannot prepare its data for the test`, [luaError]);
   }
 
   /** Resolves to the name of the leader when all other nodes follow it, and the shard has its share of the buckets. */

@@ -24,6 +24,7 @@ import { openTerminal } from '../base/terminal.js';
 import type { TestProcessCall, TestProcessMessage } from './gateway-process.js';
 import { TestCluster } from './test-cluster.js';
 import { readTestConfiguration } from './test-configuration.js';
+import { TestTasks } from './test-tasks.js';
 
 /** The time limit for the gateway's first response. The command `start` has the same limit. */
 const startTimeoutMs = 60_000;
@@ -55,7 +56,10 @@ function createTemporaryDataDir(): string {
 
 /** Prints a JSON line of the gateway's error log, and keeps it in `loggedErrors`. */
 function recordLoggedError(line: string): void {
-  const { msg, err, requestId } = JSON.parse(line);
+  const { msg, err, requestId, taskId } = JSON.parse(line);
+  // The test gets the failure of a task from `runTasks`.
+  if (taskId !== undefined) return;
+
   const text = [msg, ...listProjectStackLines(err?.stack)].join('\n  ');
   loggedErrors.push({ requestId, text });
   if (loggedErrors.length > maxLoggedErrors) loggedErrors.shift();
@@ -87,10 +91,13 @@ async function startCluster(configuration: Configuration, releases: DisposeStack
   const { gateway, url } = await startGateway(configuration, nodes);
   const testCluster = new TestCluster(nodes, gateway.shards, settings.dataDir);
   await testCluster.save();
+  const testTasks = new TestTasks(gateway.tasks, testCluster);
+  await testTasks.assertChangesAreRecorded();
+  await testTasks.clear();
   stopWatchingExits();
 
   for (const warning of [...configuration.warnings, ...gateway.operationWarnings]) terminal.say(warning);
-  return { url, testCluster };
+  return { url, testCluster, testTasks };
 }
 
 /** Starts the gateway, and waits until it answers a query. */
@@ -104,7 +111,7 @@ async function startGateway(configuration: Configuration, nodes: LocalNodes) {
   const logger = createLog({ logLevel: 'error' }, { write: recordLoggedError });
   // The empty callback discards the progress output.
   const localNodes = new NodeControl(nodes, () => {});
-  const gateway = await createGateway(configuration, logger, { localNodes });
+  const gateway = await createGateway(configuration, logger, { localNodes, startsTasks: false });
   const { url } = await gateway.start();
 
   const { shards } = gateway;
@@ -129,10 +136,10 @@ function createTokenSigner({ settings, cluster }: Configuration) {
   };
 }
 
-function createCallHandler(configuration: Configuration, testCluster: TestCluster) {
+function createCallHandler(configuration: Configuration, testCluster: TestCluster, testTasks: TestTasks) {
   const signToken = createTokenSigner(configuration);
 
-  // Resets and failovers must not overlap, so each change waits until the previous change has settled.
+  // Resets, failovers and runs of tasks must not overlap, so each change waits until the previous change has settled.
   let previousChange: Promise<unknown> = Promise.resolve();
   const enqueueChange = <T>(change: () => Promise<T>): Promise<T> => {
     const result = previousChange.then(change);
@@ -140,11 +147,26 @@ function createCallHandler(configuration: Configuration, testCluster: TestCluste
     return result;
   };
 
+  async function reset(): Promise<void> {
+    // The clock comes first, or the restored rows could expire.
+    await testTasks.resetClock();
+    await testCluster.reset();
+    await testTasks.clear();
+  }
+
+  async function killLeader(shard: string | undefined): Promise<string> {
+    const killedNode = await testCluster.killLeader(shard);
+    await testTasks.restoreClock();
+    return killedNode;
+  }
+
   return async (call: TestProcessCall): Promise<string> => {
     if (call.kind === 'sign') return signToken(call.viewer);
     if (call.kind === 'explain') return describeLoggedErrors(call.requestId);
-    if (call.kind === 'killLeader') return enqueueChange(() => testCluster.killLeader(call.shard));
-    await enqueueChange(() => testCluster.reset());
+    if (call.kind === 'killLeader') return enqueueChange(() => killLeader(call.shard));
+    if (call.kind === 'runTasks') return JSON.stringify(await enqueueChange(() => testTasks.runDue()));
+    if (call.kind === 'advanceClock') await enqueueChange(() => testTasks.advanceClock(call.ms));
+    else await enqueueChange(reset);
     return '';
   };
 }
@@ -153,9 +175,9 @@ async function serve(): Promise<void> {
   // This stack is never disposed: it holds locks, which end with the process.
   const releases = new DisposeStack();
   const configuration = await readTestConfiguration(createTemporaryDataDir(), releases);
-  const { url, testCluster } = await startCluster(configuration, releases);
+  const { url, testCluster, testTasks } = await startCluster(configuration, releases);
 
-  const handleCall = createCallHandler(configuration, testCluster);
+  const handleCall = createCallHandler(configuration, testCluster, testTasks);
   process.on('message', ({ id, call }: { id: number; call: TestProcessCall }) => {
     handleCall(call).then(
       (result) => sendToParent({ id, result }),

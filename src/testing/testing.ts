@@ -45,8 +45,18 @@ export interface TestGateway {
   readonly url: string;
   /** Returns a client that acts as a user, as an anonymous `visitor`, or with `unrestricted` access. */
   as(user: TestUser | 'visitor' | 'unrestricted'): TestClient;
-  /** Restores the rows and the id sequences to their state after the start, and forgets idempotency keys. */
+  /** Restores the rows, the id sequences and the clock to their state after the start. Forgets tasks and idempotency keys. */
   reset(): Promise<void>;
+  /**
+   * Runs all tasks that are due, including those that they cause, and resolves to the attempts. Tasks never run without this call.
+   * If any attempt fails, rejects with {@link TaskError} after all due tasks have run.
+   */
+  runTasks(): Promise<readonly TaskAttempt[]>;
+  /**
+   * Moves the clock of tasks, schedules and `expires` ahead, and removes the rows that have expired. Runs no task, and does not
+   * change `Date`.
+   */
+  advanceClock(milliseconds: number): Promise<void>;
   /**
    * Kills and restarts the leader of a shard, by default of the first shard. Resolves to the name of the killed node when
    * that node follows the new leader.
@@ -55,6 +65,46 @@ export interface TestGateway {
   /** Resolves when the processes and their data are gone. Idempotent. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** One call of the function of a task or a schedule. */
+export interface TaskAttempt {
+  /** The name under which the project exports the task. */
+  readonly name: string;
+  readonly id: string;
+  /** 1 for the first attempt at this task. */
+  readonly attempt: number;
+  /** Null if the attempt has succeeded. */
+  readonly error: {
+    readonly code: string;
+    readonly message: string;
+    /** The lines of the stack trace that are in the project's files. */
+    readonly stack: string;
+    /** True if the task runs again when the clock has passed its backoff. */
+    readonly willRetry: boolean;
+  } | null;
+}
+
+/** Attempts at tasks have failed. The message has their errors. */
+export class TaskError extends Error {
+  override readonly name = 'TaskError';
+  /** All attempts of the run. */
+  readonly attempts: readonly TaskAttempt[];
+  /** The attempts that have an error. */
+  readonly failures: readonly TaskAttempt[];
+
+  constructor(attempts: readonly TaskAttempt[]) {
+    super(attempts.flatMap(describeTaskFailure).join('\n'));
+    this.attempts = attempts;
+    this.failures = attempts.filter(({ error }) => error !== null);
+  }
+}
+
+function describeTaskFailure({ name, attempt, error }: TaskAttempt): readonly string[] {
+  if (error === null) return [];
+  const stackLines = error.stack.split('\n').filter((line) => line !== '');
+  const headline = `${name} has failed at attempt ${attempt}: ${error.code}: ${error.message}`;
+  return [headline, ...stackLines.map((line) => `  ${line}`)];
 }
 
 export interface ResponseError {
@@ -95,10 +145,27 @@ export async function startTestGateway({ project, env }: TestGatewayOptions = {}
     reset: async () => {
       await child.call({ kind: 'reset' });
     },
+    runTasks: () => runTasks(child),
+    advanceClock: (milliseconds) => advanceClock(child, milliseconds),
     killLeader: (shard) => child.call({ kind: 'killLeader', shard }),
     stop,
     [Symbol.asyncDispose]: stop,
   };
+}
+
+async function runTasks(child: GatewayProcess): Promise<readonly TaskAttempt[]> {
+  const attempts: readonly TaskAttempt[] = JSON.parse(await child.call({ kind: 'runTasks' }));
+  if (attempts.some(({ error }) => error !== null)) throw new TaskError(attempts);
+  return attempts;
+}
+
+/** A century. The times of tasks must stay within the range of `Date`. */
+const maxClockStepMs = 100 * 366 * 86_400_000;
+
+async function advanceClock(child: GatewayProcess, ms: number): Promise<void> {
+  const isValid = typeof ms === 'number' && ms >= 0 && ms <= maxClockStepMs;
+  if (!isValid) throw new TypeError('advanceClock() needs a number of milliseconds, from 0 to 100 years');
+  await child.call({ kind: 'advanceClock', ms: Math.ceil(ms) });
 }
 
 type ClientIdentity = TestUser | 'visitor' | 'unrestricted';

@@ -1,0 +1,74 @@
+import { asError, OperatorError } from '../base/errors.js';
+import { listProjectStackLines } from '../local/messages.js';
+import { describeUnrecorded, findUnrecordedKinds, unrecordedAdvice } from '../tasks/admin/unrecorded.js';
+import { describeFailure } from '../tasks/failures.js';
+import type { TaskRunner } from '../tasks/runner.js';
+import type { AttemptReport } from '../tasks/running-attempts.js';
+import { clearTasksScript, removeExpiredRowsScript, setClockScript } from './task-scripts.js';
+import type { TestCluster } from './test-cluster.js';
+import type { TaskAttempt } from './testing.js';
+
+/** Runs the tasks of a test gateway on request, and keeps their clock. Call one method at a time. All reject with OperatorError. */
+export class TestTasks {
+  readonly #runner: TaskRunner;
+  readonly #cluster: TestCluster;
+  #clockOffsetMs = 0;
+
+  constructor(runner: TaskRunner, cluster: TestCluster) {
+    this.#runner = runner;
+    this.#cluster = cluster;
+  }
+
+  /** Rejects if a kind with `on` can never get a task: its tests could pass without running it. */
+  async assertChangesAreRecorded(): Promise<void> {
+    const { queue, project } = this.#runner;
+    for (const shard of queue.shards.all) {
+      const unrecorded = await findUnrecordedKinds(queue, shard, { kinds: project.tasks, hash: null });
+      const problems = unrecorded.map((kind) => `${describeUnrecorded(kind)}: ${unrecordedAdvice}`);
+      if (problems.length > 0) throw new OperatorError('Invalid tasks', problems);
+    }
+  }
+
+  /** Removes all tasks. Earlier changes of rows, and earlier times of schedules, make no tasks afterwards. */
+  async clear(): Promise<void> {
+    const { tasks } = this.#runner.project;
+    if (tasks.length === 0) return;
+
+    const followers = tasks.flatMap(({ name, on }) => (on ? [{ name, space: on.space.name }] : []));
+    await this.#cluster.runOnLeaders(clearTasksScript, followers);
+    // A schedule counts from its first request, which must precede a move of the clock.
+    await this.#runner.runDue();
+  }
+
+  async runDue(): Promise<readonly TaskAttempt[]> {
+    const reports = await this.#runner.runDue();
+    return reports.map(toTaskAttempt);
+  }
+
+  /** Moves the clock, and removes the rows that have expired by then. */
+  async advanceClock(ms: number): Promise<void> {
+    this.#clockOffsetMs += ms;
+    await this.restoreClock();
+    await this.#cluster.runOnLeaders(removeExpiredRowsScript);
+  }
+
+  async resetClock(): Promise<void> {
+    if (this.#clockOffsetMs === 0) return;
+    await this.#cluster.runOnAllNodes(setClockScript, 0);
+    this.#clockOffsetMs = 0;
+  }
+
+  /** Must follow the restart of a node, which forgets the offset of its clock. */
+  async restoreClock(): Promise<void> {
+    if (this.#clockOffsetMs > 0) await this.#cluster.runOnAllNodes(setClockScript, this.#clockOffsetMs);
+  }
+}
+
+function toTaskAttempt({ name, id, attempt, result }: AttemptReport): TaskAttempt {
+  if (result.outcome === 'succeeded') return { name, id, attempt, error: null };
+
+  const lines = listProjectStackLines(asError(result.error).stack).map((line) => line.trim());
+  const stack = lines.filter((line) => line.startsWith('at ')).join('\n');
+  const error = { ...describeFailure(result.error), stack, willRetry: result.outcome !== 'failed' };
+  return { name, id, attempt, error };
+}
