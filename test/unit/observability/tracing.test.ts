@@ -169,3 +169,12 @@ test('each attempt at a task has its own trace, with its calls and the code of i
     'error.type': 'TIMEOUT',
   });
 });
+
+test('the span of a route has its name and its status', () => {
+  const { begin, spans } = trace();
+  const tracker = begin();
+  tracker.route = { name: 'receivePayment', method: 'POST', status: 503 };
+  tracker.end();
+  const attributes = { 'http.request.method': 'POST', 'http.response.status_code': 503 };
+  expect(spans()).toMatchObject([{ name: 'route receivePayment', attributes, status: { code: 2 } }]);
+});
