@@ -20,6 +20,7 @@ import { addPages, schemaPath, spaceDescriptionsPath } from './pages/pages.js';
 import { addProjectRoutes, isPublicWebhook } from './project-routes/project-routes.js';
 import { addSecurityHeaders } from './security-headers.js';
 import type { HttpSettings } from './settings.js';
+import { addTaskRoutes, type ConsoleTasks, tasksPath } from './tasks-route.js';
 
 export const graphqlPath = '/graphql';
 const streamPath = '/graphql/stream';
@@ -29,6 +30,7 @@ const authenticatedPaths = [
   schemaPath,
   spaceDescriptionsPath,
   operationsPath,
+  tasksPath,
   exportPath,
   importPath,
   ...localNodePaths,
@@ -41,6 +43,7 @@ interface RoutesOptions
     Pick<ExportRouteOptions, 'connections' | 'isStopping'>,
     Pick<PipelineOptions, 'authenticator' | 'shards' | 'clock' | 'logger' | 'rateLimiter'> {
   readonly expensiveOperations: ExpensiveOperations;
+  readonly taskRunner?: ConsoleTasks;
   /** Controls the processes of the database nodes; null if this process has not started them. */
   readonly localNodes: LocalNodeControl | null;
   /** Signs tokens for local development; null or absent on any other gateway. */
@@ -89,6 +92,7 @@ export function createRoutes(options: RoutesOptions): FastifyInstance {
   if (options.developmentTokens && options.pages.length > 0)
     addLocalTokenRoutes(app, options.developmentTokens, authenticator);
   addOperationsRoute(app, options.expensiveOperations);
+  if (options.taskRunner !== undefined) addTaskRoutes(app, options.taskRunner, origins);
   addExportRoute(app, options);
   addImportRoute(app, options);
   addProjectRoutes(app, options);
