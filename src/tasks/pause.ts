@@ -1,5 +1,4 @@
 import type { Log } from '../observability/log.js';
-import type { Space } from '../records/model/space.js';
 import { findLeaderStatus, listReplicaSetViews, type ObservedShards } from '../shards/observed-shards.js';
 import { attachToShards } from '../shards/shards.js';
 import type { TaskProject } from './served-tasks.js';
@@ -11,11 +10,9 @@ export const resumeAdvice =
   'run employee-gateway tasks resume, unless this is a copy that must not reach customers';
 export const pauseMessage = `${pauseNotice}: ${resumeAdvice}`;
 
-const hasExpiry = (space: Space): boolean => 'expires' in space && space.expires != null;
-
 /** True if a pause keeps the project from doing something. */
 export const isPausable = ({ tasks, spaces }: Pick<TaskProject, 'tasks' | 'spaces'>): boolean =>
-  tasks.length > 0 || spaces.some(hasExpiry);
+  tasks.length > 0 || spaces.some(({ expires }) => expires !== null);
 
 /** True if the leader of any shard reports a pause. */
 export const isAnyShardPaused = (shards: ObservedShards): boolean =>

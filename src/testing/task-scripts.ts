@@ -4,10 +4,7 @@
 export const setClockScript = `require('records.tasks.clock').set_offset(...)`;
 
 /** For a leader. Returns when all expired rows are gone. */
-export const removeExpiredRowsScript = `
-if package.search('records.expiry.expiry') ~= nil then
-    require('records.expiry.expiry').remove_due()
-end`;
+export const removeExpiredRowsScript = `require('records.expiry.expiry').remove_due()`;
 
 /**
  * For a leader: removes all tasks and what the schedules remember, and lets each kind with `on` begin at the end of the change log.

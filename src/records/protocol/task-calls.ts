@@ -13,19 +13,25 @@ export const encodeQueueLimits = ({ maxQueued, maxQueuedBytes }: QueueLimits) =>
   ...(maxQueuedBytes !== undefined && { max_bytes: maxQueuedBytes }),
 });
 
+const encodeNewTask = (task: NewTask) => ({
+  kind: task.kind,
+  args: task.argsJson,
+  ...(task.dueAtMs !== undefined && { due_at: task.dueAtMs }),
+  ...encodeQueueLimits(task),
+});
+
+const encodeCompletion = ({ id, attempt, depth, isForwarded }: TaskCompletion) => ({
+  id,
+  attempt,
+  depth,
+  is_forwarded: isForwarded,
+});
+
 /** Builds the key `tasks` of a write. */
-export function encodeWriteTasks(enqueued: readonly NewTask[], completion: TaskCompletion | undefined) {
-  const encodeTask = (task: NewTask) => ({
-    kind: task.kind,
-    args: task.argsJson,
-    ...(task.dueAtMs !== undefined && { due_at: task.dueAtMs }),
-    ...encodeQueueLimits(task),
-  });
-  const encodeCompletion = ({ id, attempt, depth, isForwarded }: TaskCompletion) => ({
-    completed: { id, attempt, depth, is_forwarded: isForwarded },
-  });
-  return { enqueued: enqueued.map(encodeTask), ...(completion && encodeCompletion(completion)) };
-}
+export const encodeWriteTasks = (enqueued: readonly NewTask[], completion: TaskCompletion | undefined) => ({
+  enqueued: enqueued.map(encodeNewTask),
+  ...(completion && { completed: encodeCompletion(completion) }),
+});
 
 /** Where an attempt has sent its writes: records/tasks/forwarding.lua. */
 const forwardingSchema = z.object({ attempt: z.number(), bucket: z.number(), is_applied: z.boolean() });

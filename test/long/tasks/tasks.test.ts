@@ -163,13 +163,13 @@ describe('an enqueued task', () => {
   });
 });
 
-describe('a task with on', () => {
-  const listTexts = (id: number) =>
-    probe.listCalls('onNote').flatMap(({ input }) => {
-      const row = asObject(input['after'] ?? input['before']);
-      return row['id'] === id ? [`${String(input['kind'])} ${String(row['text'])}`] : [];
-    });
+const listTexts = (id: number) =>
+  probe.listCalls('onNote').flatMap(({ input }) => {
+    const row = asObject(input['after'] ?? input['before']);
+    return row['id'] === id ? [`${String(input['kind'])} ${String(row['text'])}`] : [];
+  });
 
+describe('a task with on', () => {
   test('gets the changes of a row in order, also those of other programs, and a failing row delays no other', async () => {
     const gate = createGate();
     probe.behave = ({ input }) => asObject(input['after'])['text'] === 'first' && gate.promise;
