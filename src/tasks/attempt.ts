@@ -149,6 +149,7 @@ export class Attempt {
     const failure = describeFailure(error);
     const request = { id, attempt, failure, retry_for_ms: decideRetryTime(error, this.#kind.retryForMs) };
     const reply = await this.#scope.queue.callBucket({ bucket }, 'fail', request);
+    if (!reply.has_lease) return { outcome: 'abandoned', error };
     return { outcome: reply.has_given_up ? 'failed' : 'retried', error, failure };
   }
 

@@ -39,6 +39,7 @@ export class EnqueuedTasks {
     assertKnownKeys(options, ['at'], 'option of enqueue');
     const argsJson = JSON.stringify(copyAsJson(args, `The arguments of ${kind.name}`));
     parseTaskArguments(argsJson, kind);
+    assertKnownKeys(args, Object.keys(kind.args), `argument of ${kind.name}`);
 
     this.#argumentBytes += Buffer.byteLength(argsJson);
     if (this.#tasks.length === maxTasks)

@@ -9,6 +9,7 @@ import {
   type CustomCallContext,
   type CustomOperationContext,
 } from '../call.js';
+import { OperationError } from '../api.js';
 import { commitCall, type Attempt } from '../commit.js';
 import { UnitOfWork } from '../database/database.js';
 import type { TurnQueue } from '../turns.js';
@@ -101,6 +102,11 @@ async function runHandler(
   return callWithDeadline(run, route, context);
 }
 
+function isUnauthenticated(result: Attempt<RouteResponse>['result']): boolean {
+  if ('value' in result) return result.value.status === 401;
+  return result.error instanceof OperationError && result.error.code === 'UNAUTHENTICATED';
+}
+
 /** Sends the write of an attempt to the leader, and resolves to the response of the first request with the idempotency key. */
 async function applyAttempt(
   { result, write }: Attempt<RouteResponse>,
@@ -109,7 +115,7 @@ async function applyAttempt(
 ): Promise<RouteResponse> {
   const response = 'value' in result ? result.value : null;
   // A sender that the handler has not authenticated must neither get a stored response nor use up a key.
-  if (response?.status === 401) return response;
+  if (isUnauthenticated(result)) return unwrap(result);
   const canBeRetry = request.headers.has('idempotency-key');
   if (!canBeRetry && isEmpty(write)) return unwrap(result);
 

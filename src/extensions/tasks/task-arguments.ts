@@ -13,7 +13,7 @@ const scalarsByName = new Map(
 );
 
 /**
- * Returns the arguments as the function of the task gets them.
+ * Returns the arguments as the function of the task gets them. Drops undeclared ones, which another release can have stored.
  * @throws TypeError if they do not fit the declaration
  */
 export function parseTaskArguments(
@@ -31,8 +31,6 @@ export function parseTaskArguments(
 
 function coerceFields(shapes: ShapesByName, given: unknown, path: string): Input {
   if (!isObject(given) || Array.isArray(given)) throw new TypeError(`${path} must be an object`);
-  const unknownName = Object.keys(given).find((name) => !Object.hasOwn(shapes, name));
-  if (unknownName !== undefined) throw new TypeError(`${path}: ${unknownName} is not declared`);
 
   const entries = Object.entries(shapes).map(([name, shape]) => [
     name,

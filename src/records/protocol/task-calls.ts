@@ -101,7 +101,7 @@ const replySchemas = {
   wait: z.object({ has_work: z.boolean() }),
   claim: z.object({ tasks: z.array(claimedTaskSchema), has_read_changes: z.boolean() }),
   renew: z.object({ has_lease: z.boolean() }),
-  fail: z.object({ has_given_up: z.boolean() }),
+  fail: z.object({ has_lease: z.boolean(), has_given_up: z.boolean() }),
   schedule: z.object({ last_at: z.number(), now: z.number() }),
   note_forwarding: z.object({ has_lease: z.boolean() }),
   resolve: z.object({ is_applied: z.boolean() }),

@@ -9,6 +9,7 @@ const accountRows = Array.from({ length: 30 }, (_, index) => [index + 1, 0]);
 export const spaces = {
   accounts: { fields: [id, { name: 'balance', type: 'integer' }], rows: accountRows },
   notes: { fields: [id, { name: 'text', type: 'string' }] },
+  tags: { fields: [{ name: 'id', type: 'string' }] },
   counters: { fields: [id, { name: 'count', type: 'integer' }] },
 };
 
@@ -45,6 +46,7 @@ export const ask = mutation(
 export const askInQuery = query({ returns: t.boolean }, (_args, db) => slow.enqueue(db));
 
 export const onNote = task({ on: { space: 'notes' }, maxQueued: 20 }, (change, _db, run) => probe('onNote', change, run));
+export const onTag = task({ on: { space: 'tags' } }, (_change, _db, run) => probe('onTag', {}, run));
 export const countUp = task({ on: { space: 'counters', kinds: ['UPDATED'] }, writes: ['counters'] }, ({ after }, db) =>
   db.counters.update(after.id, { count: after.count + 1 }),
 );

@@ -105,9 +105,13 @@ test('tasks move with their bucket, and the changes of a row stay in order', asy
     ).toBe(0);
 });
 
-test('a new shard receives buckets although no gateway has tasks any more', async () => {
+test('a new shard receives buckets while no gateway runs, and its changes get their tasks later', async () => {
   await gateway.stop();
   await cluster().addShard('shard-c');
   await cluster().moveBucket(8, 'shard-c');
-  expect(await cluster().ownerOf(8)).toBe('shard-c');
+  await cluster().evaluate('shard-c', `box.space.notes:insert({7, 'early', 8})`);
+  gateway = await openGateway();
+  const [call] = await probe.waitForCalls('onNote', 1);
+  expect(call?.input['after']).toEqual({ id: 7, text: 'early' });
+  await waitUntilDone();
 });

@@ -196,6 +196,11 @@ describe('a task with on', () => {
     expect(probe.listCalls('onNote')).toHaveLength(100);
   });
 
+  test('also runs for a row whose key does not fit its field', async () => {
+    await lua(`box.space.tags:insert({'\\255'}) box.space.tags:insert({'valid'})`);
+    await probe.waitForCalls('onTag', 2);
+  });
+
   test('that triggers itself ends as failed', async () => {
     await lua(`box.space.counters:insert({1, 0}) box.space.counters:replace({1, 0})`);
     expect(await waitForState('countUp', 'failed')).toMatchObject({ code: 'CHAIN_TOO_LONG' });

@@ -55,6 +55,7 @@ test('a task gets its arguments as a mutation would', () => {
     at: expect.stringMatching(/^1970-01-01T00:00:00/),
     note: null,
   });
+  expect(parseTaskArguments('{"fromAnotherRelease":1}', declare({}))).toEqual({});
   expect(() => tasks.add(kind, valid)).toThrow('before it returns');
 });
 
@@ -62,7 +63,7 @@ test.each([
   [{ ...valid, id: undefined }, {}, 'id is missing'],
   [{ ...valid, at: 'secret' }, {}, 'at is no DateTime'],
   [{ ...valid, to: [{ level: 'HIGH' }] }, {}, 'level must be one of LOW'],
-  [{ ...valid, other: 1 }, {}, 'other is not declared'],
+  [{ ...valid, other: 1 }, {}, 'argument of send'],
   [valid, { at: '2030-01-01 12:00' }, 'a time with its zone'],
   [valid, { at: new Date(NaN) }, 'a valid Date'],
   [valid, { delay: 5 }, 'delay'],

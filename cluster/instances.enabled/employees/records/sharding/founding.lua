@@ -5,6 +5,7 @@
 -- files cannot both found. Votes and buckets are synchronous, and are read from a majority.
 local bucket_states = require('records.catalog.bucket_states')
 local buckets = require('records.catalog.buckets')
+local change_tasks = require('records.tasks.change_tasks')
 local entries = require('records.declaration.entries')
 local leadership = require('replicaset.leadership')
 local log = require('log')
@@ -22,6 +23,8 @@ local founding = {}
 local VOTE = 'records_founder'
 -- Buckets per transaction.
 local BATCH = 100
+-- Far more than a project declares.
+local MAX_TASK_KINDS = 1000
 
 local function commit(change)
     box.begin({is_sync = true})
@@ -49,20 +52,27 @@ local function store_vote()
     return vote
 end
 
+-- Returns nil if the node has no spaces of tasks.
+local function read_task_kinds(connection)
+    local kinds = connection.space[task_storage.KINDS]
+    return kinds and kinds:select({}, {limit = MAX_TASK_KINDS})
+end
+
 local function read_node(connection)
     local vote, space = connection.space._schema:get(VOTE), connection.space._bucket
     return {
         vote = vote,
         has_buckets = space ~= nil and #space:select({}, {limit = 1}) > 0,
-        has_tasks = connection.space[task_storage.TASKS] ~= nil,
+        task_kinds = read_task_kinds(connection),
         are_tasks_paused = connection.space._schema:get(task_pause.KEY) ~= nil,
     }
 end
 
 -- A new shard can receive buckets only if it has all their spaces. And it must not run the tasks of a restored copy.
 local function take_over_tasks(node)
-    if node.has_tasks then
+    if node.task_kinds ~= nil then
         task_storage.create()
+        commit(function() change_tasks.take_over(node.task_kinds) end)
     end
     if node.are_tasks_paused then
         commit(task_pause.begin)

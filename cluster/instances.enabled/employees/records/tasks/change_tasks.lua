@@ -18,6 +18,8 @@ local PREVIOUS = 5
 local ROW = 6
 local DEPTH = 10
 
+-- The cursor of a kind on a new shard.
+local FROM_THE_BEGINNING = 0
 -- What one transaction reads of a log.
 local BATCH = {entries = 500, bytes = 2 ^ 20}
 -- Far more than a real workflow has, and reached within a second by a task that triggers itself.
@@ -48,18 +50,37 @@ function change_tasks.get_lane(space_name, key)
     return space_name .. '\0' .. key
 end
 
--- A new kind begins with the changes since its gateway has loaded it, so that it misses no write through that gateway.
----@param subscription Subscription
-local function find_first_cursor(subscription)
-    local loaded_at = 1e6 * clock.time() - 1000 * subscription.kind.on.age_ms
-    local cursor
-    for _, entry in log.index():pairs(subscription.space.name, {iterator = 'REQ'}) do
-        cursor = entry[NUMBER]
-        if entry[KIND] == 'reset' or (entry[KIND] ~= 'part' and entry[AT] < loaded_at) then
-            break
+-- Returns the number of the last entry before a time in microseconds, or that of the last reset. Returns 0 if the log has dropped it.
+local function find_position_at(space_name, time)
+    for _, entry in log.index():pairs(space_name, {iterator = 'REQ'}) do
+        if entry[KIND] == 'reset' or (entry[KIND] ~= 'part' and entry[AT] < time) then
+            return entry[NUMBER]
         end
     end
-    return cursor
+    return 0
+end
+
+-- A new kind begins with the changes since its gateway has loaded it, so that it misses no write through that gateway.
+---@param subscription Subscription
+local function find_start(subscription, stored_cursor)
+    if stored_cursor == nil then
+        return find_position_at(subscription.space.name, 1e6 * clock.time() - 1000 * subscription.kind.on.age_ms)
+    elseif stored_cursor == FROM_THE_BEGINNING then
+        return find_position_at(subscription.space.name, 0)
+    end
+    return stored_cursor
+end
+
+-- For a new shard, in the open transaction: the kinds that other shards know must get all of its changes.
+---@param kinds KindRow[]
+function change_tasks.take_over(kinds)
+    for _, kind in ipairs(kinds) do
+        local cursors = setmetatable({}, {__serialize = 'map'})
+        for space_name in pairs(kind.cursors) do
+            cursors[space_name] = FROM_THE_BEGINNING
+        end
+        storage.update_kind(kind.name, {{'=', 'cursors', cursors}})
+    end
 end
 
 -- Returns nil before the first batch.
@@ -123,17 +144,19 @@ local function add_task(subscription, entry, leaving_bucket)
         kind = subscription.kind.name,
         payload = {change = change},
         depth = (entry[DEPTH] or 0) + 1,
-        lane = change_tasks.get_lane(space.name, history.encode_changed_key(space, entry)),
         bucket = buckets.HOME,
-        is_ordered = true,
     }
-    if buckets.is_on() then
+    -- Another program can have stored a key that does not fit its field. Such a row has neither a lane nor a bucket of its own.
+    local key = history.encode_changed_key(space, entry)
+    if key then
+        task.lane = change_tasks.get_lane(space.name, key)
+    end
+    if key and buckets.is_on() then
         task.bucket = buckets.of_values(space, change.after ~= nil and change.after or change.before)
     end
     if task.bucket == nil or (task.bucket ~= leaving_bucket and not storage.has_bucket(task.bucket)) then
         -- The row has left while no gateway had this kind. Its task is made all the same, but is not ordered with the newer ones.
         task.bucket = leaving_bucket or find_any_bucket()
-        task.is_ordered = false
     end
 
     if queue.measure(task.payload) + TUPLE_RESERVE_BYTES > box.cfg.memtx_max_tuple_size then
@@ -168,7 +191,7 @@ end
 function change_tasks.make_batch(subscription, leaving_bucket)
     local name = subscription.space.name
     local stored_cursor = read_cursor(subscription)
-    local cursor = stored_cursor or find_first_cursor(subscription)
+    local cursor = find_start(subscription, stored_cursor)
     local entries = log.read(name, cursor, BATCH)
 
     local is_after_gap = #entries > 0 and log.index():min(name)[NUMBER] > cursor + 1

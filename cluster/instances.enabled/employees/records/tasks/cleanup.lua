@@ -28,7 +28,8 @@ local function remove_expired(kind, state)
 end
 
 function cleanup.sweep()
-    if storage.tasks() == nil or not leadership.may_write() or pause.is_on() or storage.open() ~= nil then
+    storage.watch()
+    if storage.tasks() == nil or not leadership.may_write() or pause.is_on() then
         return false
     end
     local count = remove_expired('', 'fenced')

@@ -6,6 +6,7 @@ local queue = require('records.tasks.queue')
 local spaces = require('records.catalog.spaces')
 local storage = require('records.tasks.storage')
 local task_clock = require('records.tasks.clock')
+local tenure = require('records.tasks.tenure')
 local wire = require('records.values.wire')
 
 local leases = {}
@@ -34,18 +35,30 @@ local function list_first(kind_name, state, limit)
     return tasks
 end
 
+-- A lease also lasts for its whole time after a failover, during which its gateway could not renew it.
+---@param task Task
+local function find_end_of_lease(task)
+    return math.max(task.due_at, tenure.began_at() + LEASE_MS)
+end
+
+-- False during a pause, and while the rows of a task could not be sent, because its space has a problem.
+---@param kind DeclaredKind
+local function may_run(kind, catalog)
+    return not pause.is_on() and (kind.on == nil or catalog.served[catalog.stored_names[kind.on.space]] ~= nil)
+end
+
 -- Returns the time from which a claim for this kind would change something, unless the tasks change before.
 ---@param kind DeclaredKind
 local function find_next_work(kind, catalog)
     local subscription = change_tasks.subscribe(kind, catalog)
     if subscription ~= nil and change_tasks.count_backlog(subscription) > 0 and change_tasks.has_room(subscription) then
         return 0
-    elseif pause.is_on() then
+    elseif not may_run(kind, catalog) then
         return math.huge
     end
 
     local running = list_first(kind.name, 'running', kind.concurrency)
-    local time = running[1] and running[1].due_at or math.huge
+    local time = running[1] and find_end_of_lease(running[1]) or math.huge
     local first_waiting = list_first(kind.name, 'waiting', 1)[1]
     if first_waiting ~= nil and #running < kind.concurrency then
         time = math.min(time, first_waiting.due_at)
@@ -89,17 +102,24 @@ local function encode_task(task, catalog)
     }
 end
 
+-- True if a task runs again after a lost lease, even if its time for retries is over. Its function may never have been called. And a
+-- forwarded attempt can have been applied, which only another attempt can find out.
+---@param task Task
+local function deserves_attempt(task)
+    local was_lost_before = task.failure ~= nil and task.failure.code == LEASE_LOST.code
+    return not was_lost_before or task.forwarded ~= nil
+end
+
 -- Ends the leases that have expired. Returns the running tasks that remain.
 ---@param kind DeclaredKind
 local function expire_leases(kind)
     local now = task_clock.now()
     local remaining = {}
     for _, task in ipairs(list_first(kind.name, 'running', math.huge)) do
-        if task.due_at > now then
+        if find_end_of_lease(task) > now then
             table.insert(remaining, task)
         else
-            -- A forwarded attempt can have been applied, which only another attempt can find out.
-            queue.fail(task, LEASE_LOST, task.forwarded ~= nil and math.huge or kind.retry_for_ms)
+            queue.fail(task, LEASE_LOST, deserves_attempt(task) and math.huge or kind.retry_for_ms)
         end
     end
     return remaining
@@ -144,6 +164,19 @@ local function claim_kind(kind, claim_id, claimed)
     end
 end
 
+-- Like change_tasks.make_batch(). Without memory for new tasks, the stored ones must still run, because that frees memory.
+local function make_batch_if_memory_allows(subscription)
+    local before = box.savepoint()
+    local done, result = pcall(change_tasks.make_batch, subscription)
+    if done then
+        return result
+    elseif type(result) ~= 'cdata' or result.type ~= 'OutOfMemory' then
+        error(result, 0)
+    end
+    box.rollback_to_savepoint(before)
+    return false
+end
+
 -- Makes the tasks of new changes, and begins an attempt at due tasks, in the open transaction.
 ---@param request {hash: string?, kinds: DeclaredKind[], claim_id: string}
 function leases.claim(request)
@@ -153,10 +186,10 @@ function leases.claim(request)
     local has_read_changes = false
     for _, kind in ipairs(request.kinds) do
         local subscription = change_tasks.subscribe(kind, catalog)
-        if subscription ~= nil and change_tasks.make_batch(subscription) then
+        if subscription ~= nil and make_batch_if_memory_allows(subscription) then
             has_read_changes = true
         end
-        if not pause.is_on() then
+        if may_run(kind, catalog) then
             claim_kind(kind, request.claim_id, claimed)
         end
     end
@@ -181,7 +214,7 @@ end
 function leases.fail(request)
     local task = queue.find_leased(request)
     local has_given_up = task ~= nil and queue.fail(task, request.failure, request.retry_for_ms)
-    return {has_given_up = has_given_up}
+    return {has_lease = task ~= nil, has_given_up = has_given_up}
 end
 
 return leases

@@ -36,10 +36,21 @@ function queue.measure(payload)
     return OVERHEAD_BYTES + #msgpack.encode(payload)
 end
 
--- A lane has the tasks of one kind about one row. At most one of them is waiting or running.
-local function is_lane_busy(lane, kind)
-    local index = storage.tasks().index.lane
-    return index:min({lane, kind, 'waiting'}) ~= nil or index:min({lane, kind, 'running'}) ~= nil
+-- A lane has the tasks of one kind about one row. Its head is the one that is waiting or running. The others are blocked, and have the
+-- bucket of the head, so that no move parts them. Returns nil for a lane without a head, or with one that has left this shard.
+---@return Task?
+local function find_head(lane, kind, bucket)
+    if lane == '' then
+        return nil
+    end
+    for _, state in ipairs({'waiting', 'running'}) do
+        for _, task in storage.tasks().index.lane:pairs({lane, kind, state}) do
+            if task.bucket_id == bucket or storage.has_bucket(task.bucket_id) then
+                return task
+            end
+        end
+    end
+    return nil
 end
 
 -- Returns the `sequence` of a task that must wait for all others of its lane.
@@ -51,12 +62,14 @@ end
 -- Lets the next task of a lane run, if it is its turn.
 ---@param task Task A task that has just ended.
 local function advance_lane(task)
-    if task.lane == '' or is_lane_busy(task.lane, task.kind) then
+    if task.lane == '' or find_head(task.lane, task.kind, task.bucket_id) ~= nil then
         return
     end
-    local next_task = storage.tasks().index.lane:min({task.lane, task.kind, 'blocked'})
-    if next_task ~= nil then
-        storage.tasks():update(next_task.id, {{'=', 'state', 'waiting'}})
+    for _, next_task in storage.tasks().index.lane:pairs({task.lane, task.kind, 'blocked'}) do
+        if next_task.bucket_id == task.bucket_id then
+            storage.tasks():update(next_task.id, {{'=', 'state', 'waiting'}})
+            return
+        end
     end
 end
 
@@ -67,7 +80,6 @@ end
 ---@field due_at number? The default is now.
 ---@field depth integer?
 ---@field lane string?
----@field is_ordered boolean? True if it must wait for the earlier tasks of its lane.
 ---@field failure TaskFailure? Set for a task that must not run.
 
 -- Adds a task, whatever the limits of its kind.
@@ -77,12 +89,15 @@ function queue.add(new)
     local state = 'waiting'
     local due_at = new.due_at or now
     local sequence = 0
+    local bucket = new.bucket
+    local head = find_head(new.lane or '', new.kind, bucket)
     if new.failure ~= nil then
         state = 'failed'
         due_at = now + KEEP_FAILED_MS
-    elseif new.is_ordered and is_lane_busy(new.lane, new.kind) then
+    elseif head ~= nil then
         state = 'blocked'
         sequence = find_next_sequence(new.lane, new.kind)
+        bucket = head.bucket_id
     end
 
     local attempt = 0
@@ -91,7 +106,7 @@ function queue.add(new)
     local forwarded = box.NULL
     storage.tasks():insert({
         uuid.str(), new.kind, state, due_at, attempt, now, first_run_at, new.depth or 0, new.lane or '', sequence,
-        queue.measure(new.payload), new.payload, claim_id, new.failure or box.NULL, forwarded, new.bucket,
+        queue.measure(new.payload), new.payload, claim_id, new.failure or box.NULL, forwarded, bucket,
     })
 end
 
@@ -107,7 +122,7 @@ end
 ---@return Task?
 function queue.find_leased(attempt)
     local task = storage.tasks():get(attempt.id)
-    if task == nil or task.state ~= 'running' or task.attempt ~= attempt.attempt then
+    if task == nil or task.state ~= 'running' or task.attempt ~= attempt.attempt or not storage.has_bucket(task.bucket_id) then
         return nil
     end
     return task
@@ -138,14 +153,17 @@ end
 -- Makes a failed or waiting task due now, with a new time for its retries, and as the beginning of a new chain.
 ---@param task Task
 function queue.restart(task)
-    local must_wait = task.state == 'failed' and task.lane ~= '' and is_lane_busy(task.lane, task.kind)
+    local head = task.state == 'failed' and find_head(task.lane, task.kind, task.bucket_id)
     storage.tasks():update(task.id, {
-        {'=', 'state', must_wait and 'blocked' or 'waiting'},
-        {'=', 'sequence', must_wait and find_next_sequence(task.lane, task.kind) or 0},
+        {'=', 'state', 'waiting'},
         {'=', 'due_at', task_clock.now()},
         {'=', 'first_run_at', 0},
         {'=', 'depth', 0},
     })
+    if head then
+        local sequence = find_next_sequence(task.lane, task.kind)
+        storage.tasks():update(task.id, {{'=', 'state', 'blocked'}, {'=', 'sequence', sequence}, {'=', 'bucket_id', head.bucket_id}})
+    end
 end
 
 return queue

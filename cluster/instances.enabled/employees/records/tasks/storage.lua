@@ -114,6 +114,13 @@ local function attach_trigger(space)
     end
 end
 
+-- For every node, because vshard can remove rows as soon as the node leads.
+function storage.watch()
+    if storage.tasks() ~= nil then
+        attach_trigger(storage.tasks())
+    end
+end
+
 -- Creates what is missing, on the leader. Yields.
 function storage.create()
     local kinds = internal_spaces.create(storage.KINDS, {format = KIND_FORMAT})
