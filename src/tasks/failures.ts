@@ -22,7 +22,7 @@ export function describeFailure(thrown: unknown): TaskFailure {
   if (thrown instanceof ReadsChangedError)
     return {
       code: 'CONFLICT',
-      message: `Another write has changed the ${thrown.read.space.name} that the task has read`,
+      message: `Another write has changed the ${thrown.read.space.name} that the task has read. If the task does not depend on these values, declare isolation: 'none'`,
     };
 
   const error = asError(thrown);

@@ -1,6 +1,7 @@
 import type { Log } from '../observability/log.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import { Attempt, type AttemptResult } from './attempt.js';
+import { describeFailure } from './failures.js';
 import type { ServedTasks } from './served-tasks.js';
 
 /** An attempt that has ended. */
@@ -23,10 +24,14 @@ interface AttemptsOptions {
   readonly observers: readonly TaskObserver[];
 }
 
+/** A failure that is retried is logged as an error, which `start` prints, once in this time for each kind. The others are warnings. */
+const errorIntervalMs = 60_000;
+
 /** The attempts that this gateway runs. The nodes limit their number. */
 export class RunningAttempts {
   readonly #options: AttemptsOptions;
   readonly #endings = new Map<Attempt, Promise<AttemptReport>>();
+  readonly #lastErrorAt = new Map<string, number>();
 
   constructor(options: AttemptsOptions) {
     this.#options = options;
@@ -64,10 +69,20 @@ export class RunningAttempts {
   #logProblem({ name, id, attempt, result }: AttemptReport): void {
     if (result.outcome === 'succeeded') return;
     const { log } = this.#options;
-    const details = { task: name, taskId: id, attempt, err: result.error };
+    // The error itself can have rows and filters in its properties.
+    const { code, message } = describeFailure(result.error);
+    const stack = result.error instanceof Error ? result.error.stack : undefined;
+    const details = { task: name, taskId: id, attempt, code, err: { message, stack } };
+    if (result.outcome === 'abandoned')
+      return log.warn(details, `An attempt at task ${name} was abandoned: ${message}`);
     if (result.outcome === 'failed')
-      log.error(details, `Task ${name} has failed for good: see employee-gateway tasks`);
-    else if (result.outcome === 'retried') log.warn(details, `Task ${name} has failed, and runs again later`);
-    else log.warn(details, `An attempt at task ${name} was abandoned`);
+      return log.error(details, `Task ${name} has failed for good: ${message}`);
+
+    const text = `Task ${name} has failed, and runs again later: ${message}`;
+    const now = performance.now();
+    const isFirstInMinute = now - (this.#lastErrorAt.get(name) ?? -Infinity) >= errorIntervalMs;
+    if (!isFirstInMinute) return log.warn(details, text);
+    this.#lastErrorAt.set(name, now);
+    log.error(details, text);
   }
 }

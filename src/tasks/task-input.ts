@@ -19,7 +19,7 @@ export function buildTaskInput(
   spaces: readonly Space[],
 ): Input {
   const { name, on, times } = kind;
-  if (args !== undefined && on === undefined && times === undefined) return parseTaskArguments(args, kind);
+  if (args !== undefined && on === undefined && times === undefined) return parseStoredArguments(args, kind);
   if (at !== undefined && times !== undefined) return { at: new Date(at).toISOString() };
   if (change !== undefined && on !== undefined && isNameOfSpace(change.space, on.space))
     return toPlainChange(change, findSpace(change.space, spaces));
@@ -29,6 +29,16 @@ export function buildTaskInput(
   throw new TypeError(
     `This task was stored for another declaration of ${name}: go back to that one, or cancel the task`,
   );
+}
+
+function parseStoredArguments(json: string, kind: TaskKind): Input {
+  try {
+    return parseTaskArguments(json, kind);
+  } catch (cause) {
+    throw new TypeError(`This task was stored with other arguments than ${kind.name} declares now`, {
+      cause,
+    });
+  }
 }
 
 function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {

@@ -23,6 +23,8 @@ interface RouteDeclaration<Path extends string, Written extends SpaceName> {
   readonly path: Path;
   /** True if the route needs no token. The gateway then ignores `Authorization`, and the caller has no permissions or claims. */
   readonly public?: boolean;
+  /** For a public route: its HTML can submit a form, and it accepts requests from the pages of any origin. */
+  readonly forms?: boolean;
   /**
    * The permissions that the client needs, all of them. By default, it needs the permissions to read every space and
    * field, and to write the spaces in `writes`.

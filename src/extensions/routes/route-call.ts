@@ -90,12 +90,19 @@ function describeRequest({ route, request, context }: RouteCall): Input {
   };
 }
 
+/** A body that is no JSON is a mistake of the client, and not of the handler. */
+function blameClient(error: unknown): never {
+  throw error instanceof SyntaxError ? new OperationError('BAD_REQUEST', 'The body is not JSON') : error;
+}
+
 async function runHandler(
   { route, params, request, context }: RouteCall,
   db: object,
 ): Promise<RouteResponse> {
   const { method, url, headers, body, signal } = request;
   const freshRequest = new Request(url, { method, headers, signal, body: body.length > 0 ? body : null });
+  const readJson = freshRequest.json.bind(freshRequest);
+  Object.assign(freshRequest, { json: () => readJson().catch(blameClient) });
   const caller = createPublicCaller(context.identity);
   const run = async () =>
     readResponse(await route.run(freshRequest, db, caller, { ...params }), route, signal);

@@ -31,6 +31,8 @@ export interface Route
   /** The path below `/routes`, such as `/invoices/:id`. */
   readonly path: string;
   readonly isPublic: boolean;
+  /** True if its pages may submit forms, and if it accepts forms from any page. */
+  readonly forms: boolean;
 }
 
 interface RouteProject {
@@ -50,6 +52,7 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
     method: z.preprocess((given) => [given].flat(), methods),
     path: pathSchema,
     public: z.boolean('must be true or false').default(false),
+    forms: z.boolean('must be true or false').default(false),
     permission: permissionsSchema.optional(),
     rows: buildChoiceSchema(['all', 'visible']).optional(),
     cost: z.int().nonnegative().default(defaultCost),
@@ -60,15 +63,17 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
   });
 
   return declaration.superRefine(
-    ({ method, public: isPublic, permission, rows, isolation, writes }, context) => {
+    ({ method, public: isPublic, forms, permission, rows, isolation, writes }, context) => {
       const refuse = (key: string, message: string) =>
         context.addIssue({ code: 'custom', path: [key], message });
       const onlyReads = method.every(isSafeMethod);
       if (isPublic && permission !== undefined)
         refuse('permission', 'cannot be checked with public: true, which reads no token');
+      if (forms && !isPublic) refuse('forms', 'needs public: true, because a form sends no token');
       if (!isPublic && rows === 'all' && permission === undefined)
         refuse('permission', "is required with rows: 'all'; [] allows every client that has a token");
-      if (onlyReads && writes.length > 0) refuse('writes', 'GET and HEAD cannot write: use POST');
+      if (onlyReads && writes.length > 0)
+        refuse('writes', 'GET and HEAD cannot write: use POST, and for a link in a mail forms: true');
       if (onlyReads && isolation !== undefined) refuse('isolation', 'is only for methods that can write');
       if (isSelectOnly && writes.length > 0)
         refuse('writes', 'needs the role roles.records, which the nodes lack');

@@ -70,12 +70,20 @@ function buildSharedOptions(spaces: readonly Space[]) {
   };
 }
 
+/** The message for an unknown option lists the known ones. */
+const buildOptionsSchema = <Shape extends z.ZodRawShape>(shape: Shape) =>
+  z.strictObject(shape, {
+    error: (issue) =>
+      issue.code === 'unrecognized_keys'
+        ? `has no option ${issue.keys.join(', ')}: use ${Object.keys(shape).join(', ')}`
+        : undefined,
+  });
+
 function buildTaskSchema(spaces: readonly Space[]) {
   const kinds = z.array(buildChoiceSchema(changeKinds)).min(1, 'must not be empty');
   const on = z.strictObject({ space: buildSpaceSchema(spaces), kinds: kinds.default([...changeKinds]) });
   const args = z.record(nameSchema, buildShapeSchema('input', spaces));
-  return z
-    .strictObject({ ...buildSharedOptions(spaces), args: args.optional(), on: on.optional() })
+  return buildOptionsSchema({ ...buildSharedOptions(spaces), args: args.optional(), on: on.optional() })
     .refine((options) => options.args === undefined || options.on === undefined, {
       path: ['args'],
       error: 'cannot be combined with on: such a task gets the change',
@@ -94,21 +102,19 @@ function isTimeZone(timeZone: string): boolean {
 function buildScheduleSchema(spaces: readonly Space[]) {
   const cronMessage = "must be a cron expression, such as '0 3 * * *'";
   const zone = z.string().refine(isTimeZone, 'must be the name of a time zone, such as Europe/Berlin');
-  return z
-    .strictObject({
-      ...buildSharedOptions(spaces),
-      cron: z.string(cronMessage),
-      timeZone: zone.default('UTC'),
-    })
-    .transform(({ cron, timeZone, ...options }, { issues }) => {
-      try {
-        return { ...options, args: {}, on: undefined, times: new CronTimes(cron, timeZone) };
-      } catch (error) {
-        const message = `${cronMessage}: ${getErrorMessage(error)}`;
-        issues.push({ code: 'custom', path: ['cron'], message, input: cron });
-        return z.NEVER;
-      }
-    });
+  return buildOptionsSchema({
+    ...buildSharedOptions(spaces),
+    cron: z.string(cronMessage),
+    timeZone: zone.default('UTC'),
+  }).transform(({ cron, timeZone, ...options }, { issues }) => {
+    try {
+      return { ...options, args: {}, on: undefined, times: new CronTimes(cron, timeZone) };
+    } catch (error) {
+      const message = `${cronMessage}: ${getErrorMessage(error)}`;
+      issues.push({ code: 'custom', path: ['cron'], message, input: cron });
+      return z.NEVER;
+    }
+  });
 }
 
 interface TaskProject {
@@ -157,7 +163,8 @@ export function parseTaskKind(
     origin,
     run: data.run,
     rows: 'all',
-    isolation: options.isolation ?? project.isolation,
+    // Without writes, a conflict would protect nothing, and only repeat the outside effects.
+    isolation: options.isolation ?? (options.writes.length > 0 ? project.isolation : 'none'),
     maxQueuedBytes: options.maxQueuedBytes,
     writes: [...new Set(options.writes)],
   };

@@ -22,11 +22,12 @@ const noPermissions: ReadonlySet<string> = new Set();
 /**
  * Refuses a page of an origin that may not use the API. A route accepts any content type, so such a page needs no CORS
  * preflight to reach it. A public GET is open to all pages, as the target of a link: it cannot write, and CORS hides its response.
+ * So is a route with `forms`: its own page is in a sandbox, and cannot be told from a foreign one.
  * @throws HttpRequestError
  */
 export function checkOrigin({ method, headers }: FastifyRequest, route: Route, origins: PageOrigins): void {
-  const isOpenToLinks = route.isPublic && isSafeMethod(method);
-  if (!isOpenToLinks && origins.refuses(headers)) throw origins.reportRefusal(headers);
+  const isOpenToAllPages = route.forms || (route.isPublic && isSafeMethod(method));
+  if (!isOpenToAllPages && origins.refuses(headers)) throw origins.reportRefusal(headers);
 }
 
 /** Resolves to the client's identity. Rejects with UnauthenticatedError or AuthenticationUnavailableError. */

@@ -8,9 +8,10 @@ import { addVary } from '../compression.js';
  * uploaded, or what another server has sent. So no response of a route may run a script in that origin, or change its state.
  */
 
-/** `sandbox` gives a document an origin of its own, and allows neither scripts nor forms. This covers HTML, SVG and XML. */
-const contentSecurityPolicy =
-  "sandbox allow-downloads; default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
+const pageLimits = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
+/** `sandbox` gives a document an origin of its own, and allows no scripts. This covers HTML, SVG and XML. */
+const policyWithoutForms = `sandbox allow-downloads; ${pageLimits}`;
+const policyWithForms = `sandbox allow-downloads allow-forms; form-action 'self'; ${pageLimits}`;
 
 /**
  * Matches each content type that a browser would run as a script or a worker, because the console allows those of its own origin.
@@ -46,7 +47,7 @@ export function setResponseHeaders(reply: FastifyReply, response: RouteResponse,
     // A shared cache must not give the response to other users.
     if (name === 'cache-control' && !route.isPublic) addVary(reply, 'authorization');
   }
-  void reply.header('content-security-policy', contentSecurityPolicy);
+  void reply.header('content-security-policy', route.forms ? policyWithForms : policyWithoutForms);
 
   // The hook for CORS has set this header if a page of an allowed origin has sent the request.
   const exposedNames = reply.getHeader('access-control-expose-headers');

@@ -22,7 +22,7 @@ test.each([
   ['Task', { on: { space: 'note' } }, 'send.on.space: must be one of notes, not note'],
   ['Task', { on: { space: 'notes' }, args: { id: t.id } }, 'send.args: cannot be combined with on'],
   ['Task', { timeoutMs: 0 }, 'send.timeoutMs: must be a whole number from 1 to 3600000'],
-  ['Task', { retries: 3 }, 'retries'],
+  ['Task', { retries: 3 }, 'has no option retries: use writes'],
   ['Schedule', {}, "send.cron: must be a cron expression, such as '0 3 * * *'"],
   ['Schedule', { cron: '0 25 * * *' }, 'send.cron: must be a cron expression'],
   ['Schedule', { cron: '@daily', timeZone: 'Berlin' }, 'send.timeZone: must be the name of a time zone'],

@@ -39,6 +39,19 @@ const routes = parseRoutes({
     const { body, ...head } = parseQuery(request.url);
     return new Response(body, head);
   }),
+  confirm: route(
+    { method: ['GET', 'POST'], path: '/confirm', public: true, forms: true },
+    async (request) => {
+      const body =
+        request.method === 'GET'
+          ? `<form method="post"><button name="a" value="b">Yes</button></form><script>${script}</script>`
+          : `<p>${await request.text()}</p>`;
+      return new Response(body, { headers: { 'content-type': 'text/html' } });
+    },
+  ),
+  echo: route({ method: 'POST', path: '/echo', public: true }, async (request) =>
+    Response.json(await request.json()),
+  ),
   count: route({ method: 'POST', path: '/count', public: true }, () => Response.json(++postCount)),
 });
 const control = createServer((request, response) => {
@@ -130,6 +143,20 @@ test('the console can load no script, module, worker or service worker from a ro
   ];
   const { page } = await visit(`${gateway.url}/`, { forgives });
   for (const path of paths) expect([path, await listWaysToRun(page, path)]).toEqual([path, []]);
+});
+
+test('the page of a route with forms posts its form, and still runs no script', async () => {
+  const page = await openOrigin(gateway.url);
+  await page.goto(`${gateway.url}/routes/confirm`);
+  await page.getByRole('button').click();
+  await page.getByText('a=b').waitFor();
+  await page.goto(`${gateway.url}/livez`);
+  expect(await page.evaluate('localStorage.length')).toBe(0);
+});
+
+test('a body that is no JSON is a bad request', async () => {
+  const response = await fetch(`${gateway.url}/routes/echo`, { method: 'POST', body: '{' });
+  expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('not JSON')]);
 });
 
 test('a download works', async () => {

@@ -128,9 +128,12 @@ function queue.find_leased(attempt)
     return task
 end
 
--- Doubles with each attempt. A random quarter keeps tasks that have failed together from returning together.
-local function compute_backoff(attempt)
-    local backoff = math.min(FIRST_BACKOFF_MS * 2 ^ (attempt - 1), MAX_BACKOFF_MS)
+-- Doubles with each attempt, and begins anew after queue.restart(). A random quarter keeps tasks that have failed together from
+-- returning together.
+---@param task Task
+local function compute_backoff(task, now)
+    local time_of_retries = math.max(FIRST_BACKOFF_MS, now - task.first_run_at)
+    local backoff = math.min(FIRST_BACKOFF_MS * 2 ^ (task.attempt - 1), time_of_retries, MAX_BACKOFF_MS)
     return math.floor(backoff * (1 - math.random() / 4))
 end
 
@@ -140,7 +143,7 @@ end
 ---@return boolean has_given_up
 function queue.fail(task, failure, retry_for_ms)
     local now = task_clock.now()
-    local retry_at = now + compute_backoff(task.attempt)
+    local retry_at = now + compute_backoff(task, now)
     if retry_at <= task.first_run_at + retry_for_ms then
         storage.tasks():update(task.id, {{'=', 'state', 'waiting'}, {'=', 'due_at', retry_at}, {'=', 'failure', failure}})
         return false
