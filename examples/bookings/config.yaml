@@ -6,16 +6,21 @@ roles_cfg:
     access:
       visitors: []
       users: ['*:read', '*:write', 'organizations:found']
+      roles:
+        accountant: ['payments:all']
     spaces:
       # These two rules say who belongs to an organization, and who manages it. The other spaces inherit them.
       organizations:
-        read: { memberships: { user: { claim: sub } } }
+        read: { memberships: { user: { claim: sub } }, is_closed: { eq: false } }
         write: { memberships: { user: { claim: sub }, role: { eq: ADMIN } } }
         add: false # see foundOrganization
+        remove: false # see closeOrganization
         fields:
           - { name: id, type: unsigned }
           - { name: slug, type: string, unique: true, max: 40, pattern: '^[a-z0-9]+(-[a-z0-9]+)*$' }
           - { name: name, type: string }
+          # True while a task removes the organization. The `read` rule then hides it, with all that it has.
+          - { name: is_closed, type: boolean, default: false, write: false }
 
       memberships:
         read: { organization: readable }
@@ -35,6 +40,8 @@ roles_cfg:
             immutable: true
           - { name: user, type: string, index: true, immutable: true }
           - &role { name: role, type: string, values: [ADMIN, MEMBER, VIEWER], default: MEMBER }
+          # The address for reminders. It is null if the user had no verified address.
+          - { name: email, type: string, is_nullable: true, write: false }
 
       invitations:
         read:
@@ -61,6 +68,7 @@ roles_cfg:
           - { name: id, type: unsigned }
           - *organization
           - { name: name, type: string }
+          - { name: price_cents, type: unsigned, default: 0 }
 
       labels:
         read: { organization: readable }
@@ -76,8 +84,11 @@ roles_cfg:
         write: { or: [{ booked_by: { claim: sub } }, { organization: writable }] }
         add: false # see book
         remove: { status: { eq: CANCELED } }
+        expires: hold_until
         checks:
           ends_after_start: { ends_at: { gt: { field: starts_at } } }
+          # Only a payment clears `hold_until`. So a client cannot confirm without paying, and a confirmed booking never expires.
+          paid_before_confirmed: { or: [{ status: { ne: CONFIRMED } }, { hold_until: { is_null: true } }] }
         indexes: [[room_id, ends_at]]
         fields:
           - { name: id, type: unsigned }
@@ -93,6 +104,19 @@ roles_cfg:
             values: [TENTATIVE, CONFIRMED, CANCELED]
             default: TENTATIVE
             transitions: { TENTATIVE: [CONFIRMED, CANCELED], CONFIRMED: [CANCELED] }
+          - { name: price_cents, type: unsigned, default: 0, write: false }
+          - { name: hold_until, type: datetime, is_nullable: true, write: false }
+
+      # A payment outlasts its booking, so that its reference still identifies a repeated event.
+      payments:
+        read: { or: [{ booking: writable }, { permission: 'payments:all' }] }
+        write: false # see receivePayment
+        fields:
+          - { name: id, type: unsigned }
+          - { name: reference, type: string, unique: true }
+          - { name: booking_id, type: unsigned, is_nullable: true, references: bookings, on_remove: set_null }
+          - { name: cents, type: unsigned }
+          - { name: is_refund_due, type: boolean, default: false, index: true }
 
       booking_labels:
         read: { booking: readable }

@@ -1,8 +1,14 @@
 import { mutation, OperationError, t } from 'employee-gateway';
+import { findMembership } from './organizations.ts';
+import { enqueueReminder } from './reminders.ts';
+
+/** Long enough to enter a card, and short enough that an abandoned payment does not block the room. */
+const holdMs = 15 * 60 * 1000;
 
 export const book = mutation(
   {
-    description: 'Books a room, unless another booking overlaps. A booking can start when another ends.',
+    description:
+      'Books a room, unless another booking overlaps. A room with a price is only held until it is paid.',
     args: { roomId: t.id, title: t.string, startsAt: t.dateTime, endsAt: t.dateTime },
     returns: t.nullable(t.row('bookings')),
     writes: ['bookings'],
@@ -13,12 +19,8 @@ export const book = mutation(
   async ({ roomId, title, startsAt, endsAt }, db, caller) => {
     const user = caller.subject;
     const room = await db.rooms.get(roomId);
-    const [membership] = room
-      ? await db.memberships.find({
-          filter: { organizationId: { eq: room.organizationId }, user: { eq: user } },
-        })
-      : [];
-    if (!membership)
+    const membership = room && (await findMembership(db, room.organizationId, user));
+    if (!room || !membership)
       throw new OperationError('ROOM_NOT_FOUND', 'Your organizations have no room with this id');
     if (membership.role === 'VIEWER') throw new OperationError('BOOKING_FORBIDDEN', 'A viewer cannot book');
 
@@ -31,8 +33,22 @@ export const book = mutation(
     });
     if (overlaps > 0) throw new OperationError('ROOM_TAKEN', 'The room is already booked at this time');
 
-    const { organizationId } = membership;
-    db.bookings.add({ organizationId, roomId, title, startsAt, endsAt, bookedBy: user });
+    // The reminder needs the id before the commit.
+    const id = db.bookings.newId();
+    const { organizationId, priceCents } = room;
+    const holdUntil = priceCents > 0 ? new Date(Date.now() + holdMs).toISOString() : null;
+    db.bookings.add({
+      id,
+      organizationId,
+      roomId,
+      title,
+      startsAt,
+      endsAt,
+      bookedBy: user,
+      priceCents,
+      holdUntil,
+    });
+    enqueueReminder(db, { id, startsAt });
   },
   ({ bookings: [booking] }) => booking ?? null,
 );

@@ -1,4 +1,4 @@
-import { mutation, OperationError, t, type Caller } from 'employee-gateway';
+import { mutation, OperationError, t, type Caller, type Database } from 'employee-gateway';
 
 // The caller is not a member yet, so both mutations bypass the rules with `rows: 'all'`. Constraints still hold.
 
@@ -12,7 +12,8 @@ export const foundOrganization = mutation(
     rows: 'all',
   },
   ({ slug, name }, db, caller) => {
-    db.organizations.add({ slug, name, memberships: [{ user: caller.subject, role: 'ADMIN' }] });
+    const email = verifiedEmailOf(caller);
+    db.organizations.add({ slug, name, memberships: [{ user: caller.subject, role: 'ADMIN', email }] });
   },
   ({ organizations: [organization] }) => organization ?? null,
 );
@@ -28,19 +29,35 @@ export const acceptInvitation = mutation(
   },
   async ({ id }, db, caller) => {
     const email = verifiedEmailOf(caller);
-    const [invitation] = await db.invitations.find({ filter: { id: { eq: id }, email: { eq: email } } });
+    if (email === null)
+      throw new OperationError('EMAIL_NOT_VERIFIED', 'Verify your email address, and sign in again');
+
+    const [invitation] = await db.invitations.find({
+      filter: { id: { eq: id }, email: { eq: email }, organization: { isClosed: { eq: false } } },
+    });
     if (!invitation) throw new OperationError('INVITATION_NOT_FOUND', 'You have no invitation with this id');
 
     const { organizationId, role } = invitation;
-    db.memberships.add({ organizationId, role, user: caller.subject });
+    db.memberships.add({ organizationId, role, user: caller.subject, email });
     db.invitations.remove(id);
   },
   ({ memberships: [membership] }) => membership ?? null,
 );
 
-function verifiedEmailOf({ claims }: Caller): string {
+/** Resolves to null if the user is not a member, or the organization is closed. Code that bypasses the rules tests this. */
+export async function findMembership(db: Database, organizationId: number, user: string) {
+  const organization = await db.organizations.get(organizationId);
+  if (organization === null || organization.isClosed) return null;
+
+  const [membership] = await db.memberships.find({
+    filter: { organizationId: { eq: organizationId }, user: { eq: user } },
+  });
+  return membership ?? null;
+}
+
+function verifiedEmailOf({ claims }: Caller): string | null {
   const { email, email_verified: isVerified } = claims;
   // A filter normalizes its string, so an address with the Kelvin sign would find the invitations of one with a K.
   if (isVerified === true && typeof email === 'string' && email === email.normalize()) return email;
-  throw new OperationError('EMAIL_NOT_VERIFIED', 'Verify your email address, and sign in again');
+  return null;
 }

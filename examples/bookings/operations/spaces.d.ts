@@ -23,6 +23,8 @@ export interface Booking {
   readonly startsAt: string;
   readonly endsAt: string;
   readonly status: ('TENTATIVE' | 'CONFIRMED' | 'CANCELED');
+  readonly priceCents: number;
+  readonly holdUntil: string | null;
 }
 
 export interface Comment {
@@ -52,18 +54,29 @@ export interface Membership {
   readonly organizationId: number;
   readonly user: string;
   readonly role: ('ADMIN' | 'MEMBER' | 'VIEWER');
+  readonly email: string | null;
 }
 
 export interface Organization {
   readonly id: number;
   readonly slug: string;
   readonly name: string;
+  readonly isClosed: boolean;
+}
+
+export interface Payment {
+  readonly id: number;
+  readonly reference: string;
+  readonly bookingId: number | null;
+  readonly cents: number;
+  readonly isRefundDue: boolean;
 }
 
 export interface Room {
   readonly id: number;
   readonly organizationId: number;
   readonly name: string;
+  readonly priceCents: number;
 }
 
 interface _Spaces {
@@ -123,10 +136,13 @@ interface _Spaces {
       startsAt: string;
       endsAt: string;
       status?: ('TENTATIVE' | 'CONFIRMED' | 'CANCELED') | undefined;
+      priceCents?: number | undefined;
+      holdUntil?: string | null | undefined;
     };
     children: {
       bookingLabels: ['booking_labels', 'bookingId'];
       comments: ['comments', 'bookingId'];
+      payments: ['payments', 'bookingId'];
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
@@ -137,16 +153,19 @@ interface _Spaces {
       startsAt?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
       endsAt?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; ne?: string };
       status?: { eq?: ('TENTATIVE' | 'CONFIRMED' | 'CANCELED'); in?: readonly ('TENTATIVE' | 'CONFIRMED' | 'CANCELED')[]; ne?: ('TENTATIVE' | 'CONFIRMED' | 'CANCELED') };
+      priceCents?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      holdUntil?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; isNull?: boolean; ne?: string };
       organization?: _Spaces['organizations']['filter'];
       room?: _Spaces['rooms']['filter'];
       bookingLabels?: _Spaces['booking_labels']['filter'];
       comments?: _Spaces['comments']['filter'];
+      payments?: _Spaces['payments']['filter'];
       and?: readonly _Spaces['bookings']['filter'][];
       or?: readonly _Spaces['bookings']['filter'][];
       not?: _Spaces['bookings']['filter'];
       search?: string;
     };
-    order: 'id' | 'organizationId' | 'bookedBy' | 'title' | 'roomId' | 'startsAt' | 'endsAt' | 'status';
+    order: 'id' | 'organizationId' | 'bookedBy' | 'title' | 'roomId' | 'startsAt' | 'endsAt' | 'status' | 'priceCents' | 'holdUntil';
     permission: 'bookings:read' | 'bookings:write';
   };
   comments: {
@@ -232,19 +251,21 @@ interface _Spaces {
       organizationId: number;
       user: string;
       role?: ('ADMIN' | 'MEMBER' | 'VIEWER') | undefined;
+      email?: string | null | undefined;
     };
     filter: {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       organizationId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       user?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
       role?: { eq?: ('ADMIN' | 'MEMBER' | 'VIEWER'); in?: readonly ('ADMIN' | 'MEMBER' | 'VIEWER')[]; ne?: ('ADMIN' | 'MEMBER' | 'VIEWER') };
+      email?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; isNull?: boolean; ne?: string };
       organization?: _Spaces['organizations']['filter'];
       and?: readonly _Spaces['memberships']['filter'][];
       or?: readonly _Spaces['memberships']['filter'][];
       not?: _Spaces['memberships']['filter'];
       search?: string;
     };
-    order: 'id' | 'organizationId' | 'user' | 'role';
+    order: 'id' | 'organizationId' | 'user' | 'role' | 'email';
     permission: 'memberships:read' | 'memberships:write';
   };
   organizations: {
@@ -253,6 +274,7 @@ interface _Spaces {
       id?: number | undefined;
       slug: string;
       name: string;
+      isClosed?: boolean | undefined;
     };
     children: {
       bookingLabels: ['booking_labels', 'organizationId'];
@@ -266,6 +288,7 @@ interface _Spaces {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       slug?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
       name?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      isClosed?: { eq?: boolean; ne?: boolean };
       bookingLabels?: _Spaces['booking_labels']['filter'];
       bookings?: _Spaces['bookings']['filter'];
       invitations?: _Spaces['invitations']['filter'];
@@ -277,8 +300,32 @@ interface _Spaces {
       not?: _Spaces['organizations']['filter'];
       search?: string;
     };
-    order: 'id' | 'slug' | 'name';
+    order: 'id' | 'slug' | 'name' | 'isClosed';
     permission: 'organizations:read' | 'organizations:write';
+  };
+  payments: {
+    row: Payment;
+    newRow: {
+      id?: number | undefined;
+      reference: string;
+      bookingId?: number | null | undefined;
+      cents: number;
+      isRefundDue?: boolean | undefined;
+    };
+    filter: {
+      id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      reference?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      bookingId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; isNull?: boolean; ne?: number };
+      cents?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
+      isRefundDue?: { eq?: boolean; ne?: boolean };
+      booking?: _Spaces['bookings']['filter'];
+      and?: readonly _Spaces['payments']['filter'][];
+      or?: readonly _Spaces['payments']['filter'][];
+      not?: _Spaces['payments']['filter'];
+      search?: string;
+    };
+    order: 'id' | 'reference' | 'bookingId' | 'cents' | 'isRefundDue';
+    permission: 'payments:read' | 'payments:write' | 'payments:all';
   };
   rooms: {
     row: Room;
@@ -286,6 +333,7 @@ interface _Spaces {
       id?: number | undefined;
       organizationId: number;
       name: string;
+      priceCents?: number | undefined;
     };
     children: {
       bookings: ['bookings', 'roomId'];
@@ -294,6 +342,7 @@ interface _Spaces {
       id?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       organizationId?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       name?: { eq?: string; in?: readonly string[]; gt?: string; gte?: string; lt?: string; lte?: string; startsWith?: string; contains?: string; ne?: string };
+      priceCents?: { eq?: number; in?: readonly number[]; gt?: number; gte?: number; lt?: number; lte?: number; ne?: number };
       organization?: _Spaces['organizations']['filter'];
       bookings?: _Spaces['bookings']['filter'];
       and?: readonly _Spaces['rooms']['filter'][];
@@ -301,7 +350,7 @@ interface _Spaces {
       not?: _Spaces['rooms']['filter'];
       search?: string;
     };
-    order: 'id' | 'organizationId' | 'name';
+    order: 'id' | 'organizationId' | 'name' | 'priceCents';
     permission: 'rooms:read' | 'rooms:write';
   };
 }

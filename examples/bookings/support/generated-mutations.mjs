@@ -17,6 +17,8 @@ const samples = {
   bookedBy: 'new',
   email: 'new@example.com',
   content: 'AA==',
+  reference: 'new',
+  cents: 1,
   startsAt: '2030-05-06T10:00:00Z',
   endsAt: '2030-05-06T11:00:00Z',
 };

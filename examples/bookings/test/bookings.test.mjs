@@ -1,9 +1,10 @@
 // Run it with `node --test`.
 import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
 import { after, beforeEach, test } from 'node:test';
 import { startTestGateway } from 'employee-gateway/testing';
 
-const gateway = await startTestGateway();
+const gateway = await startTestGateway({ env: { MAIL_URL: '', PAYMENT_SECRET: '' } });
 after(() => gateway.stop());
 
 const userWith = (sub, email, isVerified = true) =>
@@ -23,7 +24,9 @@ const book = (from, to) =>
 const attach = (bytes) =>
   `addAttachment(input: { commentId: 1, name: "a.png", content: "${Buffer.alloc(bytes).toString('base64')}" })`;
 
-// The memberships 1 to 3: Ann is the admin, Bob a member, Vic a viewer. Bob has the booking 1. Kim is outside.
+let bookingId;
+
+// The memberships 1 to 3: Ann is the admin, Bob a member, Vic a viewer. Bob has a booking. Kim is outside.
 beforeEach(async () => {
   await gateway.reset();
   await write(ann, 'foundOrganization(slug: "acme", name: "Acme")');
@@ -35,7 +38,7 @@ beforeEach(async () => {
       rooms: { add: [{ name: "Attic" }, { name: "Cellar" }] }
     })`,
   );
-  await write(bob, book('10:00', '11:00'));
+  bookingId = (await bob.request(`mutation { ${book('10:00', '11:00')} { id } }`)).book.id;
 });
 
 void test('a slug has one format, however it is written', async () => {
@@ -78,7 +81,7 @@ void test('members cannot promote themselves, and lose everything when they leav
     'INVITATION_FORBIDDEN',
   );
   await write(bob, 'removeMembership(input: { id: 2 })');
-  await refused(bob, 'updateBooking(input: { id: 1, title: "Still mine" })', 'BOOKING_NOT_FOUND');
+  await refused(bob, `updateBooking(input: { id: ${bookingId}, title: "Still mine" })`, 'BOOKING_NOT_FOUND');
   await refused(bob, book('12:00', '13:00'), 'ROOM_NOT_FOUND');
 });
 
@@ -109,21 +112,25 @@ void test('of 20 simultaneous bookings of one slot, one succeeds', async () => {
 void test('no change of a booking gets past the test for overlaps', async () => {
   await refused(ann, book('10:30', '11:30'), 'ROOM_TAKEN');
   await violates(ann, book('13:00', '12:00'), 'ends_after_start');
-  await violates(bob, 'updateBooking(input: { id: 1, endsAt: "2030-05-06T18:00:00Z" })', 'ends_at.immutable');
-  await violates(bob, 'updateBooking(input: { id: 1, roomId: 2 })', 'room_id.immutable');
-  await refused(vic, 'updateBooking(input: { id: 1, status: CANCELED })', 'BOOKING_FORBIDDEN');
-  await write(bob, 'updateBooking(input: { id: 1, status: CANCELED })');
+  await violates(
+    bob,
+    `updateBooking(input: { id: ${bookingId}, endsAt: "2030-05-06T18:00:00Z" })`,
+    'ends_at.immutable',
+  );
+  await violates(bob, `updateBooking(input: { id: ${bookingId}, roomId: 2 })`, 'room_id.immutable');
+  await refused(vic, `updateBooking(input: { id: ${bookingId}, status: CANCELED })`, 'BOOKING_FORBIDDEN');
+  await write(bob, `updateBooking(input: { id: ${bookingId}, status: CANCELED })`);
   await write(ann, book('10:30', '11:30'));
-  await violates(bob, 'updateBooking(input: { id: 1, status: CONFIRMED })', 'status.transitions');
+  await violates(bob, `updateBooking(input: { id: ${bookingId}, status: CONFIRMED })`, 'status.transitions');
 });
 
 void test('a comment and its attachments belong to their author', async () => {
   await refused(
     vic,
-    'addComment(input: { bookingId: 1, author: "ann", text: "Forged" })',
+    `addComment(input: { bookingId: ${bookingId}, author: "ann", text: "Forged" })`,
     'COMMENT_FORBIDDEN',
   );
-  await write(vic, 'addComment(input: { bookingId: 1, text: "May I listen?" })');
+  await write(vic, `addComment(input: { bookingId: ${bookingId}, text: "May I listen?" })`);
   await refused(vic, 'updateComment(input: { id: 1, author: "ann" })', 'COMMENT_FORBIDDEN');
   await refused(ann, 'updateComment(input: { id: 1, author: "ann" })', 'COMMENT_FORBIDDEN');
   await refused(ann, attach(1), 'ATTACHMENT_FORBIDDEN');
@@ -137,9 +144,17 @@ void test('a client that chooses the largest id does not use up the ids of other
   await write(ann, 'addLabel(input: { organizationId: 1, name: "Next" })');
 });
 
-void test('only an admin removes the organization, with all that it has', async () => {
-  await write(vic, 'addComment(input: { bookingId: 1, text: "May I listen?" })');
-  await refused(bob, 'removeOrganization(input: { id: 1 })', 'ORGANIZATION_FORBIDDEN');
-  await write(ann, 'removeOrganization(input: { id: 1 })');
-  assert.equal(await countOf(gateway.as('unrestricted'), 'comments'), 0);
+void test('without MAIL_URL, a reminder completes without a mail', async () => {
+  const [startsAt, endsAt] = [10, 20].map((minutes) => new Date(Date.now() + minutes * 60_000).toISOString());
+  await write(ann, `book(roomId: 2, title: "Soon", startsAt: "${startsAt}", endsAt: "${endsAt}")`);
+  const attempts = await gateway.runTasks();
+  assert.deepEqual([attempts[0].name, attempts[0].error], ['sendReminder', null]);
+});
+
+void test('without PAYMENT_SECRET, the webhook refuses even an event that is signed with an empty secret', async () => {
+  const body = JSON.stringify({ reference: 'pay_1', bookingId: Number(bookingId), cents: 0 });
+  const headers = { 'x-signature': createHmac('sha256', '').update(body).digest('hex') };
+  const response = await fetch(new URL('/routes/payment', gateway.url), { method: 'POST', headers, body });
+  assert.equal(response.status, 500);
+  assert.equal(await countOf(gateway.as('unrestricted'), 'payments'), 0);
 });

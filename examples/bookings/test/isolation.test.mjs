@@ -26,6 +26,7 @@ for (const id of [1, 2]) {
       bookingLabels: [{ id: ${id}, labelId: ${id}, organizationId: ${id} }]
       comments: [{ id: ${id}, author: "ann", text: "Old", attachments: [{ id: ${id}, name: "Old", content: "AA==" }] }]
     }) { bookmark }
+    addPayment(input: { id: ${id}, bookingId: ${id}, reference: "pay_${id}", cents: 1 }) { bookmark }
     updateBooking(input: { id: ${id}, status: CANCELED }) { bookmark }
   }`);
 }
@@ -45,8 +46,9 @@ async function dryRun(user, { name, inputType }, input) {
 const allowed = /^(ACCEPTED|ROOM_IN_USE|BOOKING_LABEL_EXISTS)$/;
 const refusal = /^CONSTRAINT_VIOLATED$|FORBIDDEN$|_NOT_FOUND$/;
 
-/** True if the input adds an organization, a membership or a booking, which only the custom operations may do. */
-const isCustomOnly = (input) => /"(slug|user|bookedBy)":/.test(JSON.stringify(input));
+/** True for what only custom code may do: add an organization, a membership or a booking, remove an organization, or write a payment. */
+const isCustomOnly = ({ name }, input) =>
+  /^removeOrganization|Payment/.test(name) || /"(slug|user|bookedBy|payments)":/.test(JSON.stringify(input));
 
 for (const mutation of await listGeneratedMutations(operator)) {
   const expectOutcome = async (user, input, expected) => {
@@ -60,7 +62,7 @@ for (const mutation of await listGeneratedMutations(operator)) {
       const mixedInputs = Array.from({ length: idCount }, (_, boltAt) => withIds(template, boltAt).input);
       await Promise.all([
         // Within Acme the input is valid, so the refusals below are due to the organization.
-        expectOutcome(ann, input, isCustomOnly(input) ? /FORBIDDEN$/ : allowed),
+        expectOutcome(ann, input, isCustomOnly(mutation, input) ? /FORBIDDEN$/ : allowed),
         expectOutcome(eve, input, refusal),
         ...(idCount > 1 ? mixedInputs.map((mixed) => expectOutcome(ann, mixed, refusal)) : []),
       ]);
@@ -69,7 +71,16 @@ for (const mutation of await listGeneratedMutations(operator)) {
 }
 
 void test('an outsider reads nothing', async () => {
-  const lists = ['invitations', 'rooms', 'labels', 'bookings', 'bookingLabels', 'comments', 'attachments'];
+  const lists = [
+    'invitations',
+    'rooms',
+    'labels',
+    'bookings',
+    'payments',
+    'bookingLabels',
+    'comments',
+    'attachments',
+  ];
   const counts = await eve.request(`{ ${lists.map((list) => `${list} { totalCount }`).join(' ')} }`);
   for (const list of lists) assert.equal(counts[list].totalCount, 0, list);
   const others = await eve.request('{ organization(id: 1) { id } membership(id: 1) { id } }');

@@ -1,60 +1,23 @@
-import { execFileSync } from 'node:child_process';
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parse } from 'yaml';
-import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
 import { callerOf, type Caller } from '../../support/callers.js';
-import { Launched, Place } from '../../support/processes/launched.js';
+import { ExampleProject, readCodeBlocks } from '../../support/processes/example-project.js';
 
 /* examples/blog, set up as its README says. Each test continues the one before. */
 
-const example = join(packageRoot, 'examples/blog');
-const program = [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js')];
-const readme = await readFile(join(example, 'README.md'), 'utf8');
-const [setup = '', signUp = '', feed = '', browse = '', publishing = '', clap = ''] = Array.from(
-  readme.matchAll(/^```\w+\n(.*?)^```/gms),
-  ([, text]) => text,
-);
+const [, signUp = '', feed = '', browse = '', publishing = '', clap = ''] = await readCodeBlocks('blog');
 
-let place: Place;
-let gateway: Launched;
+let project: ExampleProject;
 let visitor: Caller;
 let ann: Caller & { id: string };
 let bob: Caller & { id: string };
 
 beforeAll(async () => {
-  place = await Place.create();
-  await mkdir(join(place.directory, 'node_modules'));
-  await symlink(packageRoot, join(place.directory, 'node_modules/employee-gateway'));
-  execFileSync('sh', ['-ec', setup.replace(/^npx .*/m, '')], { cwd: place.directory });
-  const config = await readFile(place.configPath, 'utf8');
-  await writeFile(
-    place.configPath,
-    config.replaceAll(/:330(\d)/g, (_, number) => `:${place.ports[number - 1]}`),
-  );
-  gateway = new Launched([...program, 'start'], place.environment, place.directory);
-  await gateway.waitForOutput(/Ctrl-C stops everything/);
-  visitor = callerOf(place.url);
+  project = await ExampleProject.start('blog');
+  visitor = callerOf(project.url);
 });
-afterAll(async () => {
-  gateway.signal('SIGTERM');
-  await gateway.exit();
-  await place.leave();
-});
+afterAll(() => project.stop());
 
-const typesIn = (folder: string) => readFile(join(folder, 'operations/spaces.d.ts'), 'utf8');
-
-test('the example has the cluster of a new project, and current types', async () => {
-  const [blog, shipped] = await Promise.all(
-    [join(example, 'config.yaml'), getDefaultClusterConfigPath(packageRoot)].map(async (path) => ({
-      ...parse(await readFile(path, 'utf8')),
-      roles_cfg: null,
-    })),
-  );
-  expect(blog).toEqual(shipped);
-  expect(await typesIn(example)).toBe(await typesIn(place.directory));
-});
+test('the example has the cluster of a new project, and current types', () => project.expectCurrentFiles());
 
 test('visitors sign up and sign in', async () => {
   const register = async (username: string) => {
@@ -63,7 +26,7 @@ test('visitors sign up and sign in', async () => {
     const session = await visitor.post<{ signIn: { token: string } }>(
       `{ signIn(email: "${username}@EXAMPLE.com", password: "long enough") { token } }`,
     );
-    return { ...callerOf(place.url, session.data?.signIn.token), id: data?.signUp.user.id ?? '' };
+    return { ...callerOf(project.url, session.data?.signIn.token), id: data?.signUp.user.id ?? '' };
   };
   [ann, bob] = await Promise.all([register('ann'), register('bob')]);
   const wrong = ['ann', 'unknown'].map((name) =>
@@ -118,21 +81,13 @@ test('a visitor finds published articles by their words, with page numbers and t
 });
 
 test('its own tests pass', async () => {
-  const run = new Launched(
-    [process.execPath, '--test', '--test-reporter=tap'],
-    place.environment,
-    place.directory,
-  );
+  const run = project.launchTests();
   expect(await run.exit(), run.output).toBe(0);
   expect(run.output).toContain('# pass 5');
 });
 
 test('check finds nothing in the rules and the files', async () => {
-  const check = new Launched(
-    [...program, 'check', '--environment-file', '.env'],
-    place.environment,
-    place.directory,
-  );
+  const check = project.launch(['check', '--environment-file', '.env']);
   expect(await check.exit()).toBe(0);
   expect(check.output).toMatch(/ok +rules/);
 });
