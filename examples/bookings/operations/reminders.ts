@@ -35,6 +35,7 @@ export const sendReminder = task(
 
     const mailUrl = process.env['MAIL_URL'];
     if (!mailUrl) {
+      // oxlint-disable-next-line no-console -- The output of the gateway stands in for the mail.
       console.log(`The reminder for booking ${bookingId} is not sent, because MAIL_URL is not set`);
       return;
     }
