@@ -5,10 +5,11 @@ import { json } from 'node:stream/consumers';
 
 /** Resolves to a service that records each request in `requests`, and responds with `status`. */
 export async function startMailService() {
-  const server = createServer(async (request, response) => {
+  async function receive(request, response) {
     service.requests.push({ key: request.headers['idempotency-key'], body: await json(request) });
     response.writeHead(service.status).end();
-  });
+  }
+  const server = createServer((request, response) => void receive(request, response));
   await once(server.listen(0, '127.0.0.1'), 'listening');
 
   const service = {

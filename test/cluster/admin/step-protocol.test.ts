@@ -18,6 +18,7 @@ const stepNames = Object.keys(stepTable).toSorted();
 const helperModules = [
   'constraint_plan',
   'estimates',
+  'expiry_plan',
   'limit_plan',
   'plan',
   'plan_warnings',
@@ -119,6 +120,7 @@ describe.each(versions)('a node of the %s version', (version) => {
     expect(await run('erasure.erase', { hash, space: 'books', ids: [1] })).toEqual({
       changes: 0,
       results: 0,
+      tasks: 0,
     });
     const movedRow = { space: 'books', first: null, last: 1, finding: undefined };
     expect(await run('undo.apply', { hash, rows: [movedRow] })).toEqual([{ code: 'MOVED', field: [] }]);
