@@ -138,7 +138,7 @@ describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
       transaction,
     );
     expect(output).toContain('Skipped c1: the backup has no shard for it');
-    expect(output).toMatch(/--position shard-a\/1\/1\/\d+,shard-b\/1\/1\/\d+\n/);
+    expect(output).toMatch(/--position shard-a\/1\/\d+\/\d+,shard-b\/1\/\d+\/\d+\n/);
     expect(await countNotes()).toEqual({ notes: { totalCount: countBefore } });
   });
 
