@@ -29,7 +29,7 @@ interface TaskOptions<Written extends SpaceName> {
 
 /** One attempt at a task. */
 export interface TaskRun {
-  /** The same in each attempt. Pass it to other services as an idempotency key. */
+  /** The id of the task, which all its attempts share. Pass it to other services as an idempotency key. */
   readonly id: string;
   /** Counts from 1. */
   readonly attempt: number;

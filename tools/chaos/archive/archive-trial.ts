@@ -31,7 +31,7 @@ const transfersOfLoad = 20;
 
 interface TrialOptions {
   readonly cluster: PrivateCluster;
-  /** Of a gateway whose requests the other checks do not count. */
+  /** The client of a gateway whose requests the other checks do not count. */
   readonly client: GraphQLClient;
   readonly seed: number;
   readonly signal: AbortSignal;

@@ -10,7 +10,7 @@ export interface Transfer {
 export interface StoredLedger {
   readonly withdrawn: number;
   readonly deposited: number;
-  /** Of the transfers that have a receipt. */
+  /** The numbers of the transfers that have a receipt. */
   readonly numbers: readonly number[];
 }
 

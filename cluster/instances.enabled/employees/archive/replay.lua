@@ -148,10 +148,4 @@ local function replay(request)
     }
 end
 
-local ok, result = pcall(replay, json.decode(io.read('*a')))
-if not ok then
-    io.stderr:write(tostring(result))
-    os.exit(1)
-end
-print_json({result = result})
-os.exit(0)
+scratch.run_script(function(request) return {result = replay(request)} end)

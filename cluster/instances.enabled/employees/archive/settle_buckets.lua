@@ -4,7 +4,6 @@ local fio = require('fio')
 
 package.path = fio.dirname(fio.dirname(arg[0])) .. '/?.lua;' .. package.path
 
-local json = require('json')
 local scratch = require('backup.scratch')
 
 ---@param ids integer[]
@@ -24,10 +23,4 @@ local function settle(request)
     return box.backup.start()
 end
 
-local ok, result = pcall(settle, json.decode(io.read('*a')))
-if not ok then
-    io.stderr:write(tostring(result))
-    os.exit(1)
-end
-io.stdout:write(json.encode(result))
-os.exit(0)
+scratch.run_script(settle)

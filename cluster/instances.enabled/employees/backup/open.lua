@@ -112,11 +112,4 @@ end
 -- With 17 digits, every double keeps its exact value.
 json.cfg({encode_number_precision = 17})
 
-local request = json.decode(io.read('*a'))
-local ok, result = pcall(open_backup, request)
-if not ok then
-    io.stderr:write(tostring(result))
-    os.exit(1)
-end
-io.stdout:write(json.encode(result))
-os.exit(0)
+scratch.run_script(open_backup)

@@ -1,4 +1,5 @@
 -- Loads the data files in the working directory, for a script that works on a scratch copy of a backup or an archive.
+local json = require('json')
 local word_indexes = require('records.catalog.word_indexes')
 
 local scratch = {}
@@ -28,6 +29,19 @@ function scratch.become_writable()
     if are_word_indexes_valid then
         box.space._schema:replace({word_indexes.TERM, box.info.synchro.queue.term})
     end
+end
+
+-- Calls `main` with the JSON of the standard input, prints its result as one line of JSON, and exits. After an error, exits with 1.
+---@param main fun(request: table): table
+function scratch.run_script(main)
+    local ok, result = pcall(main, json.decode(io.read('*a')))
+    if not ok then
+        io.stderr:write(tostring(result))
+        os.exit(1)
+    end
+    io.stdout:write(json.encode(result), '\n')
+    io.stdout:flush()
+    os.exit(0)
 end
 
 return scratch

@@ -21,7 +21,7 @@ export interface ShardCopies {
 export interface Settlement {
   /** All buckets that the shard has afterwards. */
   readonly owned: BucketSet;
-  /** Those of them that are not active yet. */
+  /** The owned buckets that are not active yet. */
   readonly activate: readonly number[];
   /** Buckets that it would serve, or go on to move, although they belong to another shard. */
   readonly discard: readonly number[];

@@ -78,10 +78,18 @@ function selection.walk(selected, visit)
     end
     local after = selected.after
     local ranks = rank_states(selected.states)
+    local function is_passed(kind, rank)
+        if after == nil then
+            return false
+        elseif kind == after.kind then
+            return rank < (ranks[after.state] or 0)
+        end
+        return kind < after.kind
+    end
+
     for _, kind in ipairs(list_kind_names(selected.kind)) do
         for rank, state in ipairs(selected.states) do
-            local is_passed = after ~= nil and (kind < after.kind or (kind == after.kind and rank < (ranks[after.state] or 0)))
-            if not is_passed and not walk_group(kind, state, after, visit) then
+            if not is_passed(kind, rank) and not walk_group(kind, state, after, visit) then
                 return
             end
         end
