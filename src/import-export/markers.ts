@@ -18,6 +18,15 @@ const needsEscaping = new RegExp(`^'*(?:${formulaStart}|${hiddenMarker}$|${incom
 /** Returns the CSV cell for a string: with an apostrophe in front if the string looks like a formula or a marker. */
 export const escapeText = (text: string): string => (needsEscaping.test(text) ? `'${text}` : text);
 
+const looksLikeMarker = new RegExp(`^'*(?:${hiddenMarker}$|${incompleteMarker})`);
+
+/** Returns the cell of a workbook for a string. Such a cell has a type and is never run, so only a marker needs the apostrophe. */
+export const escapeMarker = (text: string): string => (looksLikeMarker.test(text) ? `'${text}` : text);
+
+/** Removes the apostrophe that `escapeMarker` has added, if any. */
+export const unescapeMarker = (cell: string): string =>
+  cell.startsWith("'") && looksLikeMarker.test(cell) ? cell.slice(1) : cell;
+
 /** Removes the apostrophe that `escapeText` has added, if any. */
 export const unescapeText = (cell: string): string =>
   cell.startsWith("'") && needsEscaping.test(cell) ? cell.slice(1) : cell;

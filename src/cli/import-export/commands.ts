@@ -50,6 +50,16 @@ export const fileCommands: CommandDefinitions = {
       },
       '--skip-invalid': { description: 'Write the valid rows even if others have problems' },
       ...formatOption,
+      '--columns': {
+        placeholder: 'fields',
+        description:
+          'The field of each column, such as id,name,-,brand.name, or pairs such as Title=name,#3=price',
+      },
+      '--header': {
+        placeholder: 'answer',
+        description: 'yes or no, if the first line can be a header or a row',
+      },
+      '--sheet': { placeholder: 'name', description: 'The sheet to read, if a workbook has several' },
       '--ignore': {
         placeholder: 'columns',
         description: 'Skip these columns, such as notes,total or #1. Repeatable',
@@ -61,10 +71,19 @@ export const fileCommands: CommandDefinitions = {
       '--delimiter': { placeholder: 'name', description: 'comma, semicolon, tab or pipe' },
       '--null': {
         placeholder: 'string',
-        description: "The string that means null, such as NULL or '\\N'; '' if only empty cells are null",
+        description:
+          "A string that means null, such as NULL or '\\N'; '' if only empty cells are null. Repeatable",
       },
       '--escapes': { placeholder: 'style', description: 'backslash for a database dump, or none' },
       '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
+      '--percent': {
+        placeholder: 'meaning',
+        description: 'fraction to read 52% as 0.52, or number to read 52',
+      },
+      '--controls': {
+        placeholder: 'action',
+        description: 'remove or space, for control characters that a field does not allow',
+      },
       '--dates': { placeholder: 'order', description: 'dmy, mdy or ymd, for dates such as 03/04/2025' },
       '--century': {
         placeholder: 'year',

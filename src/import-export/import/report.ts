@@ -1,5 +1,21 @@
 /* What an import reports: docs/import.md#over-http. The console imports these types, so the file imports nothing. */
 
+/** The columns of a file, with all that a form for the option `columns` needs. */
+export interface ImportLayout {
+  /** Where the names of the columns come from: a header, the keys of JSON, or nowhere. Keys have no positions. */
+  readonly names: 'header' | 'keys' | 'none';
+  readonly columns: readonly {
+    /** Empty if the column has no name. */
+    readonly header: string;
+    /** The first cells that are not empty, shortened. */
+    readonly samples: readonly string[];
+    /** One of `targets`, or `-` for a skipped column. Null if the column matches nothing. */
+    readonly target: string | null;
+  }[];
+  /** What a column can fill: the fields, and labels such as `category.name`. */
+  readonly targets: readonly string[];
+}
+
 /** A mistake in the file, or a row that the nodes have refused. */
 export interface ImportProblem {
   /** The line number, from 1. Null if the problem concerns the whole file. */
@@ -11,6 +27,8 @@ export interface ImportProblem {
   readonly question?: { readonly option: string; readonly choices: readonly string[] };
   /** A value for the option `by` that would avoid the problem, because the import would then update stored rows by that key. */
   readonly upsertBy?: string;
+  /** Present in the first problem that the option `columns` can settle. */
+  readonly layout?: ImportLayout;
 }
 
 export interface ImportProgress {
@@ -83,11 +101,16 @@ export interface ImportParameters {
   readonly encoding?: string;
   readonly delimiter?: string;
   readonly escapes?: string;
-  /** The cell that stands for null. The empty string says that only an empty cell does. */
+  /** The cells that stand for null, one on each line. The empty string alone says that only an empty cell does. */
   readonly null?: string;
   readonly decimal?: string;
   readonly dates?: string;
   readonly century?: string;
   readonly timezone?: string;
   readonly ignore?: string;
+  readonly columns?: string;
+  readonly header?: string;
+  readonly sheet?: string;
+  readonly percent?: string;
+  readonly controls?: string;
 }

@@ -1,6 +1,6 @@
 import type { TimeZoneOffsets } from '../../records/values/periods.js';
 import type { Ambiguities } from './convention.js';
-import type { FileReadOptions } from './row-file.js';
+import type { FileReadOptions, LabelTarget } from './row-file.js';
 
 /** What the parsers of cells know about an imported file: the user's options, and what was detected. */
 export interface CellSettings extends FileReadOptions {
@@ -10,6 +10,12 @@ export interface CellSettings extends FileReadOptions {
   readonly prefersDecimalPoint: boolean;
   /** Where the parsers record cells that can be read in several ways. Shared by all columns. */
   readonly ambiguities: Ambiguities;
+  /** True if the import skips invalid rows. A cell that is invalid without an option is then a plain problem, and no question. */
+  readonly skipsInvalid?: boolean | undefined;
+  /** True if the option `columns` has chosen the field of this column. */
+  readonly isMapped?: boolean | undefined;
+  /** The labels by which the caller can give references. */
+  readonly labels?: readonly LabelTarget[] | undefined;
 }
 
 /**

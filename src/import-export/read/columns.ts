@@ -4,19 +4,23 @@ import type { Space, SpaceField } from '../../records/model/space.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
 import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
-import type { HeaderMatcher, ColumnTarget } from './headers.js';
+import type { ColumnMapping } from './column-mapping.js';
+import { isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
 import {
   CellMistake,
   quoteExcerpt,
   type FileRow,
   type FileProblem,
   type FileReadOptions,
+  type LabelTarget,
+  type RowLabel,
 } from './row-file.js';
 
 /** What the readers of CSV and of JSON Lines need to turn one file into rows. */
 export interface FileReadContext {
   readonly headers: HeaderMatcher;
   readonly columns: ColumnRegistry;
+  readonly mapping: ColumnMapping;
   readonly options: FileReadOptions;
 }
 
@@ -24,6 +28,7 @@ export interface FileReadContext {
 export interface RowDraft extends FileRow {
   readonly values: (StoredValue | undefined)[];
   readonly problems: FileProblem[];
+  labels?: readonly RowLabel[] | undefined;
 }
 
 /**
@@ -37,11 +42,14 @@ export const ignoreCell: ColumnReader = () => {};
 /** Creates the reader for each column of one file, and records which fields the file has. */
 export class ColumnRegistry {
   readonly headersByField = new Map<SpaceField, string>();
+  readonly labelTargets = new Set<LabelTarget>();
   readonly warnings = new Set<string>();
   readonly #space: Space;
-  readonly #settings: CellSettings;
+  readonly #settings: Omit<CellSettings, 'prefersDecimalPoint'>;
+  /** Set before the first column is added. */
+  prefersDecimalPoint = true;
 
-  constructor(space: Space, settings: CellSettings) {
+  constructor(space: Space, settings: Omit<CellSettings, 'prefersDecimalPoint'>) {
     this.#space = space;
     this.#settings = settings;
   }
@@ -56,13 +64,14 @@ export class ColumnRegistry {
       return ignoreCell;
     }
     if (target === 'id') return this.#addCompositeId(header);
+    if (isLabelTarget(target)) return this.#addLabel(header, target, overrides);
 
     this.headersByField.set(target, header);
     return this.#createReader(header, target, overrides);
   }
 
   #createReader(header: string, field: SpaceField, overrides: Partial<CellSettings>): ColumnReader {
-    const readCell = createCellReader(field, header, { ...this.#settings, ...overrides });
+    const readCell = this.#createCellReader(header, field, overrides);
     return (row, text, json) => {
       if (text === null) {
         row.values[field.index] = null;
@@ -72,6 +81,28 @@ export class ColumnRegistry {
       const value = json === undefined ? readCell(text) : validateCellInput(toJsonInput(json), field);
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
+    };
+  }
+
+  #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {
+    const { prefersDecimalPoint } = this;
+    return createCellReader(field, header, { ...this.#settings, prefersDecimalPoint, ...overrides });
+  }
+
+  /** Adds a column whose cells identify referenced rows by a unique field. The import resolves the labels that its reader collects. */
+  #addLabel(header: string, target: LabelTarget, overrides: Partial<CellSettings>): ColumnReader {
+    const { reference, field } = target;
+    this.headersByField.set(reference, header);
+    this.labelTargets.add(target);
+
+    // The reference decides whether a cell such as `N/A` can stand for no value.
+    const labelField = { ...field, isNullable: reference.isNullable };
+    const readCell = this.#createCellReader(header, labelField, overrides);
+    return (row, text) => {
+      const value = text === null ? null : readCell(text);
+      if (value instanceof CellMistake) reportMistake(row, header, text ?? '', value);
+      else if (value === null) row.values[reference.index] = null;
+      else row.labels = [...(row.labels ?? []), { target, value }];
     };
   }
 

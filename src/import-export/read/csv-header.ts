@@ -1,24 +1,27 @@
-import { parseRecords, type CsvRecord, type CsvDialect } from './csv-records.js';
-import type { DecodedText } from './encoding.js';
+import type { ColumnMapping } from './column-mapping.js';
+import { countFilledCells, isBlank, type CsvRecord, type CsvDialect } from './csv-records.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
 import { isPositionName } from './ignored-columns.js';
-import {
-  quoteExcerpt,
-  createUnreadableError,
-  UnreadableFileError,
-  type FileReadOptions,
-} from './row-file.js';
-
-const delimiters = { comma: ',', semicolon: ';', tab: '\t', pipe: '|' } as const;
-
-/** How many records are searched for the header. Titles and notes above a table take only a few lines. */
-const maxHeaderRecords = 20;
-/** How many characters are searched for the header. With a wrong delimiter, a quote can seem to stay open for the whole file. */
-const maxHeaderLength = 256 * 1024;
+import { quoteExcerpt, createUnreadableError, type FileReadOptions, type ReadChoice } from './row-file.js';
+import { detectShape, type GridStart, type TableShape } from './table-shape.js';
 
 export interface CsvHeader extends CsvRecord, CsvDialect {
   /** The records above the header, without the empty ones. Excel's line `sep=;` counts as a title. */
   readonly titles: readonly CsvRecord[];
+  /** True if the file has no header. `line` is then the line of the first row, and each cell is null. */
+  readonly isMissing: boolean;
+}
+
+export interface HeaderChoice {
+  readonly header: CsvHeader;
+  /** True if the header can also be the first row, so that the user must decide. */
+  readonly isUnclear: boolean;
+}
+
+interface HeaderSearch {
+  readonly headers: HeaderMatcher;
+  readonly mapping: ColumnMapping;
+  readonly options: FileReadOptions;
 }
 
 /** A record that can be the header, if the file has this delimiter. */
@@ -29,82 +32,89 @@ interface Candidate {
   readonly recordsAbove: readonly CsvRecord[];
 }
 
-export const isBlank = (cell: string | null): boolean => cell === null || cell.trim() === '';
-const countFilledCells = ({ cells }: CsvRecord): number => cells.filter((cell) => !isBlank(cell)).length;
-
 /**
- * Finds the header and the delimiter of a CSV file. It parses the first records with each delimiter, and chooses the record in which
- * most cells name a field.
+ * Finds the header and the delimiter of a file. Where names say what the columns are, the header is the record in which most cells are
+ * known names. Otherwise the shape of the first records decides.
  * @throws UnreadableFileError
  */
-export async function findHeader(
-  text: DecodedText,
-  headers: HeaderMatcher,
-  options: FileReadOptions,
-): Promise<CsvHeader> {
-  const start = await readStart(text);
-  const looksLikeJson = /^\s*(\{\s*"|\[\s*\{)/.test(start);
-  if (looksLikeJson) throw createUnreadableError(1, 'The file is JSON, not CSV: import JSON Lines as .jsonl');
-  if (start.trim() === '')
-    throw createUnreadableError(
-      null,
-      `The file is empty: it needs a header with fields such as ${headers.formatFieldNames()}`,
-    );
+export function findHeader(starts: readonly GridStart[], search: HeaderSearch): HeaderChoice {
+  const { headers, mapping, options } = search;
+  const isByPosition = mapping.columns.length > 0 && !mapping.usesHeaders;
+  const namedHeader = isByPosition || options.header === 'no' ? null : findHeaderByNames(starts, search);
+  if (namedHeader !== null) return { header: namedHeader, isUnclear: false };
 
-  const candidates = await listCandidates(start, headers, options);
+  const shape = detectShape(starts);
+  if (shape === null) {
+    const message = `The file is empty: it needs a header with fields such as ${headers.formatFieldNames()}`;
+    throw createUnreadableError(null, message);
+  }
+
+  const hasHeader = options.header ?? guessWhetherHeader(shape, headers);
+  return { header: chooseHeaderByShape(shape, hasHeader ?? 'yes'), isUnclear: hasHeader === undefined };
+}
+
+/** Returns undefined if neither the shape nor the names of the fields tell. */
+function guessWhetherHeader(
+  { first, firstIs }: TableShape,
+  headers: HeaderMatcher,
+): ReadChoice<'header'> | undefined {
+  const fieldCount = first.cells.filter((cell) => cell !== null && headers.find(cell) !== undefined).length;
+  const namesMostFields = fieldCount > countFilledCells(first) / 2;
+  if (firstIs === 'header' || namesMostFields) return 'yes';
+  if (firstIs === 'row') return fieldCount === 0 ? 'no' : undefined;
+  return fieldCount > 0 ? 'yes' : undefined;
+}
+
+export function chooseHeaderByShape(shape: TableShape, hasHeader: ReadChoice<'header'>): CsvHeader {
+  const { first, below, delimiter, titles } = shape;
+  const header = { ...first, delimiter, titles, isPadded: isPadded(first), isMissing: false };
+  if (hasHeader === 'yes') return header;
+
+  const width = Math.max(...[first, ...below].map(({ cells }) => cells.length));
+  return { ...header, cells: Array.from({ length: width }, () => null), isMissing: true };
+}
+
+/** A record such as `id, name, email` shows that the spaces around cells are only layout. */
+function isPadded({ cells }: CsvRecord): boolean {
+  const laterCells = cells.slice(1);
+  return laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '));
+}
+
+/** Returns null if no record names a field or a mapped column. */
+function findHeaderByNames(starts: readonly GridStart[], search: HeaderSearch): CsvHeader | null {
+  const countKnownNames = createNameCounter(search);
+  const candidates = starts.flatMap(({ delimiter, records }) =>
+    records.map((record, index): Candidate => {
+      const knownNameCount = countKnownNames(record);
+      return { record, delimiter, knownNameCount, recordsAbove: records.slice(0, index) };
+    }),
+  );
+
   const [best] = candidates.toSorted(compareCandidates);
-  if (best === undefined || best.knownNameCount === 0) throw createMissingHeaderError(start, headers);
+  if (best === undefined || best.knownNameCount === 0) return null;
   assertNoRowAbove(best);
 
   const { record, delimiter, recordsAbove } = best;
-  // A header such as `id, name, email` shows that the spaces around cells are only layout.
-  const laterCells = record.cells.slice(1);
-  const isPadded = laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '));
-  return { ...record, delimiter, titles: recordsAbove, isPadded };
+  return { ...record, delimiter, titles: recordsAbove, isPadded: isPadded(record), isMissing: false };
 }
 
-async function readStart(text: DecodedText): Promise<string> {
-  let start = '';
-  for await (const chunk of text.readChunks()) {
-    start += chunk;
-    if (start.length > maxHeaderLength) break;
-  }
-  return start;
-}
+/** Returns a function that counts the cells that name a field, or a column that the user has mapped or wants ignored. */
+function createNameCounter({ headers, mapping, options }: HeaderSearch): (record: CsvRecord) => number {
+  const toNameSet = (names: readonly string[]) =>
+    new Set(names.filter((name) => !isPositionName(name.trim())).map(normalizeHeader));
+  const ignoredNames = toNameSet(options.ignore ?? []);
+  const mappedNames = toNameSet(mapping.columns.map(({ source }) => source));
+  const isUsed = (name: string) => headers.find(name) !== undefined || mappedNames.has(normalizeHeader(name));
 
-async function listCandidates(
-  start: string,
-  headers: HeaderMatcher,
-  { delimiter: givenDelimiter, ignore = [] }: FileReadOptions,
-): Promise<readonly Candidate[]> {
-  const ignoredNames = new Set(ignore.filter((name) => !isPositionName(name.trim())).map(normalizeHeader));
-  const possibleDelimiters = givenDelimiter ? [delimiters[givenDelimiter]] : Object.values(delimiters);
+  return ({ cells }) => {
+    const names = cells.filter((cell) => cell !== null);
+    const otherNames = names.filter((name) => !isUsed(name));
+    const usedCount = names.length - otherNames.length;
+    // A header must name at least one field. Ignored names are not enough, because a row of data can have them as values.
+    if (usedCount === 0) return 0;
 
-  const candidates: Candidate[] = [];
-  for (const delimiter of possibleDelimiters) {
-    const records = await parseFirstRecords(start, delimiter);
-    for (const [index, record] of records.entries()) {
-      const knownNameCount = countKnownNames(record, headers, ignoredNames);
-      candidates.push({ record, delimiter, knownNameCount, recordsAbove: records.slice(0, index) });
-    }
-  }
-  return candidates;
-}
-
-/** Counts the cells that name a field, or a column that the user wants ignored. */
-function countKnownNames(
-  { cells }: CsvRecord,
-  headers: HeaderMatcher,
-  ignoredNames: ReadonlySet<string>,
-): number {
-  const names = cells.filter((cell) => cell !== null);
-  const otherNames = names.filter((name) => headers.find(name) === undefined);
-  const fieldCount = names.length - otherNames.length;
-  // A header must name at least one field. Ignored names are not enough, because a row of data can have them as values.
-  if (fieldCount === 0) return 0;
-
-  const ignoredCount = otherNames.filter((name) => ignoredNames.has(normalizeHeader(name))).length;
-  return fieldCount + ignoredCount;
+    return usedCount + otherNames.filter((name) => ignoredNames.has(normalizeHeader(name))).length;
+  };
 }
 
 /** Sorts the best candidate first: by most known names, then by the earliest line, then by most cells. */
@@ -112,15 +122,6 @@ function compareCandidates(a: Candidate, b: Candidate): number {
   if (a.knownNameCount !== b.knownNameCount) return b.knownNameCount - a.knownNameCount;
   if (a.record.line !== b.record.line) return a.record.line - b.record.line;
   return b.record.cells.length - a.record.cells.length;
-}
-
-function createMissingHeaderError(start: string, headers: HeaderMatcher): UnreadableFileError {
-  const [firstLine = ''] = start.trim().split(/[\r\n]/, 1);
-  const advice = `name its columns as in ${headers.formatFieldNames()}, with commas, semicolons or tabs between them`;
-  return createUnreadableError(
-    1,
-    `The file begins with ${quoteExcerpt(firstLine)}, and has no header: ${advice}`,
-  );
 }
 
 /**
@@ -137,19 +138,11 @@ function assertNoRowAbove({ record: header, recordsAbove }: Candidate): void {
     );
 }
 
-/** Resolves to the first records that are not empty. Stops at a syntax error. */
-async function parseFirstRecords(start: string, delimiter: string): Promise<readonly CsvRecord[]> {
-  // Chunks of 4,096 characters let the parser stop soon after it has enough records.
-  const chunks = start.match(/[^]{1,4096}/gu) ?? [];
-  const filledRecords: CsvRecord[] = [];
-  try {
-    for await (const records of parseRecords(chunks, { delimiter, isPadded: false })) {
-      filledRecords.push(...records.filter((record) => countFilledCells(record) > 0));
-      if (filledRecords.length >= maxHeaderRecords) break;
-    }
-  } catch (error) {
-    // The delimiter can be the wrong one. Otherwise, the error is reported when the rows are read.
-    if (!(error instanceof UnreadableFileError)) throw error;
-  }
-  return filledRecords.slice(0, maxHeaderRecords);
+/** Returns a warning for each line above the header, because such lines are skipped. */
+export function listTitleWarnings({ titles, delimiter }: CsvHeader): readonly string[] {
+  return titles.flatMap(({ line, cells }) => {
+    const title = cells.filter((cell) => !isBlank(cell)).join(delimiter);
+    const isExcelDelimiterHint = /^sep=/i.test(title);
+    return isExcelDelimiterHint ? [] : [`Line ${line} is skipped as a title: ${quoteExcerpt(title)}`];
+  });
 }

@@ -2,7 +2,10 @@ import { CsvError, Parser } from 'csv-parse';
 import { countLineBreaks } from './encoding.js';
 import { maxRowLength, createUnreadableError } from './row-file.js';
 
-/** The cells of one row of a CSV file. A record spans several lines if a quoted cell has line breaks. */
+/** The type of a cell, in the formats that have types. */
+export type CellKind = 'string' | 'number' | 'boolean' | 'date' | 'json';
+
+/** The cells of one row of a CSV file or of a sheet. A record spans several lines if a quoted cell has line breaks. */
 export interface CsvRecord {
   /** The number of the line in which the record begins, from 1. */
   readonly line: number;
@@ -10,7 +13,13 @@ export interface CsvRecord {
   readonly cells: readonly (string | null)[];
   /** The unparsed text of the record, for `findQuotedCells`. Missing if the record has no quote. */
   readonly raw?: string;
+  /** The type of each cell. Only a sheet has types. */
+  readonly kinds?: readonly (CellKind | undefined)[];
 }
+
+export const isBlank = (cell: string | null): boolean => cell === null || cell.trim() === '';
+export const countFilledCells = ({ cells }: CsvRecord): number =>
+  cells.filter((cell) => !isBlank(cell)).length;
 
 export interface CsvDialect {
   readonly delimiter: string;

@@ -1,7 +1,8 @@
+import type { CsvHeader } from './csv-header.js';
 import type { CsvRecord } from './csv-records.js';
 import type { DecodedText } from './encoding.js';
 import { anyLineBreak, splitLines } from './lines.js';
-import { askAboutNull, nullMarkers } from './null-markers.js';
+import { askAboutNull, listNamedMarkers, nullMarkers } from './null-markers.js';
 import { quoteExcerpt, createUnreadableError, type FileReadOptions } from './row-file.js';
 
 /*
@@ -110,7 +111,7 @@ interface FormatEvidence {
 const quoteBackslashOrNull = /["\\]|null/i;
 
 /** Scans the whole file. Resolves to null if it cannot be a dump, because a backslash begins no valid escape, as in `C:\Users`. */
-async function collectEvidence(file: DecodedText, header: CsvRecord): Promise<FormatEvidence | null> {
+async function collectEvidence(file: DecodedText, header: CsvHeader): Promise<FormatEvidence | null> {
   const evidence: FormatEvidence = { hasLeadingQuote: false, hasCsvQuoting: false };
   for await (const lines of splitLines(file.readChunks(), anyLineBreak)) {
     for (const { line, text } of lines) {
@@ -120,7 +121,8 @@ async function collectEvidence(file: DecodedText, header: CsvRecord): Promise<Fo
       const cells = text.split('\t');
       // Quotes that enclose a tab or a line break change the number of cells in the line.
       const hasOtherCellCount = cells.length !== header.cells.length;
-      if (text.includes('"') && (line === header.line || hasOtherCellCount)) evidence.hasCsvQuoting = true;
+      const isHeader = line === header.line && !header.isMissing;
+      if (text.includes('"') && (isHeader || hasOtherCellCount)) evidence.hasCsvQuoting = true;
 
       for (const cell of cells) {
         if (nullMarkers.includes(cell)) evidence.nullMarker ??= { line, cell };
@@ -162,14 +164,15 @@ export interface DumpDecision {
  */
 export async function decideDump(
   text: DecodedText,
-  header: CsvRecord,
+  header: CsvHeader,
   options: FileReadOptions,
 ): Promise<DumpDecision> {
   const evidence = await collectEvidence(text, header);
   if (evidence === null) return { isDump: false };
 
   const { escape, nullMarker, hasLeadingQuote, hasCsvQuoting } = evidence;
-  const isDump = nullMarkers.includes(options.null ?? '') && !hasCsvQuoting;
+  const namesDumpMarker = listNamedMarkers(options).some((marker) => nullMarkers.includes(marker));
+  const isDump = namesDumpMarker && !hasCsvQuoting;
   const hasAmbiguousQuotes = hasLeadingQuote && !hasCsvQuoting;
   const formatChangesValues = escape !== undefined || hasAmbiguousQuotes;
   if (!formatChangesValues) return { isDump };

@@ -1,12 +1,27 @@
 import { getFormerNameMap, toFormerField } from '../../records/model/former-names.js';
 import { getRelationName, type Space, type SpaceField } from '../../records/model/space.js';
-import { quoteExcerpt, type FileProblem } from './row-file.js';
+import { quoteExcerpt, type FileProblem, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /**
- * Where the values of a column go: into one field; into all fields of a composite primary key (`id`); or nowhere (`skipped`), as for
+ * Where the values of a column go: into one field; into a reference, by way of a label; into all fields of a composite primary key (`id`); or nowhere (`skipped`), as for
  * a field that the import cannot set.
  */
-export type ColumnTarget = SpaceField | 'id' | 'skipped';
+export type ColumnTarget = SpaceField | LabelTarget | 'id' | 'skipped';
+
+export const isLabelTarget = (target: ColumnTarget): target is LabelTarget =>
+  typeof target === 'object' && 'reference' in target;
+
+/** Returns the one field that a column fills. Null for a skipped column and for a composite id. */
+export function getFilledField(target: ColumnTarget): SpaceField | null {
+  if (typeof target === 'string') return null;
+  return isLabelTarget(target) ? target.reference : target;
+}
+
+/** Returns the name of a target in the option `columns`. */
+export function formatTarget(target: Exclude<ColumnTarget, 'skipped'>): string {
+  if (target === 'id') return target;
+  return isLabelTarget(target) ? target.name : target.graphqlName;
+}
 
 /** Matches the `(UTC)` or `(Base64)` that the web console appends to some headers, and each character that is no letter or digit. */
 const insignificantParts = /\((utc|base64)\)\s*$|[^\p{L}\p{N}]/gu;
@@ -19,16 +34,30 @@ export const normalizeHeader = (header: string): string =>
 const findRelationName = (field: SpaceField): string | null =>
   field.references === null ? null : getRelationName(field);
 
+/** Lists the names of a label, also with the former names of its reference and of its unique field. The current names come last. */
+function listLabelSpellings({ reference, field }: LabelTarget): readonly string[] {
+  const relationNames = [toFormerField(reference), reference].map(getRelationName);
+  const fieldNames = [toFormerField(field).name, field.name, field.graphqlName];
+  return relationNames.flatMap((relation) => fieldNames.map((name) => `${relation}.${name}`));
+}
+
 /** Finds the field of a space that a CSV header or a key of JSON Lines names. A renamed field is also found by its former name. */
 export class HeaderMatcher {
   readonly #space: Space;
   readonly #writableFields: readonly SpaceField[];
+  readonly #labels: readonly LabelTarget[];
+  readonly #labelsByNormalizedName = new Map<string, LabelTarget>();
   readonly #targetsByName = new Map<string, ColumnTarget>();
   readonly #targetsByNormalizedName = new Map<string, ColumnTarget>();
 
-  constructor(space: Space, writableFields: readonly SpaceField[]) {
+  constructor(space: Space, writableFields: readonly SpaceField[], labels: readonly LabelTarget[] = []) {
     this.#space = space;
     this.#writableFields = writableFields;
+    this.#labels = labels.filter(({ reference }) => writableFields.includes(reference));
+    for (const label of this.#labels) {
+      for (const name of listLabelSpellings(label))
+        this.#labelsByNormalizedName.set(normalizeHeader(name), label);
+    }
 
     // A later name replaces an equal earlier name, so the names are added by rising priority.
     // The lowest priority goes to the former GraphQL names of renamed fields and relations.
@@ -58,9 +87,33 @@ export class HeaderMatcher {
 
   /** Returns undefined if the header names nothing in the space. */
   find(header: string): ColumnTarget | undefined {
-    return (
-      this.#targetsByName.get(header.trim()) ?? this.#targetsByNormalizedName.get(normalizeHeader(header))
-    );
+    const normalized = normalizeHeader(header);
+    const field = this.#targetsByName.get(header.trim()) ?? this.#targetsByNormalizedName.get(normalized);
+    return field ?? this.#labelsByNormalizedName.get(normalized);
+  }
+
+  /** Like `find`, for a target in the option `columns`. There, `category.name` is a label even if a field `category_name` exists. */
+  findMappedTarget(name: string): ColumnTarget | undefined {
+    const label = name.includes('.') ? this.#labelsByNormalizedName.get(normalizeHeader(name)) : undefined;
+    return label ?? this.find(name);
+  }
+
+  /** Lists what a column can fill, with each label behind its reference. */
+  listTargetNames(): readonly string[] {
+    const names = this.#writableFields.flatMap((field) => {
+      const labels = this.#labels.filter(({ reference }) => reference === field);
+      return [field, ...labels].map(formatTarget);
+    });
+    return this.#space.key.length > 1 ? ['id', ...names] : names;
+  }
+
+  askForColumns(): OptionQuestion {
+    return { option: 'columns', choices: this.listTargetNames() };
+  }
+
+  describeUnknownTarget(name: string): string {
+    const advice = `use one of ${this.listTargetNames().join(', ')} in --columns`;
+    return `${quoteExcerpt(name)} is not a field of ${this.#space.name}, nor a unique field of a related space: ${advice}`;
   }
 
   /** True if an import would write a column with this header. */
@@ -83,7 +136,8 @@ export class HeaderMatcher {
     line: number,
     { nameToIgnore, allNamesToIgnore }: { nameToIgnore: string; allNamesToIgnore: readonly string[] },
   ): FileProblem {
-    const advice = `rename it to one of ${this.formatFieldNames()}, or skip it with --ignore ${quoteExcerpt(nameToIgnore)}`;
+    const mapFlag = `--columns ${quoteExcerpt(`${nameToIgnore}=FIELD`)}`;
+    const advice = `map it to one of ${this.listTargetNames().join(', ')} with ${mapFlag}, or skip it with --ignore ${quoteExcerpt(nameToIgnore)}`;
     return {
       line,
       column: header,

@@ -83,7 +83,7 @@ function rejoinNames(parts: readonly string[], fileHeaders: readonly string[]): 
 }
 
 /** Returns the indexes of the columns that match the name, by the strictest comparison that finds any. */
-function findColumnIndexes(
+export function findColumnIndexes(
   givenName: string,
   { names, headerLine }: FileColumns,
   headers: HeaderMatcher,

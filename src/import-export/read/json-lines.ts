@@ -1,7 +1,7 @@
-import { asObject, isObject, parseJson } from '../../base/json.js';
+import { isObject } from '../../base/json.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
-import { incompleteMarker } from '../markers.js';
+import { skipTarget, type MappedColumn } from './column-mapping.js';
 import {
   ignoreCell,
   reportMistake,
@@ -9,32 +9,23 @@ import {
   type FileReadContext,
   type RowDraft,
 } from './columns.js';
-import type { DecodedText } from './encoding.js';
-import { describeDuplicateHeader, removeCommas, type ColumnTarget } from './headers.js';
-import { findIgnoredColumns } from './ignored-columns.js';
-import { canHaveLongNumber, isTooDeep, quoteLongNumbers, tooDeepReason } from './json-text.js';
-import { anyLineBreak, splitLines } from './lines.js';
 import {
-  createIncompleteExportError,
-  maxProblemsPerLine,
-  CellMistake,
-  quoteExcerpt,
-  createUnreadableError,
-  type FilePass,
-} from './row-file.js';
+  describeDuplicateHeader,
+  getFilledField,
+  normalizeHeader,
+  removeCommas,
+  type ColumnTarget,
+} from './headers.js';
+import { findIgnoredColumns, isPositionName } from './ignored-columns.js';
+import type { JsonRecord } from './json-array.js';
+import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
+import { listNamedMarkers } from './null-markers.js';
+import { maxProblemsPerLine, CellMistake, createUnreadableError } from './row-file.js';
 
 /*
- * Reads the rows of a file in JSON Lines, which has one object on each line. The keys take the place of CSV headers, and are matched
- * with fields as they appear. Values are converted to text and parsed like CSV cells, except the values of fields that store JSON.
+ * Reads the rows of a JSON file. The keys take the place of CSV headers, and are matched with fields as they appear. Values are
+ * converted to text and parsed like CSV cells, except the values of fields that store JSON.
  */
-
-/** The number of different keys to remember. Bounds the memory if each line spells its keys in another way. */
-const maxKeys = 10_000;
-
-interface JsonLine {
-  readonly line: number;
-  readonly json: string;
-}
 
 /** The field that a key fills, and the functions that put its values into a row. */
 interface KeyBinding {
@@ -52,20 +43,26 @@ const skippedKey: KeyBinding = {
   isJsonField: false,
 };
 
-/** Resolves to a function that reads the file from its start. Rejects with UnreadableFileError. */
-export async function prepareJsonLinesPass(file: DecodedText, context: FileReadContext): Promise<FilePass> {
-  const ignoredKeys = await findIgnoredKeys(file, context);
-  const reader = new JsonRowReader(context, ignoredKeys);
-  return async function* startPass() {
-    for await (const lines of readLines(file)) yield () => lines.map((line) => reader.readRow(line));
-  };
+/** Resolves to the reader of the file's rows. Rejects with UnreadableFileError. */
+export async function createJsonRowReader(
+  json: JsonRecords,
+  context: FileReadContext,
+): Promise<JsonRowReader> {
+  return new JsonRowReader(json, context, await findIgnoredKeys(json, context));
 }
 
-/** Yields the lines that are not blank, chunk by chunk. */
-async function* readLines(file: DecodedText): AsyncGenerator<readonly JsonLine[]> {
-  for await (const lines of splitLines(file.readChunks(), anyLineBreak)) {
-    const trimmedLines = lines.map(({ line, text }) => ({ line, json: text.trim() }));
-    yield trimmedLines.filter(({ json }) => json !== '');
+/** @throws UnreadableFileError if the option `columns` has a position, or a target that does not exist */
+export function assertMappingFitsJson({ headers, mapping }: FileReadContext): void {
+  for (const { source, target } of mapping.columns) {
+    const question = headers.askForColumns();
+    if (isPositionName(source))
+      throw createUnreadableError(
+        null,
+        'The keys of JSON have no positions: use --columns KEY=FIELD',
+        question,
+      );
+    if (target !== skipTarget && headers.findMappedTarget(target) === undefined)
+      throw createUnreadableError(null, headers.describeUnknownTarget(target), question);
   }
 }
 
@@ -74,25 +71,26 @@ async function* readLines(file: DecodedText): AsyncGenerator<readonly JsonLine[]
  * reads the whole file.
  */
 async function findIgnoredKeys(
-  file: DecodedText,
+  json: JsonRecords,
   { headers, columns, options }: FileReadContext,
 ): Promise<ReadonlySet<string>> {
   const { ignore = [] } = options;
   if (ignore.length === 0) return new Set();
 
-  const keys = await collectKeys(file);
+  const keys = await collectKeys(json);
   const { indexes, warnings } = findIgnoredColumns(ignore, { names: keys, headerLine: null }, headers);
   for (const warning of warnings) columns.warnings.add(warning);
   return new Set(keys.filter((_, index) => indexes.has(index)));
 }
 
 /** Resolves to the trimmed keys of all lines. Skips invalid lines, which are reported when the rows are read. */
-async function collectKeys(file: DecodedText): Promise<readonly string[]> {
+async function collectKeys(json: JsonRecords): Promise<readonly string[]> {
   const keys = new Set<string>();
-  for await (const lines of readLines(file)) {
-    for (const { json } of lines) {
-      if (isTooDeep(json)) continue;
-      for (const key in asObject(parseJson(json))) {
+  for await (const records of json.read()) {
+    for (const record of records) {
+      const object = json.parse(record);
+      if (object instanceof CellMistake) continue;
+      for (const key in object.values) {
         if (keys.size < maxKeys) keys.add(key.trim());
       }
     }
@@ -100,46 +98,53 @@ async function collectKeys(file: DecodedText): Promise<readonly string[]> {
   return [...keys];
 }
 
-/** Turns the lines of one file into rows of validated values. */
-class JsonRowReader {
+/** Turns the objects of one file into rows of validated values. */
+export class JsonRowReader {
+  readonly #json: JsonRecords;
+  readonly #nullMarkers: readonly string[];
   readonly #context: FileReadContext;
   readonly #ignoredKeys: ReadonlySet<string>;
   readonly #bindingsByKey = new Map<string, KeyBinding>();
   /** Lets all spellings of a field, such as `firstName` and `first_name`, share one binding. */
   readonly #bindingsByTarget = new Map<ColumnTarget, KeyBinding>();
 
-  constructor(context: FileReadContext, ignoredKeys: ReadonlySet<string>) {
+  constructor(json: JsonRecords, context: FileReadContext, ignoredKeys: ReadonlySet<string>) {
+    this.#json = json;
+    this.#nullMarkers = listNamedMarkers(context.options);
     this.#context = context;
     this.#ignoredKeys = ignoredKeys;
   }
 
   /** Returns the row with its problems. @throws UnreadableFileError if the file has another format, or is a failed export */
-  readRow({ line, json }: JsonLine): RowDraft {
-    const row: RowDraft = { line, values: [], problems: [] };
-    if (isTooDeep(json)) {
-      reportMistake(row, null, json, new CellMistake(tooDeepReason));
-      return row;
-    }
-
-    const object = parseJson(json);
-    if (!isObject(object)) {
-      // A known key shows that an earlier line was an object. Then only this line is invalid, not the file's format.
-      const looksLikeJsonLines = this.#bindingsByKey.size > 0 || json.startsWith('{"');
-      if (!looksLikeJsonLines) throw createWrongFormatError(line, json);
-
-      const reason = 'must be one object in valid JSON, without NaN, comments or a comma behind it';
-      reportMistake(row, null, json, new CellMistake(reason));
-      return row;
-    }
-
-    if (incompleteMarker in object) throw createIncompleteExportError(line);
-    this.#readObjectInto(row, object, json);
+  readRow(record: JsonRecord): RowDraft {
+    const row: RowDraft = { line: record.line, values: [], problems: [] };
+    const object = this.#json.parse(record);
+    if (object instanceof CellMistake) reportMistake(row, null, record.json, object);
+    else this.#readObjectInto(row, object);
     return row;
   }
 
-  #readObjectInto(row: RowDraft, object: Readonly<Record<string, unknown>>, json: string): void {
-    // Parsing has rounded long numbers. This copy of the object has them as strings, with all digits.
-    const unroundedObject = canHaveLongNumber(json) ? asObject(parseJson(quoteLongNumbers(json))) : object;
+  /** Returns undefined if the key names no field, and is neither mapped nor ignored. */
+  findTarget(key: string): ColumnTarget | undefined {
+    if (this.#isLeftOut(key)) return 'skipped';
+    const { headers } = this.#context;
+    const mapped = this.#findMappedColumn(key);
+    return mapped === undefined ? headers.find(key) : headers.findMappedTarget(mapped.target);
+  }
+
+  #isLeftOut(key: string): boolean {
+    return this.#ignoredKeys.has(key.trim()) || this.#findMappedColumn(key)?.target === skipTarget;
+  }
+
+  #findMappedColumn(key: string): MappedColumn | undefined {
+    const { columns } = this.#context.mapping;
+    const normalizedKey = normalizeHeader(key);
+    const isSimilar = ({ source }: MappedColumn) =>
+      normalizedKey !== '' && normalizeHeader(source) === normalizedKey;
+    return columns.findLast(({ source }) => source === key.trim()) ?? columns.findLast(isSimilar);
+  }
+
+  #readObjectInto(row: RowDraft, { values: object, unrounded: unroundedObject }: JsonObject): void {
     const keys = Object.keys(object);
 
     for (const key of keys) {
@@ -151,14 +156,16 @@ class JsonRowReader {
         continue;
       }
       if (isDuplicateField(row, binding)) {
-        const earlierKey = keys.find((otherKey) => this.#findOrCreateBinding(otherKey) === binding);
+        const earlierKey = keys.find((otherKey) =>
+          fillsSameField(this.#findOrCreateBinding(otherKey), binding),
+        );
         row.problems.push(describeDuplicateHeader(key, earlierKey ?? key, row.line));
         continue;
       }
       if (binding === skippedKey) continue;
 
       const value = object[key];
-      if (this.#meansNull(value)) {
+      if (isJsonNull(value, this.#nullMarkers)) {
         binding.read(row, null);
       } else if (binding.isJsonField) {
         binding.read(row, toCellText(value), value);
@@ -175,11 +182,6 @@ class JsonRowReader {
         binding.read(row, toCellText(value));
       }
     }
-  }
-
-  /** True for null, and for the string that the option `null` names. The empty string never means null, even if the option is empty. */
-  #meansNull(value: unknown): boolean {
-    return value === null || (value !== '' && value === this.#context.options.null);
   }
 
   #reportUnknownKey({ line, problems }: RowDraft, key: string): void {
@@ -199,10 +201,10 @@ class JsonRowReader {
   }
 
   #bindNewKey(key: string): KeyBinding | undefined {
-    if (this.#ignoredKeys.has(key.trim())) return skippedKey;
+    if (this.#isLeftOut(key)) return skippedKey;
 
-    const { headers, columns } = this.#context;
-    const target = headers.find(key);
+    const { columns } = this.#context;
+    const target = this.findTarget(key);
     if (target === undefined) return undefined;
     if (target === 'skipped') {
       // The import cannot set this field. Adding the column warns the user of that.
@@ -210,11 +212,13 @@ class JsonRowReader {
       return skippedKey;
     }
 
+    const isMapped = this.#findMappedColumn(key) !== undefined;
+    const field = getFilledField(target);
     const binding = this.#bindingsByTarget.get(target) ?? {
       target,
-      read: columns.add(key, target),
-      readNumber: columns.add(key, target, { decimal: 'point' }),
-      isJsonField: target !== 'id' && getFieldType(target).scalar === jsonScalar,
+      read: columns.add(key, target, { isMapped }),
+      readNumber: columns.add(key, target, { isMapped, decimal: 'point' }),
+      isJsonField: field === target && getFieldType(field).scalar === jsonScalar,
     };
     this.#bindingsByTarget.set(target, binding);
     return binding;
@@ -223,26 +227,17 @@ class JsonRowReader {
 
 /** True if the row has a value for the field already. A part of the primary key may be given twice: in `id`, and by its own name. */
 function isDuplicateField(row: RowDraft, { target }: KeyBinding): boolean {
-  if (target === 'id' || target === 'skipped') return false;
-  return !target.isKey && row.values[target.index] !== undefined;
+  const field = getFilledField(target);
+  if (field === null || field.isKey) return false;
+  const hasLabel = row.labels?.some((label) => label.target.reference === field) ?? false;
+  return hasLabel || row.values[field.index] !== undefined;
 }
+
+const fillsSameField = (a: KeyBinding | undefined, b: KeyBinding): boolean =>
+  a !== undefined && getFilledField(a.target) === getFilledField(b.target);
 
 /** Converts a primitive value to a string. A list or an object, which can be too deep to print, gets a placeholder for messages. */
 function toCellText(value: unknown): string {
   if (Array.isArray(value)) return '[…]';
   return isObject(value) ? '{…}' : String(value);
-}
-
-function createWrongFormatError(line: number, json: string): Error {
-  const fix = suggestConversion(json);
-  return createUnreadableError(
-    line,
-    `${quoteExcerpt(json)} is not JSON Lines, which has one complete object on each line: ${fix}`,
-  );
-}
-
-function suggestConversion(json: string): string {
-  if (json.startsWith('[')) return `convert a list with jq -c '.[]'`;
-  if (json === '{') return 'convert it with jq -c .';
-  return 'correct it, or import a table as .csv';
 }

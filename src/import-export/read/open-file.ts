@@ -1,48 +1,150 @@
 import { listInputFields, type Space } from '../../records/model/space.js';
 import { loadTimeZoneOffsets } from '../../records/values/periods.js';
-import type { FileFormat } from '../file-job.js';
-import { ColumnRegistry } from './columns.js';
+import { parseColumnMapping } from './column-mapping.js';
+import { ColumnRegistry, type FileReadContext } from './columns.js';
+import { openContent, type ContentOptions } from './content.js';
 import type { Ambiguities } from './convention.js';
-import { findHeader } from './csv-header.js';
-import { prepareCsvPass } from './csv.js';
-import { openText } from './encoding.js';
+import { bindColumns, matchColumns } from './csv-columns.js';
+import { findHeader, listTitleWarnings, type HeaderChoice } from './csv-header.js';
+import { createGridPass } from './csv.js';
+import { prefersDecimalPoint, type Grid } from './grid.js';
 import { HeaderMatcher } from './headers.js';
-import { prepareJsonLinesPass } from './json-lines.js';
-import type { FilePass, FileRow, FileReadOptions, RowFile, ByteSource } from './row-file.js';
+import { assertMappingFitsJson, createJsonRowReader } from './json-lines.js';
+import type { JsonRecords } from './json-records.js';
+import { attachLayout, concernsLayout, describeGridLayout, describeJsonLayout } from './layout.js';
+import {
+  createUnreadableError,
+  quoteExcerpt,
+  readChoices,
+  UnreadableFileError,
+  type ByteSource,
+  type FileLayout,
+  type FilePass,
+  type FileRow,
+  type LabelTarget,
+  type RowFile,
+} from './row-file.js';
 
-interface OpenOptions extends FileReadOptions {
-  readonly format: FileFormat;
+interface OpenOptions extends ContentOptions {
   /** True to also read the automatic update times (fields with `on_update`), which no client can set. */
   readonly readsUpdateTimes?: boolean;
+  /** True if the import skips invalid rows. */
+  readonly skipsInvalid?: boolean;
+  /** The labels by which the file can give references. The caller must resolve the labels of the rows. */
+  readonly labels?: readonly LabelTarget[];
 }
 
-/** Detects the encoding, delimiter and header of a file, so that it can be read as rows of a space. Rejects with UnreadableFileError. */
+/** A file whose columns are matched with fields. */
+interface MatchedFile {
+  readonly headerLine: number | null;
+  describeLayout(): Promise<FileLayout> | FileLayout;
+  /** Rejects with UnreadableFileError if the columns do not fit the space. */
+  preparePass(): Promise<FilePass>;
+}
+
+/** Detects the format, encoding, delimiter and header of a file, so that it can be read as rows of a space. Rejects with UnreadableFileError. */
 export async function openFile(space: Space, source: ByteSource, options: OpenOptions): Promise<RowFile> {
-  const text = await openText(source, options.encoding);
+  const content = await openContent(source, options);
   const updateTimeFields = space.fields.filter(
     ({ isUpdateTime }) => isUpdateTime && options.readsUpdateTimes,
   );
-  const headers = new HeaderMatcher(space, [...listInputFields(space), ...updateTimeFields]);
-  const csvHeader = options.format === 'csv' ? await findHeader(text, headers, options) : null;
-  const isJsonLines = csvHeader === null;
+  const headers = new HeaderMatcher(space, [...listInputFields(space), ...updateTimeFields], options.labels);
 
   const zone = options.timezone === undefined ? null : await loadTimeZoneOffsets(options.timezone);
-  // A file with a byte order mark and commas is our export, or comes from Excel in a locale with decimal points.
-  const prefersDecimalPoint = isJsonLines || (text.hasUtf8Mark && csvHeader.delimiter === ',');
   const ambiguities: Ambiguities = { cellCount: 0, unsettledColumns: new Set() };
-  const columns = new ColumnRegistry(space, { ...options, zone, prefersDecimalPoint, ambiguities });
-  if (text.warning !== undefined) columns.warnings.add(text.warning);
+  const columns = new ColumnRegistry(space, { ...options, zone, ambiguities });
+  if (content.warning !== undefined) columns.warnings.add(content.warning);
 
-  const context = { headers, columns, options };
-  const startPass = isJsonLines
-    ? await prepareJsonLinesPass(text, context)
-    : await prepareCsvPass(text, csvHeader, context);
+  const context = { headers, columns, options, mapping: parseColumnMapping(options.columns) };
+  const file =
+    content.kind === 'json' ? await matchJson(content.json, context) : matchGrid(content.grid, context);
+  const startPass = await file.preparePass().catch(async (error: unknown) => {
+    if (!(error instanceof UnreadableFileError) || !error.problems.some(concernsLayout)) throw error;
+    throw new UnreadableFileError(attachLayout(error.problems, await file.describeLayout()));
+  });
+
+  const readRows = createReaderWithLookahead(startPass, ambiguities);
   return {
     columns: columns.headersByField,
-    headerLine: csvHeader?.line ?? null,
+    labelTargets: columns.labelTargets,
+    headerLine: file.headerLine,
     warnings: columns.warnings,
-    rows: createReaderWithLookahead(startPass, ambiguities),
+    rows: () => attachLayoutToRows(readRows(), file),
   };
+}
+
+async function matchJson(json: JsonRecords, context: FileReadContext): Promise<MatchedFile> {
+  const reader = await createJsonRowReader(json, context);
+  return {
+    headerLine: null,
+    describeLayout: () => describeJsonLayout(json, (key) => reader.findTarget(key), context),
+    async preparePass() {
+      assertMappingFitsJson(context);
+      return async function* startPass() {
+        for await (const records of json.read()) yield () => records.map((record) => reader.readRow(record));
+      };
+    },
+  };
+}
+
+function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
+  const { starts } = grid;
+  const choice = findHeader(starts, context);
+  const { header } = choice;
+  const match = matchColumns(header, context);
+
+  async function preparePass(): Promise<FilePass> {
+    assertColumnsAreNamed(choice, context);
+    // Mistakes in the columns are reported before the whole file is searched for the signs of a dump.
+    if (match.problems.length > 0) throw new UnreadableFileError(match.problems);
+
+    const body = await grid.openBody(header);
+    const { columns } = context;
+    columns.prefersDecimalPoint = prefersDecimalPoint(body);
+    const boundColumns = bindColumns(match, context);
+    if (body.warning !== undefined) columns.warnings.add(body.warning);
+    for (const warning of listTitleWarnings(header)) columns.warnings.add(warning);
+    return createGridPass(body, boundColumns, context);
+  }
+
+  const describeLayout = () => describeGridLayout(header, { starts, match, context });
+  return { headerLine: header.line, describeLayout, preparePass };
+}
+
+/** @throws UnreadableFileError that asks the user if the file has neither a header nor a mapping, or if its first line can be either */
+function assertColumnsAreNamed(
+  { header, isUnclear }: HeaderChoice,
+  { headers, mapping }: FileReadContext,
+): void {
+  const isMapped = mapping.columns.length > 0;
+  if (header.isMissing && !isMapped) {
+    const advice = `name the field of each column with --columns ${headers.formatFieldNames().replaceAll(' ', '')} in the order of the file, and - to skip a column`;
+    throw createUnreadableError(header.line, `The file has no header: ${advice}`, headers.askForColumns());
+  }
+
+  if (isUnclear && isMapped && !mapping.usesHeaders) {
+    const firstLine = quoteExcerpt(header.cells.join(header.delimiter));
+    const message = `${firstLine} can be a header or a row: use --header yes to skip it, or --header no to import it`;
+    throw createUnreadableError(header.line, message, { option: 'header', choices: readChoices.header });
+  }
+}
+
+/** Adds the layout of the file to the first problem that another mapping of the columns can settle. */
+async function* attachLayoutToRows(
+  chunks: AsyncIterable<readonly FileRow[]>,
+  file: MatchedFile,
+): AsyncGenerator<readonly FileRow[]> {
+  let isAttached = false;
+  for await (const rows of chunks) {
+    const index = isAttached ? -1 : rows.findIndex(({ problems }) => problems.some(concernsLayout));
+    const row = rows[index];
+    if (row === undefined) {
+      yield rows;
+    } else {
+      isAttached = true;
+      yield rows.with(index, { ...row, problems: attachLayout(row.problems, await file.describeLayout()) });
+    }
+  }
 }
 
 /**

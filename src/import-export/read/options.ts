@@ -1,5 +1,7 @@
 import { BadInputError } from '../../base/errors.js';
 import { loadTimeZoneOffsets } from '../../records/values/periods.js';
+import { parseColumnMapping } from './column-mapping.js';
+import { nullMarkerSeparator } from './null-markers.js';
 import { readChoices, type ReadChoice, type FileReadOptions } from './row-file.js';
 
 export const readOptionNames = [
@@ -12,7 +14,19 @@ export const readOptionNames = [
   'century',
   'timezone',
   'ignore',
+  'columns',
+  'header',
+  'sheet',
+  'percent',
+  'controls',
 ] as const satisfies readonly (keyof FileReadOptions)[];
+
+/** The options whose uses add up, each with the separator that joins the values of its uses. */
+export const repeatableOptions: ReadonlyMap<string, string> = new Map([
+  ['ignore', ','],
+  ['columns', ','],
+  ['null', nullMarkerSeparator],
+]);
 
 /**
  * Parses the options that say how an imported file is read. `getOption` returns the value of a flag or a query parameter.
@@ -38,6 +52,12 @@ export function parseReadOptions(
       'must be UTC, a name such as Europe/Berlin, or an offset such as +05:30',
     );
 
+  const columnsText = getOption('columns');
+  const columns = columnsText ? columnsText.split(',') : undefined;
+  // An invalid mapping is refused before the file is read.
+  parseColumnMapping(columns);
+
+  // An option that is not given must be undefined, so that the digest of an import stays the same when an option is added.
   return {
     encoding: parseChoice('encoding'),
     delimiter: parseChoice('delimiter'),
@@ -49,6 +69,11 @@ export function parseReadOptions(
     century: parseChoice('century'),
     timezone,
     ignore: splitAtCommas(getOption('ignore') ?? ''),
+    columns,
+    header: parseChoice('header'),
+    sheet: getOption('sheet') || undefined,
+    percent: parseChoice('percent'),
+    controls: parseChoice('controls'),
   };
 }
 

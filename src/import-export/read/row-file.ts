@@ -1,5 +1,6 @@
-import type { SpaceField } from '../../records/model/space.js';
+import type { Space, SpaceField } from '../../records/model/space.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
+import type { ImportLayout } from '../import/report.js';
 
 /*
  * The types shared by all code that reads an imported file: options, rows and problems. Where a file is ambiguous, the import does
@@ -18,6 +19,11 @@ export const readChoices = {
   dates: ['dmy', 'mdy', 'ymd'],
   /** The first of the hundred years that two digits stand for. Excel begins with 1930. */
   century: ['1900', '1930', '1970', '2000'],
+  header: ['yes', 'no'],
+  /** Whether `52%` is 0.52 or 52. */
+  percent: ['fraction', 'number'],
+  /** What becomes of a control character that its field does not allow. */
+  controls: ['remove', 'space'],
 } as const;
 
 export type ReadChoice<Name extends keyof typeof readChoices> = (typeof readChoices)[Name][number];
@@ -28,17 +34,23 @@ type OptionsWithChoices = { readonly [Name in keyof typeof readChoices]?: ReadCh
 export type FileReadOptions = OptionsWithChoices & {
   /** The time zone of times without an offset: `UTC`, `Europe/Berlin` or `+05:30`. */
   readonly timezone?: string | undefined;
-  /** The cell that stands for null. The empty string says that only an empty cell does. */
+  /** The cells that stand for null, one on each line. The empty string alone says that only an empty cell does. */
   readonly null?: string | undefined;
   /** The headers of columns to skip, or positions such as `#1`. */
   readonly ignore?: readonly string[] | undefined;
+  /** A field for each position, with `-` to skip a column. Or pairs such as `Header=field` and `#3=field`. */
+  readonly columns?: readonly string[] | undefined;
+  /** The name of the sheet to read, if the file is a workbook. */
+  readonly sheet?: string | undefined;
 };
 
-/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`. */
+/** The option that settles a problem. `choices` are all its sensible values, or examples for `timezone`, or the parts of a value for `columns`. */
 export interface OptionQuestion {
   readonly option: keyof FileReadOptions | 'reformatted' | 'repeated';
   readonly choices: readonly string[];
 }
+
+export type FileLayout = ImportLayout;
 
 export interface FileProblem {
   /** The line number, from 1. Null if the problem concerns the whole file. */
@@ -50,6 +62,8 @@ export interface FileProblem {
   readonly question?: OptionQuestion;
   /** The unique key with which an upsert would avoid the problem. Unlike a question, this needs no answer: the row can be skipped. */
   readonly upsertBy?: string;
+  /** The columns of the file. Only the first problem that the option `columns` can settle has them. */
+  readonly layout?: FileLayout;
 }
 
 /** Ends the message about a cell that has a name, such as `Sales`, in place of the id of another row. */
@@ -106,6 +120,22 @@ export const maxRowLength = 8 * 2 ** 20;
 /** Limits the report, because a line can have millions of invalid cells. */
 export const maxProblemsPerLine = 100;
 
+/** A way to give a reference: by a unique field of the referenced space, such as `category.name`. */
+export interface LabelTarget {
+  /** The name for headers and for the option `columns`. */
+  readonly name: string;
+  readonly reference: SpaceField;
+  /** The referenced space, and its unique field. */
+  readonly space: Space;
+  readonly field: SpaceField;
+}
+
+/** A cell that identifies a referenced row by a unique field, in place of its id. */
+export interface RowLabel {
+  readonly target: LabelTarget;
+  readonly value: StoredValue;
+}
+
 export interface FileRow {
   /** The number of the line in which the row begins. */
   readonly line: number;
@@ -115,6 +145,8 @@ export interface FileRow {
    */
   readonly values: readonly (StoredValue | undefined)[];
   readonly problems: readonly FileProblem[];
+  /** The references that the file gives by labels. Their values are undefined until the labels are resolved. */
+  readonly labels?: readonly RowLabel[] | undefined;
 }
 
 /**
@@ -129,8 +161,10 @@ export type RowSequence = Pick<RowFile, 'rows'>;
 export interface RowFile {
   /** The header of each field that the file has. For JSON Lines, where each line has its own keys, it grows while rows are read. */
   readonly columns: ReadonlyMap<SpaceField, string>;
-  /** The line number of the CSV header. Null for JSON Lines. */
+  /** The line number of the header, or of the first row if there is no header. Null for JSON. */
   readonly headerLine: number | null;
+  /** The labels that the columns give. For JSON, the set grows while rows are read. */
+  readonly labelTargets: ReadonlySet<LabelTarget>;
   /** Messages about what was skipped or guessed. The set grows while rows are read. */
   readonly warnings: ReadonlySet<string>;
   /** Reads all rows from the beginning, in chunks that are never empty. @throws UnreadableFileError */

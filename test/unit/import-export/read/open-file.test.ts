@@ -66,15 +66,14 @@ test.each<[string | Buffer, string]>([
   [gzipSync(plain), 'null null: The file is compressed with gzip'],
   [Buffer.alloc(100, 1), 'null null: The file is not a text file'],
   ['\n', 'null null: The file is empty'],
-  ['{"id":1}', '1 null: The file is JSON, not CSV'],
   [
     '1,Ada,2',
-    '1 null: The file begins with "1,Ada,2", and has no header: name its columns as in id, fullName, price',
+    '1 null: The file has no header: name the field of each column with --columns id,fullName,price',
   ],
   ['1,Ada,2\nid,fullName,price', '1 null: This row is above the header in line 2'],
   [
     'id,nme\n1,a',
-    '1 nme: "nme" is not a field of things: rename it to one of id, fullName, price, or skip it with --ignore "nme"',
+    '1 nme: "nme" is not a field of things: map it to one of id, fullName, price with --columns "nme=FIELD", or skip it with --ignore "nme"',
   ],
   ['full name,fullName', '1 fullName: "fullName" is the same field as "full name"'],
   ['id,price\n1,2,50', '2 #3: "50" is beyond the 2 columns of the header'],
@@ -145,10 +144,7 @@ describe('JSON Lines', () => {
   });
 
   test.each([
-    [
-      '[\n{"id":1}]',
-      `1 null: "[" is not JSON Lines, which has one complete object on each line: convert a list with jq`,
-    ],
+    ['{\n"id":1}', '1 null: "{" is neither an array of objects nor JSON Lines'],
     ['{"id":1},\n{"id":2}', 'must be one object in valid JSON'],
     ['{"nme":1}', '1 nme: "nme" is not a field of things'],
     ['{"fullName":"a","full_name":"b"}', '1 full_name: "full_name" is the same field as "fullName"'],

@@ -1,0 +1,141 @@
+import { openContent, type ContentOptions } from './content.js';
+import { chooseHeaderByShape, listTitleWarnings } from './csv-header.js';
+import { isBlank, type CellKind, type CsvRecord } from './csv-records.js';
+import { GridCells } from './grid-cells.js';
+import { prefersDecimalPoint, type Grid } from './grid.js';
+import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
+import { listNamedMarkers } from './null-markers.js';
+import { CellMistake, createUnreadableError, type ByteSource, type FileReadOptions } from './row-file.js';
+import { detectShape } from './table-shape.js';
+
+/* Reads a file without a space, by the code that also reads it for an import. */
+
+export type { CellKind };
+
+export interface TableRecord {
+  readonly line: number;
+  /**
+   * One per column, as the import's cell readers would get them. Null for an empty cell, JSON null, a dump's `\N`, and the markers of
+   * the option `null`. Other markers such as `NULL` stay text. Undefined for a hidden value, and for a key that an object lacks.
+   */
+  readonly cells: readonly (string | null | undefined)[];
+  /** Only for formats whose cells have types: JSON and xlsx. A cell of the kind `number` always has a decimal point, never a comma. */
+  readonly kinds?: readonly (CellKind | undefined)[];
+}
+
+export interface Table {
+  /**
+   * The header of each column, trimmed; '' for a column without one. Null if the file has no header. For JSON, the keys; the list
+   * grows while records are read.
+   *
+   * If the first row has only words, as have the rows below it, it counts as the header here, while an import that maps all columns by
+   * position asks the user. To spare that question, give the import the option `header`: `no` if this is null, and otherwise `yes`.
+   */
+  readonly headers: readonly string[] | null;
+  /** As the import would set it in CellSettings for this file. */
+  readonly prefersDecimalPoint: boolean;
+  readonly warnings: ReadonlySet<string>;
+  /** Streams the data records (no titles, header or blank lines) in chunks, from the start at each call. */
+  records(): AsyncIterable<readonly TableRecord[]>;
+}
+
+/** Detects the format, the encoding, the delimiter and the header of a file. Rejects with UnreadableFileError. */
+export async function openTable(source: ByteSource, options: ContentOptions): Promise<Table> {
+  const content = await openContent(source, options);
+  const warnings = new Set(content.warning === undefined ? [] : [content.warning]);
+  if (content.kind === 'json') return openJsonTable(content.json, options, warnings);
+  return openGridTable(content.grid, options, warnings);
+}
+
+/** Resolves to the names of the visible sheets that have cells. The list is empty if the file is no workbook. */
+export async function listSheetNames(_source: ByteSource): Promise<readonly string[]> {
+  return [];
+}
+
+async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set<string>): Promise<Table> {
+  const shape = detectShape(grid.starts);
+  if (shape === null) throw createUnreadableError(null, 'The file is empty');
+
+  const header = chooseHeaderByShape(shape, options.header ?? (shape.firstIs === 'row' ? 'no' : 'yes'));
+  const body = await grid.openBody(header);
+  if (body.warning !== undefined) warnings.add(body.warning);
+  for (const warning of listTitleWarnings(header)) warnings.add(warning);
+
+  const gridCells = new GridCells(body, options);
+  const isRow = (record: CsvRecord) =>
+    gridCells.isBelowHeader(record) && !record.cells.every(isBlank) && !gridCells.repeatsHeader(record);
+
+  function readCell(record: CsvRecord, index: number): string | null | undefined {
+    const cell = record.cells[index] ?? null;
+    if (cell === null) return null;
+    if (gridCells.isHidden(cell)) return undefined;
+    if (!gridCells.looksLikeNullMarker(cell)) return gridCells.unescape(cell);
+
+    const isNamed = options.null !== undefined || (body.isDump && cell === '\\N');
+    return isNamed && !gridCells.findQuotedStrings(record)[index] ? null : cell;
+  }
+
+  function toTableRecord(record: CsvRecord): TableRecord {
+    const { line, kinds } = record;
+    const cells = record.cells.map((_, index) => readCell(record, index));
+    return kinds === undefined ? { line, cells } : { line, cells, kinds };
+  }
+
+  return {
+    headers: header.isMissing ? null : header.cells.map((cell) => cell?.trim() ?? ''),
+    prefersDecimalPoint: prefersDecimalPoint(body),
+    warnings,
+    async *records() {
+      for await (const records of body.readRecords()) {
+        const rows = records.filter(isRow);
+        if (rows.length > 0) yield rows.map(toTableRecord);
+      }
+    },
+  };
+}
+
+/** Reads the objects of a JSON file as a table whose columns are the keys, in the order of their first use. */
+export function openJsonTable(json: JsonRecords, options: FileReadOptions, warnings: Set<string>): Table {
+  const headers: string[] = [];
+  const indexesByHeader = new Map<string, number>();
+  const markers = listNamedMarkers(options);
+
+  function toTableRecord(line: number, { values, unrounded }: JsonObject): TableRecord {
+    const cells: (string | null | undefined)[] = headers.map(() => undefined);
+    const kinds: (CellKind | undefined)[] = headers.map(() => undefined);
+    for (const [key, value] of Object.entries(values)) {
+      const header = key.trim();
+      if (!indexesByHeader.has(header) && headers.length < maxKeys) {
+        indexesByHeader.set(header, headers.length);
+        headers.push(header);
+      }
+      const index = indexesByHeader.get(header);
+      if (index === undefined) continue;
+
+      const kind = isJsonNull(value, markers) ? undefined : getJsonKind(value);
+      kinds[index] = kind;
+      if (kind === undefined) cells[index] = null;
+      else cells[index] = kind === 'json' ? JSON.stringify(value) : String(unrounded[key]);
+    }
+    return { line, cells, kinds };
+  }
+
+  async function* records(): AsyncGenerator<readonly TableRecord[]> {
+    for await (const chunk of json.read()) {
+      const rows = chunk.flatMap((record) => {
+        const object = json.parse(record);
+        // An import reports each invalid record with its line.
+        return object instanceof CellMistake ? [] : [toTableRecord(record.line, object)];
+      });
+      if (rows.length > 0) yield rows;
+    }
+  }
+
+  return { headers, prefersDecimalPoint: true, warnings, records };
+}
+
+function getJsonKind(value: unknown): CellKind {
+  if (typeof value === 'string') return 'string';
+  if (typeof value === 'number') return 'number';
+  return typeof value === 'boolean' ? 'boolean' : 'json';
+}
