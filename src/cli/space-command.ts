@@ -9,6 +9,7 @@ import { OperatorError } from '../base/errors.js';
 import { findInternalCause } from '../graphql/errors/format-error.js';
 import { formatFailure } from '../import-export/failure.js';
 import type { FileJob } from '../import-export/file-job.js';
+import { repeatableOptions } from '../import-export/read/options.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
@@ -46,8 +47,10 @@ function parseJobRequest(args: CommandArguments) {
   const parameters = new Map<string, string>();
   for (const { name, value = '' } of args.options) parameters.set(name.slice('--'.length), value);
 
-  // All uses of --ignore count. If only the last did, the columns of the earlier uses would be imported.
-  if (args.has('--ignore')) parameters.set('ignore', args.getValues('--ignore').join(','));
+  // All uses of an option such as --ignore count. If only the last did, the columns of the earlier uses would be imported.
+  for (const [name, separator] of repeatableOptions) {
+    if (args.has(`--${name}`)) parameters.set(name, args.getValues(`--${name}`).join(separator));
+  }
   return { spaceName, parameters };
 }
 
