@@ -10,25 +10,20 @@ import type { ClusterConnection } from './cluster-connection.js';
 /** Unlike a gateway, a command never reloads config.yaml. */
 const isDeclarationReplaced = async () => false;
 
-interface FileJobRequest {
-  readonly spaceName: string;
-  /** The options of the command, by their name without dashes. */
-  readonly parameters: ReadonlyMap<string, string>;
-  readonly signal: AbortSignal;
-}
+/** `parameters` are the options of the command, by their name without dashes. @throws OperatorError for an unknown space */
+export type FileJobFactory = (spaceName: string, parameters: ReadonlyMap<string, string>) => FileJob;
 
 /**
- * Gives a command access to the rows of a space. It gets a FileJob, like an export or import over HTTP: the space, the options, and a
+ * Gives a command access to rows. For each space it gets a FileJob, like an export or import over HTTP: the space, the options, and a
  * store for reading and writing rows. The command has all permissions, and no row-level rules apply. The connection must have been
- * created with `accessesRows`. Rejects with OperatorError for an unknown space.
+ * created with `accessesRows`.
  */
-export async function createCommandFileJob(
+export async function createFileJobFactory(
   { configuration, shards }: ClusterConnection,
-  { spaceName, parameters, signal }: FileJobRequest,
-): Promise<FileJob> {
+  signal: AbortSignal,
+): Promise<FileJobFactory> {
   const { spaces } = configuration.cluster;
   const { requestTimeoutMs } = configuration.settings;
-  const space = requireSpace(spaceName, spaces);
   // The map has the permissions that each GraphQL field requires. For a command, no field requires any.
   const api = { schema: buildGatewaySchema(spaces), permissions: new Map() };
 
@@ -47,7 +42,10 @@ export async function createCommandFileJob(
     identity: { ...unrestricted, subject: 'command' },
     signal,
   });
-  return new FileJob({ space, api, context, parameters, requestTimeoutMs, signal });
+  return (spaceName, parameters) => {
+    const space = requireSpace(spaceName, spaces);
+    return new FileJob({ space, api, context, parameters, requestTimeoutMs, signal });
+  };
 }
 
 function requireSpace(name: string, spaces: readonly Space[]): Space {

@@ -19,10 +19,11 @@ import { readPasswordFile } from '../config/setting-files.js';
 import { parseSettings } from '../config/settings.js';
 import { SelectSession } from '../select-only/session.js';
 import { homeBucket } from '../shards/bucket-router.js';
+import { adoptFiles, createNoTableError } from './adopt-files.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readEnvironment } from './environment-file.js';
 import { exitCodes } from './exit-codes.js';
-import { readOrReport } from './run-command.js';
+import { readOrReport, type Shutdown } from './run-command.js';
 
 /** The time to survey one node: five requests for each of hundreds of spaces, over a slow network. */
 const surveyTimeoutMs = 60_000;
@@ -31,7 +32,10 @@ const surveyTimeoutMs = 60_000;
  * `employee-gateway adopt`: surveys a Tarantool cluster that was set up without the gateway, and prints a config.yaml that serves
  * its spaces. A report of what works, and of the steps that would allow writes, goes to the standard error.
  */
-export async function runAdoptCommand(args: CommandArguments): Promise<number> {
+export async function runAdoptCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
+  const folder = args.getValue('--files');
+  if (folder !== undefined) return printConfigForFiles(folder, args, signal);
+
   const addresses = await readOrReport(() => parseAddresses(args.operands));
   if (addresses === null) return exitCodes.invalidUsage;
   const login = await readOrReport(() => readLogin(args));
@@ -52,6 +56,26 @@ export async function runAdoptCommand(args: CommandArguments): Promise<number> {
 
   process.stderr.write(`${await renderWriteSteps(adoption, spaces)}\n\n`);
   process.stdout.write(renderConfig(adoption));
+  return exitCodes.success;
+}
+
+/** `adopt --files`: prints a config.yaml with a space for each file of the folder. */
+async function printConfigForFiles(
+  folder: string,
+  args: CommandArguments,
+  signal: AbortSignal,
+): Promise<number> {
+  if (args.operands.length > 0) {
+    process.stderr.write('error: give either the addresses of nodes, or --files with one folder\n');
+    return exitCodes.invalidUsage;
+  }
+
+  const { configText, report, importAdvice } = await adoptFiles(folder, args, signal);
+  process.stderr.write(`${report}\n\n`);
+  if (configText === null) throw createNoTableError(folder);
+
+  process.stderr.write(`When these spaces are served, import the files with:\n${importAdvice}\n\n`);
+  process.stdout.write(configText);
   return exitCodes.success;
 }
 
@@ -98,7 +122,8 @@ function isInHomeShard({ storage }: SurveyedNode): boolean {
 
 /** @throws ConfigError */
 function parseAddresses(operands: readonly string[]): readonly Address[] {
-  if (operands.length === 0) throw new ConfigError('Missing address', ['give HOST:PORT of each node']);
+  if (operands.length === 0)
+    throw new ConfigError('Missing address', ['give HOST:PORT of each node, or --files FOLDER']);
 
   return operands.map((operand, index) => {
     // The message has the position of the operand, because its text can contain a password.

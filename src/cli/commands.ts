@@ -7,7 +7,7 @@ import {
   operatorOptions,
 } from './command.js';
 import { historyCommands } from './history/commands.js';
-import { fileCommands } from './import-export/commands.js';
+import { fileCommands, readingOptions } from './import-export/commands.js';
 import { nodeCommands } from './nodes/commands.js';
 import { defineTimeoutOption } from './nodes/timeout.js';
 import { taskCommands } from './tasks/commands.js';
@@ -16,13 +16,19 @@ const developmentCommands: CommandDefinitions = {
   init: {
     summary: 'Create a project in this folder',
     details: 'Writes config.yaml, an example operation and its test. Overwrites nothing.',
-    options: {},
-    example: 'init',
+    options: {
+      '--from': {
+        placeholder: 'folder',
+        description: 'Declare a space for each file of this folder, in place of the example',
+      },
+      ...readingOptions,
+    },
+    example: 'init --from data',
     load: async () => (await import('./init.js')).runInitCommand,
   },
   adopt: {
-    summary: 'Print a config.yaml for an existing cluster',
-    details: 'Also reports which features work with its nodes. Changes nothing.',
+    summary: 'Print a config.yaml for an existing cluster, or for files',
+    details: 'For a cluster, also reports which features work with its nodes. Changes nothing.',
     operands: { '[host:port...]': 'The address of each node' },
     options: {
       '--user': { placeholder: 'name', description: 'Log in as this user', default: 'TARANTOOL_USER' },
@@ -32,6 +38,8 @@ const developmentCommands: CommandDefinitions = {
         default: 'TARANTOOL_PASSWORD_FILE or TARANTOOL_PASSWORD',
       },
       ...environmentOption,
+      '--files': { placeholder: 'folder', description: 'Declare a space for each file of this folder' },
+      ...readingOptions,
     },
     example: 'adopt db1:3301 db2:3301 --user reader --password-file secret',
     load: async () => (await import('./adopt.js')).runAdoptCommand,

@@ -3,13 +3,15 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { OperatorError, getErrorMessage } from '../base/errors.js';
 import { asObject } from '../base/json.js';
-import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
+import { packageRoot } from '../base/package-root.js';
 import { readClusterConfig } from '../config/cluster-config.js';
 import { findProjectConfig } from '../config/project-config.js';
 import { writeSpaceTypes } from '../extensions/space-types.js';
+import type { CommandArguments } from './command-arguments.js';
 import { exitCodes } from './exit-codes.js';
+import { buildProjectConfigText } from './project-config-text.js';
+import type { Shutdown } from './run-command.js';
 
-const installedDocsFolder = 'node_modules/employee-gateway/docs/';
 const exampleFiles = ['operations/salaries.ts', 'test/salaries.test.mjs'];
 
 /**
@@ -35,14 +37,20 @@ const dataPatterns = [
 const gitignoreLines = ['node_modules/', 'var/', '*.env', '# Rows and hashes of passwords', ...dataPatterns];
 
 /** `employee-gateway init`: makes the working directory a project, and overwrites no file. Rejects with OperatorError. */
-export async function runInitCommand(): Promise<number> {
+export async function runInitCommand(
+  args: CommandArguments,
+  { signal }: Pick<Shutdown, 'signal'>,
+): Promise<number> {
   const { path: configPath = resolve('config.yaml'), problem } = await findProjectConfig(process.cwd());
   // `problem` says that a file was found, but is unusable. That matters only if the file is at `configPath`: a file with a similar name,
   // such as the config.yml of another program, is not in the way.
   if (problem !== undefined && existsSync(configPath))
     throw new OperatorError('Cannot create a project here', [`${problem}: run init in another folder`]);
 
-  const isConfigNew = await createFile(basename(configPath), await buildConfigText());
+  const folder = args.getValue('--from');
+  if (folder !== undefined) return initFromFiles(folder, { configPath, args, signal });
+
+  const isConfigNew = await createFile(basename(configPath), await buildProjectConfigText());
   // The examples use a space that an existing config.yaml may not have.
   if (isConfigNew) await copyExamples();
 
@@ -51,25 +59,37 @@ export async function runInitCommand(): Promise<number> {
     printLine('Wrote operations/spaces.d.ts, the types of the spaces for editors and `tsc -p operations`');
   }
 
-  const isGitignoreNew = await createFile('.gitignore', `${gitignoreLines.join('\n')}\n`);
-  if (!isGitignoreNew) await printMissingPatterns();
-
+  await createGitignore();
   printLine('\nNext: npx employee-gateway start');
   return exitCodes.success;
 }
 
-/** Adapts the config.yaml of this package to a project that has installed the package. */
-async function buildConfigText(): Promise<string> {
-  const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
-  return moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
+/** Declares a space for each file of the folder, in place of the example. */
+async function initFromFiles(
+  folder: string,
+  { configPath, args, signal }: { configPath: string; args: CommandArguments; signal: AbortSignal },
+): Promise<number> {
+  if (existsSync(configPath))
+    throw new OperatorError(`${basename(configPath)} exists already`, [
+      'to add spaces to it, copy them from the output of adopt --files; to start over, remove it',
+    ]);
+
+  const { adoptFiles, createNoTableError } = await import('./adopt-files.js');
+  const { configText, report, importAdvice } = await adoptFiles(folder, args, signal);
+  printLine(`${report}\n`);
+  if (configText === null) throw createNoTableError(folder);
+
+  await createFile(basename(configPath), configText);
+  await createGitignore();
+  printLine(`\nA comment in ${basename(configPath)} marks each guess. Correct them before the first start.`);
+  printLine('\nNext:\nnpx employee-gateway start');
+  printLine(`\nThen, in another terminal:\n${importAdvice}`);
+  return exitCodes.success;
 }
 
-/** Moves the section from `roles:` to the next blank line to the top of the file. It has the spaces, which users edit most. */
-function moveSpacesToTop(configText: string): string {
-  return configText.replace(
-    /^(?<earlierSections>.*?\n\n)(?<rolesSection>roles:.*?\n\n)/s,
-    '$<rolesSection>$<earlierSections>',
-  );
+async function createGitignore(): Promise<void> {
+  const isNew = await createFile('.gitignore', `${gitignoreLines.join('\n')}\n`);
+  if (!isNew) await printMissingPatterns();
 }
 
 async function copyExamples(): Promise<void> {

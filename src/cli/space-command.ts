@@ -4,15 +4,15 @@
  */
 
 import { ClusterConnection } from '../admin/cluster-connection.js';
-import { createCommandFileJob } from '../admin/command-file-job.js';
+import { createFileJobFactory } from '../admin/command-file-job.js';
 import { OperatorError } from '../base/errors.js';
 import { findInternalCause } from '../graphql/errors/format-error.js';
 import { formatFailure } from '../import-export/failure.js';
 import type { FileJob } from '../import-export/file-job.js';
-import { repeatableOptions } from '../import-export/read/options.js';
 import { type OperatorSession, runAsOperator } from './cluster-command.js';
 import type { CommandArguments } from './command-arguments.js';
 import { printWarnings, readCommandConfiguration } from './command-configuration.js';
+import { toParameters } from './import-export/parameters.js';
 
 /** Runs `command` while connected to the nodes. Resolves to the exit code. */
 export async function runOnSpace(
@@ -20,12 +20,18 @@ export async function runOnSpace(
   signal: AbortSignal,
   command: (job: FileJob, connection: ClusterConnection) => Promise<number>,
 ): Promise<number> {
-  const configuration = await readCommandConfiguration(args.environmentFile);
-  printWarnings(configuration);
-
-  const connection = new ClusterConnection(configuration, { accessesRows: true });
-  const job = await createCommandFileJob(connection, { ...parseJobRequest(args), signal });
+  const connection = await createConnection(args);
+  const job = await createJobForOperand(connection, args, signal);
   return connection.runConnected(() => command(job, connection).catch(rethrowForOperator));
+}
+
+/** Like `runOnSpace`, for a command that works on several spaces. */
+export async function runOnRows(
+  args: CommandArguments,
+  command: (connection: ClusterConnection) => Promise<number>,
+): Promise<number> {
+  const connection = await createConnection(args);
+  return connection.runConnected(() => command(connection).catch(rethrowForOperator));
 }
 
 /** Like `runOnSpace`, for a command that also runs administrative steps on the nodes. */
@@ -36,22 +42,25 @@ export function runOnSpaceAsOperator(
 ): Promise<number> {
   return runAsOperator(args, { signal, accessesRows: true }, async (session) => {
     printWarnings(session.connection.configuration);
-    const job = await createCommandFileJob(session.connection, { ...parseJobRequest(args), signal });
+    const job = await createJobForOperand(session.connection, args, signal);
     return command(job, session).catch(rethrowForOperator);
   });
 }
 
-/** Converts the options to the form of URL parameters: names without dashes, and an empty string for a switch. */
-function parseJobRequest(args: CommandArguments) {
-  const [spaceName = ''] = args.operands;
-  const parameters = new Map<string, string>();
-  for (const { name, value = '' } of args.options) parameters.set(name.slice('--'.length), value);
+async function createConnection(args: CommandArguments): Promise<ClusterConnection> {
+  const configuration = await readCommandConfiguration(args.environmentFile);
+  printWarnings(configuration);
+  return new ClusterConnection(configuration, { accessesRows: true });
+}
 
-  // All uses of an option such as --ignore count. If only the last did, the columns of the earlier uses would be imported.
-  for (const [name, separator] of repeatableOptions) {
-    if (args.has(`--${name}`)) parameters.set(name, args.getValues(`--${name}`).join(separator));
-  }
-  return { spaceName, parameters };
+async function createJobForOperand(
+  connection: ClusterConnection,
+  args: CommandArguments,
+  signal: AbortSignal,
+): Promise<FileJob> {
+  const [spaceName = ''] = args.operands;
+  const createJob = await createFileJobFactory(connection, signal);
+  return createJob(spaceName, toParameters(args));
 }
 
 /** Turns an error that a client of the API could get into an OperatorError, which is printed without a stack trace. */

@@ -1,4 +1,5 @@
 import { formatAddress } from '../../base/address.js';
+import { toInlineYaml } from './inline-yaml.js';
 import type { FieldEntry, Proposal, SpaceEntry } from './proposal.js';
 import { proposeRelation } from './relations.js';
 import type { ClusterLayout } from './shards.js';
@@ -77,23 +78,4 @@ function renderSpace(name: string, entry: SpaceEntry, proposal: Proposal): reado
 function isIndexed(field: FieldEntry, { key, indexes = [], unique = [] }: SpaceEntry): boolean {
   if (field.index || field.unique) return true;
   return [key, ...indexes, ...unique].some((parts) => parts[0] === field.name);
-}
-
-/** Formats a value as YAML on one line. */
-function toInlineYaml(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(toInlineYaml).join(', ')}]`;
-  if (typeof value === 'object' && value !== null) {
-    const pairs = Object.entries(value).map(([key, item]) => `${key}: ${toInlineYaml(item)}`);
-    return `{ ${pairs.join(', ')} }`;
-  }
-  if (typeof value === 'string' && canOmitQuotes(value)) return value;
-  return JSON.stringify(value);
-}
-
-/** Words that Tarantool or another YAML parser takes for a boolean, for null or for a number. */
-const reservedWords = ['true', 'false', 'yes', 'no', 'on', 'off', 'null', 'nan', 'inf', 'infinity'];
-
-function canOmitQuotes(text: string): boolean {
-  const isSingleWord = /^[a-z][\w-]*$/i.test(text);
-  return isSingleWord && !reservedWords.includes(text.toLowerCase());
 }

@@ -8,6 +8,26 @@ const formatOption: OptionDefinitions = {
   },
 };
 
+/** The options that decide which cells a file has. The commands that propose spaces for files have them too. */
+export const readingOptions: OptionDefinitions = {
+  '--header': {
+    placeholder: 'answer',
+    description: 'yes or no, if the first line can be a header or a row',
+  },
+  '--encoding': {
+    placeholder: 'name',
+    description: 'Such as utf-8 or windows-1252, if the encoding cannot be detected',
+  },
+  '--delimiter': { placeholder: 'name', description: 'comma, semicolon, tab or pipe' },
+  '--null': {
+    placeholder: 'string',
+    description:
+      "A string that means null, such as NULL or '\\N'; '' if only empty cells are null. Repeatable",
+  },
+  '--escapes': { placeholder: 'style', description: 'backslash for a database dump, or none' },
+  '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
+};
+
 /** The commands that copy rows between a space and a file. */
 export const fileCommands: CommandDefinitions = {
   export: {
@@ -38,11 +58,16 @@ export const fileCommands: CommandDefinitions = {
     load: async () => (await import('./export.js')).runExportCommand,
   },
   import: {
-    summary: 'Add the rows of a CSV or JSON Lines file',
-    details: 'Repeat the command to continue an interrupted import. Exit code 1: problems found.',
-    operands: { '<space>': 'The name of the space', '<file>': 'The file to read' },
+    summary: 'Add the rows of a file, or of all files in a folder',
+    details:
+      'Repeat the command to continue an interrupted import. In a folder, a value such as orders.csv:dmy applies to one file. Exit code 1: problems found.',
+    operands: {
+      '<space-or-folder>': 'The name of the space; or a folder, whose files are named after their spaces',
+      '[file]': 'The file to read into the space',
+    },
     options: {
-      '--dry-run': { description: 'List all problems, and write nothing' },
+      '--dry-run': { description: 'List the problems, and write nothing' },
+      '--all-problems': { description: 'List each line with a problem, and sum up nothing' },
       '--upsert': { description: 'Update rows whose id already exists, and add the other rows' },
       '--by': {
         placeholder: 'fields',
@@ -55,27 +80,12 @@ export const fileCommands: CommandDefinitions = {
         description:
           'The field of each column, such as id,name,-,brand.name, or pairs such as Title=name,#3=price',
       },
-      '--header': {
-        placeholder: 'answer',
-        description: 'yes or no, if the first line can be a header or a row',
-      },
       '--sheet': { placeholder: 'name', description: 'The sheet to read, if a workbook has several' },
       '--ignore': {
         placeholder: 'columns',
         description: 'Skip these columns, such as notes,total or #1. Repeatable',
       },
-      '--encoding': {
-        placeholder: 'name',
-        description: 'Such as utf-8 or windows-1252, if the encoding cannot be detected',
-      },
-      '--delimiter': { placeholder: 'name', description: 'comma, semicolon, tab or pipe' },
-      '--null': {
-        placeholder: 'string',
-        description:
-          "A string that means null, such as NULL or '\\N'; '' if only empty cells are null. Repeatable",
-      },
-      '--escapes': { placeholder: 'style', description: 'backslash for a database dump, or none' },
-      '--decimal': { placeholder: 'sign', description: 'point or comma, for numbers such as 1.234' },
+      ...readingOptions,
       '--percent': {
         placeholder: 'meaning',
         description: 'fraction to read 52% as 0.52, or number to read 52',
@@ -103,7 +113,7 @@ export const fileCommands: CommandDefinitions = {
       },
       '--state': {
         placeholder: 'file',
-        description: 'Record the progress in this file',
+        description: 'Record the progress in this file; for a folder, in this folder',
         default: 'FILE.SPACE.import',
       },
       '--restart': { description: 'Discard the recorded progress, and start over' },

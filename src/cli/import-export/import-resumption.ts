@@ -10,10 +10,14 @@ import type { ImportInvocation } from './import-state.js';
  */
 
 /**
- * Checks that the import can continue, and records `--resume-at` in the journal if that option is given.
+ * Checks that the import can continue, and records `resumeAt`, the value of `--resume-at`, in the journal.
  * @throws OperatorError if continuing could add rows twice
  */
-export function prepareResumption(journal: ImportJournal, invocation: ImportInvocation): void {
+export function prepareResumption(
+  journal: ImportJournal,
+  invocation: ImportInvocation,
+  resumeAt: string | undefined,
+): void {
   // A foreign journal is from a run with other file contents, options or nodes.
   if (journal.isForeign)
     throw new OperatorError(
@@ -23,7 +27,6 @@ export function prepareResumption(journal: ImportJournal, invocation: ImportInvo
       ],
     );
 
-  const resumeAt = invocation.job.parameters.get('resume-at');
   if (resumeAt === undefined) assertSafeToResend(journal, invocation);
   else recordWrittenBefore(journal, resumeAt);
 }

@@ -26,6 +26,8 @@ export interface ImportInvocation {
   readonly importer: Importer;
   /** The file to import. */
   readonly path: string;
+  /** The files of the same folder that this file refers to, but that are written after it. */
+  readonly laterSources?: readonly ByteSource[];
 }
 
 interface ImportState {
@@ -41,10 +43,11 @@ export async function readImportState(
   source: ByteSource,
   invocation: ImportInvocation,
 ): Promise<ImportState> {
-  const { job, cluster, importer } = invocation;
+  const { job, cluster, importer, laterSources = [] } = invocation;
   const journalPath = chooseJournalPath(invocation);
   const fileAndOptionsDigest = await importer.computeDigest(source);
-  const runDigest = [fileAndOptionsDigest, ...listNodeAddresses(cluster)].join(' ');
+  const laterDigests = await Promise.all(laterSources.map(digestContent));
+  const runDigest = [fileAndOptionsDigest, ...laterDigests, ...listNodeAddresses(cluster)].join(' ');
   const journal = ImportJournal.read(journalPath, runDigest, job.context.clock);
   const contentDigest = await digestContent(source);
 

@@ -30,6 +30,32 @@ export function renderImportSummary(summary: ImportSummary): string {
   return `Checked ${formatQuantity(rows, 'row')}, and wrote nothing: ${dryRunResult}`;
 }
 
+/** Returns the last line of the import of a folder. A question counts once, even if several files have it. */
+export function renderFolderSummary(
+  summaries: readonly ImportSummary[],
+  { questionCount, isResumed }: { readonly questionCount: number; readonly isResumed: boolean },
+): string {
+  const sum = (count: (summary: ImportSummary) => number | undefined) =>
+    summaries.reduce((total, summary) => total + (count(summary) ?? 0), 0);
+  const total: ImportSummary = {
+    outcome: summaries[0]?.outcome ?? 'imported',
+    rows: sum(({ rows }) => rows),
+    added: sum(({ added }) => added),
+    updated: sum(({ updated }) => updated),
+    unchanged: sum(({ unchanged }) => unchanged),
+    skipped: sum(({ skipped }) => skipped),
+    problemCount: sum(({ problemCount }) => problemCount),
+  };
+  if (total.outcome !== 'refused')
+    return `${formatQuantity(summaries.length, 'file')}: ${renderImportSummary(total)}`;
+
+  const obstacles =
+    questionCount > 0
+      ? `${formatQuantity(questionCount, 'question')} to answer`
+      : formatQuantity(total.problemCount, 'problem');
+  return `Nothing ${isResumed ? 'more ' : ''}was written: ${obstacles}`;
+}
+
 /** The summary's `updated` includes the `unchanged` rows; the output lists them apart. */
 function renderEffects({ added, updated, unchanged = 0, skipped }: ImportSummary): string {
   const effects = [`${formatNumber(added)} added`, `${formatNumber(updated - unchanged)} updated`];

@@ -4,7 +4,8 @@ import { open, rm, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { Importer, type ImportListener } from '../../import-export/import/import.js';
+import type { ImportListener } from '../../import-export/import/findings.js';
+import { Importer } from '../../import-export/import/import.js';
 import {
   importParameters,
   maxFileBytes,

@@ -94,6 +94,8 @@ export class ImportCheck {
   /** For the index of each field, the number of stored rows in which the import changes that field. */
   readonly #changeCounts: number[] = [];
   #unchangedCount = 0;
+  /** Null unless `indexIds` has read the file. */
+  #indexedRowCount: number | null = null;
 
   constructor(
     plan: ImportPlan,
@@ -129,7 +131,8 @@ export class ImportCheck {
     const { plan, file } = this;
     assertCsvHasNeededColumns(plan);
     this.isFullCheck = depth === 'cluster';
-    const total = yield* this.#indexIdsIfNeeded();
+    if (this.#canReferToOwnRows()) yield* this.indexIds();
+    const total = this.#indexedRowCount;
 
     const isUpsert = plan.upsertKey !== null;
     const usesDatabase = depth === 'cluster' || (depth === 'questions' && isUpsert);
@@ -200,18 +203,18 @@ export class ImportCheck {
     return { problems, targets };
   }
 
-  /**
-   * If rows can refer to later rows of the file, reads the file once in advance to record the line of each id. Returns the number of
-   * rows, or null if the file was not read.
-   */
-  async *#indexIdsIfNeeded(): AsyncGenerator<BatchReport, number | null> {
-    const { plan } = this;
-    const { columns, headerLine } = plan.file;
+  #canReferToOwnRows(): boolean {
+    const { columns, headerLine } = this.plan.file;
     // JSON Lines has no header, so any field can appear in a later line.
     const isJsonLines = headerLine === null;
-    const canReferToOwnRows = plan.selfReferences.some((field) => isJsonLines || columns.has(field));
-    if (!canReferToOwnRows) return null;
+    return this.plan.selfReferences.some((field) => isJsonLines || columns.has(field));
+  }
 
+  /** Reads the file once in advance to record the line of each id, because rows that are checked earlier can refer to its rows. */
+  async *indexIds(): AsyncGenerator<BatchReport, void> {
+    if (this.#indexedRowCount !== null) return;
+
+    const { plan } = this;
     let rowCount = 0;
     for await (const rows of readBatches(this.file)) {
       rowCount += rows.length;
@@ -223,7 +226,7 @@ export class ImportCheck {
       }
       yield { problems: [], progress: { phase: 'read', rows: rowCount, total: null } };
     }
-    return rowCount;
+    this.#indexedRowCount = rowCount;
   }
 
   #assertCanContinue(rowCount: number): void {

@@ -1,25 +1,18 @@
 import { createHash } from 'node:crypto';
 import { openFile } from '../read/open-file.js';
-import { UnreadableFileError, type FileProblem, type ByteSource } from '../read/row-file.js';
+import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
 import type { FileFormat, FileJob } from '../file-job.js';
-import { ImportCheck, type BatchReport, type CheckDepth } from './check.js';
+import { ImportCheck, type CheckDepth } from './check.js';
+import { Findings, type ImportListener } from './findings.js';
 import { preserveStoredValues } from './kept-values.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
 import type { RepeatedRowGuard } from './repeats/repeats.js';
-import type { ImportEvent, ImportSummary } from './report.js';
+import type { ImportSummary } from './report.js';
 import type { ImportRun } from './run.js';
-import { writeCheckedFile } from './write-file.js';
-
-const progressIntervalMs = 200;
-/** Limits the warnings, because a header can have thousands of skipped columns. */
-const maxWarnings = 100;
-
-/** Receives the problems and the progress of an import. The import waits for a returned promise. */
-export type ImportListener = (
-  event: Extract<ImportEvent, { type: 'problem' | 'progress' }>,
-) => Promise<unknown> | void;
+import { noSiblings, type Siblings } from './siblings.js';
+import { FileWriter } from './write-file.js';
 
 /** The callbacks of an import from the command line. An import over HTTP does not have them. */
 export interface ImportCommandHooks {
@@ -28,26 +21,26 @@ export interface ImportCommandHooks {
   readonly onWarning: (message: string) => void;
 }
 
-/** A check is complete if it has read the whole file, and no question is open. `check` is null if it could not even start. */
-type CheckResult =
-  | { readonly isComplete: true; readonly check: ImportCheck }
-  | { readonly isComplete: false; readonly check: ImportCheck | null };
+interface OpenOptions {
+  /** Leaves out the rows that a previous import has written. */
+  readonly repeats?: RepeatedRowGuard | undefined;
+  readonly siblings?: Siblings;
+}
 
 /**
  * One attempt at importing a file: it checks the whole file, and then writes it in batches. A "question" is a problem that the user
  * must settle with an option, such as an ambiguous date. Any question prevents the writing, even with `--skip-invalid`.
+ *
+ * `dryRun` and `write` do all steps for one file. The import of a folder calls the steps itself, each for all of its files.
  */
 export class Importer {
   readonly options: ImportOptions;
   readonly #job: FileJob;
   readonly #format: FileFormat;
-  readonly #listener: ImportListener;
   readonly #commandHooks: ImportCommandHooks | undefined;
   readonly #forbidden: ForbiddenFields;
-  readonly #warnings = new Set<string>();
-  /** The questions reported so far, each as JSON with its column. A question is reported only once for a column. */
-  readonly #questions = new Set<string>();
-  #problemCount = 0;
+  readonly #findings: Findings;
+  #isUnreadable = false;
 
   /** @throws BadInputError for an invalid option, GraphQLHttpError if the caller may not import */
   constructor(
@@ -60,7 +53,7 @@ export class Importer {
   ) {
     this.#job = job;
     this.#format = format;
-    this.#listener = listener;
+    this.#findings = new Findings({ listener, onWarning: operator?.onWarning, clock: job.context.clock });
     this.#commandHooks = operator;
     this.options = parseImportOptions(job);
     this.#forbidden = authorizeImport(job, this.options);
@@ -79,31 +72,88 @@ export class Importer {
     return hash.digest('hex');
   }
 
+  /** False if the file could not be read to its end, or a question is open. */
+  get isUnderstood(): boolean {
+    return !this.#isUnreadable && !this.#findings.hasQuestions;
+  }
+
+  /** After the check, true if nothing prevents the writing. */
+  get canWrite(): boolean {
+    return this.isUnderstood && (this.#findings.problemCount === 0 || this.options.skipsInvalid);
+  }
+
   /** Checks the file, and reports what an import would do. `repeats` leaves out the rows that a previous import has written. */
   async dryRun(source: ByteSource, repeats?: RepeatedRowGuard): Promise<ImportSummary> {
-    const { check, isComplete } = await this.#checkFile(source, { depth: 'cluster', repeats });
-    if (isComplete) await this.#commandHooks?.onChecked(check);
-
-    const summary = this.#summarize('checked', check);
-    if (check === null) return summary;
-    if (!isComplete) return { ...summary, preview: check.preview };
-    return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
+    const check = await this.open(source, { repeats });
+    if (check !== null) await this.runCheck(check, null);
+    return this.summarizeDryRun(check);
   }
 
   /** Checks the file and writes its rows. `run` tells how far earlier attempts have come. Rejects if the database fails. */
   async write(source: ByteSource, run: ImportRun, repeats?: RepeatedRowGuard): Promise<ImportSummary> {
-    const depth = this.#chooseCheckDepth(run);
-    const { check, isComplete } = await this.#checkFile(source, { depth, repeats });
-    const hasBlockingProblems = this.#problemCount > 0 && !this.options.skipsInvalid;
-    if (!isComplete || hasBlockingProblems) return this.#summarize('refused', check);
+    const check = await this.open(source, { repeats });
+    if (check !== null) await this.runCheck(check, run);
+    if (check === null || !this.canWrite) return this.summarize('refused', check);
 
+    const writer = await this.prepareWriting(check, run);
+    await this.writeRows(writer);
+    return this.finishWriting(writer, repeats);
+  }
+
+  /** Opens the file, and selects the rows and values to import. Resolves to null if the file is unreadable. */
+  async open(source: ByteSource, options: OpenOptions): Promise<ImportCheck | null> {
+    return this.#reportIfUnreadable(() => this.#prepareCheck(source, options));
+  }
+
+  /** Learns the ids of the file ahead of its check, for a sibling that is checked earlier. */
+  async indexIds(check: ImportCheck): Promise<void> {
+    await this.#reportIfUnreadable(() => this.#findings.runAndReport(check.indexIds()));
+  }
+
+  /** `run` is null for a dry run. */
+  async runCheck(check: ImportCheck, run: ImportRun | null): Promise<void> {
+    if (this.#isUnreadable) return;
+    await this.#reportIfUnreadable(() => this.#findings.runAndReport(check.run(this.#chooseCheckDepth(run))));
+    this.#findings.reportWarnings(check.plan.file.warnings);
+  }
+
+  async summarizeDryRun(check: ImportCheck | null): Promise<ImportSummary> {
+    const summary = this.summarize('checked', check);
+    if (check === null) return summary;
+    if (!this.isUnderstood) return { ...summary, preview: check.preview };
+
+    await this.#commandHooks?.onChecked(check);
+    return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
+  }
+
+  /** Writes nothing yet. */
+  async prepareWriting(check: ImportCheck, run: ImportRun): Promise<FileWriter> {
     if (!run.hasBegun) await this.#commandHooks?.onChecked(check);
-    const counts = await this.#runAndReport(writeCheckedFile(check, { job: this.#job, run }));
+    return new FileWriter(check, { job: this.#job, run });
+  }
+
+  async writeRows(writer: FileWriter): Promise<void> {
+    await this.#findings.runAndReport(writer.writeRows());
+  }
+
+  /** Sets the references that `writeRows` has deferred. */
+  async finishWriting(writer: FileWriter, repeats: RepeatedRowGuard | undefined): Promise<ImportSummary> {
+    await this.#findings.runAndReport(writer.writeReferences());
+    const { check, counts } = writer;
     repeats?.recordSkippedLines(check.invalidLines);
 
     // The check has counted the updates that change nothing. That count is valid only if the database has accepted all updates.
     const unchanged = counts.updated === check.counts.updated ? check.unchangedCount : undefined;
-    return { ...this.#summarize('imported', check), ...counts, unchanged };
+    return { ...this.summarize('imported', check), ...counts, unchanged };
+  }
+
+  /** Builds a summary in which no row is added or updated. */
+  summarize(outcome: ImportSummary['outcome'], check: ImportCheck | null): ImportSummary {
+    const { problemCount, warnings } = this.#findings;
+    const rows = check?.counts.rows ?? 0;
+    const skipped = check?.invalidLines.size ?? 0;
+    const summary = { outcome, rows, added: 0, updated: 0, skipped, problemCount };
+    return warnings.size === 0 ? summary : { ...summary, warnings: [...warnings] };
   }
 
   /**
@@ -111,31 +161,28 @@ export class Importer {
    * refuse. A resumed import must send the same batches as the first attempt, which has changed the stored rows. So the stored rows must
    * never decide which rows are skipped. The full check is therefore only for a first attempt in which any problem stops the import.
    */
-  #chooseCheckDepth(run: ImportRun): CheckDepth {
+  #chooseCheckDepth(run: ImportRun | null): CheckDepth {
+    if (run === null) return 'cluster';
     if (run.hasBegun) return 'file';
     return this.options.skipsInvalid ? 'questions' : 'cluster';
   }
 
-  async #checkFile(
-    source: ByteSource,
-    { depth, repeats }: { depth: CheckDepth; repeats: RepeatedRowGuard | undefined },
-  ): Promise<CheckResult> {
-    let check: ImportCheck | null = null;
+  async #reportIfUnreadable<Result>(step: () => Promise<Result>): Promise<Result | null> {
     try {
-      check = await this.#prepareCheck(source, repeats);
-      await this.#runAndReport(check.run(depth));
-      return { check, isComplete: this.#questions.size === 0 };
+      return await step();
     } catch (error) {
       if (!(error instanceof UnreadableFileError)) throw error;
-      await this.#reportProblems(error.problems);
-      return { check, isComplete: false };
-    } finally {
-      this.#reportWarnings(check?.plan.file.warnings ?? []);
+      this.#isUnreadable = true;
+      await this.#findings.reportProblems(error.problems);
+      return null;
     }
   }
 
-  /** Opens the file, and selects the rows and values to import. Rejects with UnreadableFileError. */
-  async #prepareCheck(source: ByteSource, repeats: RepeatedRowGuard | undefined): Promise<ImportCheck> {
+  /** Rejects with UnreadableFileError. */
+  async #prepareCheck(
+    source: ByteSource,
+    { repeats, siblings = noSiblings }: OpenOptions,
+  ): Promise<ImportCheck> {
     const { options } = this;
     const job = this.#job;
     const forbidden = this.#forbidden;
@@ -147,9 +194,9 @@ export class Importer {
       readsUpdateTimes: this.#commandHooks !== undefined,
     };
     const wholeFile = await openFile(job.space, source, readOptions);
-    this.#reportWarnings(wholeFile.warnings);
+    this.#findings.reportWarnings(wholeFile.warnings);
 
-    const plan = new ImportPlan(job, wholeFile, options.upsertKey);
+    const plan = new ImportPlan(job, wholeFile, { upsertKey: options.upsertKey, siblings });
     const selectedRows = repeats === undefined ? wholeFile : await repeats.selectAndTrackRows(plan);
     const file = preserveStoredValues(selectedRows, { plan, job, options, forbidden });
 
@@ -158,51 +205,5 @@ export class Importer {
     const asksAboutTwins = options.repeated !== 'add' && !repeats?.hasOmittedRows;
     const isByOperator = this.#commandHooks !== undefined;
     return new ImportCheck(plan, { file, job, options, forbidden, asksAboutTwins, isByOperator });
-  }
-
-  #reportWarnings(messages: Iterable<string>): void {
-    for (const message of messages) {
-      if (this.#warnings.has(message) || this.#warnings.size === maxWarnings) continue;
-      this.#warnings.add(message);
-      this.#commandHooks?.onWarning(message);
-    }
-  }
-
-  /** Runs a generator to its end, and resolves to its return value. The listener gets all problems, and the progress at intervals. */
-  async #runAndReport<Result>(reports: AsyncGenerator<BatchReport, Result>): Promise<Result> {
-    const { clock } = this.#job.context;
-    let lastProgressAt = -Infinity;
-    while (true) {
-      const { done, value } = await reports.next();
-      if (done) return value;
-
-      await this.#reportProblems(value.problems);
-      if (clock.now() >= lastProgressAt + progressIntervalMs) {
-        lastProgressAt = clock.now();
-        await this.#listener({ type: 'progress', ...value.progress });
-      }
-    }
-  }
-
-  async #reportProblems(problems: readonly FileProblem[]): Promise<void> {
-    const sortedProblems = problems.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0));
-    for (const problem of sortedProblems) {
-      if (problem.question !== undefined) {
-        const questionKey = JSON.stringify([problem.question, problem.column]);
-        if (this.#questions.has(questionKey)) continue;
-        this.#questions.add(questionKey);
-      }
-
-      this.#problemCount += 1;
-      await this.#listener({ type: 'problem', ...problem });
-    }
-  }
-
-  /** Builds a summary in which no row is added or updated. Callers that know these counts replace them. */
-  #summarize(outcome: ImportSummary['outcome'], check: ImportCheck | null): ImportSummary {
-    const rows = check?.counts.rows ?? 0;
-    const skipped = check?.invalidLines.size ?? 0;
-    const summary = { outcome, rows, added: 0, updated: 0, skipped, problemCount: this.#problemCount };
-    return this.#warnings.size === 0 ? summary : { ...summary, warnings: [...this.#warnings] };
   }
 }

@@ -95,7 +95,10 @@ function recoverFromInvalidRows(error: RecordError | BadInputError, rowSteps: re
   if (lists.length > 1) return { refusals: [], parts: lists };
 
   const inputErrors = error instanceof RecordError ? error.details.errors : error.errors;
-  const refusals = rowSteps.flatMap((rowStep) => findRefusals(rowStep, inputErrors));
+  const errorsByPath = groupByStepPath(inputErrors);
+  const refusals = rowSteps.flatMap((rowStep) =>
+    toRefusals(rowStep, errorsByPath.get(rowStep.step.path) ?? []),
+  );
   if (refusals.length === 0) throw error;
 
   const refusedRows = new Set(refusals.map(({ row }) => row));
@@ -103,9 +106,17 @@ function recoverFromInvalidRows(error: RecordError | BadInputError, rowSteps: re
   return { refusals, parts: [remainingSteps] };
 }
 
-/** Returns a refusal for each error about this row. An error names the path of a step, such as `17`, or of a field: `17.email`. */
-function findRefusals({ row, step }: RowStep, errors: readonly InputError[]): readonly RowRefusal[] {
-  const rowErrors = errors.filter(({ field: path }) => path.split('.', 1)[0] === step.path);
+/** An error names the path of a step, such as `17`, or of a field: `17.email`. */
+function groupByStepPath(errors: readonly InputError[]): ReadonlyMap<string, readonly InputError[]> {
+  const groups = new Map<string, readonly InputError[]>();
+  for (const error of errors) {
+    const [stepPath = ''] = error.field.split('.', 1);
+    groups.set(stepPath, [...(groups.get(stepPath) ?? []), error]);
+  }
+  return groups;
+}
+
+function toRefusals({ row, step }: RowStep, rowErrors: readonly InputError[]): readonly RowRefusal[] {
   return rowErrors.map(({ field: path, code, reason }) => {
     const fields = step.space.fields.filter(({ graphqlName }) => path === `${step.path}.${graphqlName}`);
     return { row, step, mistake: { fields, code, reason } };

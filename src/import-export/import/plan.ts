@@ -16,7 +16,13 @@ import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow, FileProblem, RowFile } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
 import { KeyIndex } from './key-index.js';
+import type { Siblings } from './siblings.js';
 import { createKeyNormalizer, type KeyParts } from './stored-rows.js';
+
+interface PlanOptions {
+  readonly upsertKey: NonEmptyFields | null;
+  readonly siblings: Siblings;
+}
 
 /**
  * Turns each row of an imported file into a "step" for the database: an add, an upsert or an update. The plan keeps no state about
@@ -39,11 +45,14 @@ export class ImportPlan {
   readonly requiredFields: readonly SpaceField[];
   /** The fields that refer to rows of the same space, and so possibly to other rows of the file. */
   readonly selfReferences: readonly SpaceField[];
+  readonly siblings: Siblings;
+  /** The references that can be set after all rows are written. */
+  readonly #deferrableFields: readonly SpaceField[];
   readonly #changeableFields: readonly SpaceField[];
   /** The fallback of each field, by `field.index`. */
   readonly #fallbacks: readonly StoredValue[];
 
-  constructor({ space, context }: FileJob, file: RowFile, upsertKey: NonEmptyFields | null) {
+  constructor({ space, context }: FileJob, file: RowFile, { upsertKey, siblings }: PlanOptions) {
     this.space = space;
     this.file = file;
     this.upsertKey = upsertKey;
@@ -61,6 +70,12 @@ export class ImportPlan {
     const currentSpaceName = space.renamedTo ?? space.name;
     this.selfReferences = space.fields.filter(({ references }) => references === currentSpaceName);
     this.#changeableFields = listChangeableFields(space).filter((field) => !upsertKey?.includes(field));
+
+    this.siblings = siblings;
+    const referencesToLaterFiles = this.#changeableFields.filter(
+      (field) => field.isNullable && siblings.get(field)?.isLater,
+    );
+    this.#deferrableFields = [...this.selfReferences, ...referencesToLaterFiles];
   }
 
   /** Returns the value that the field gets if the row is added. Null if there is neither a value nor a fallback. */
@@ -117,13 +132,26 @@ export class ImportPlan {
   /** Returns the "deferred" references: they are set only after all rows are written, because the referenced row may not exist earlier. */
   listDeferredReferences(row: FileRow): readonly SpaceField[] {
     // A row without an id needs no deferral: it is written after all rows with an id, and can refer only to such rows.
-    if (this.selfReferences.length === 0 || !this.hasId(row)) return [];
-    return this.selfReferences.filter((field) => this.#isDeferred(row, field));
+    if (this.#deferrableFields.length === 0 || !this.hasId(row)) return [];
+    return this.#deferrableFields.filter((field) => this.#isDeferred(row, field));
+  }
+
+  /** True if the import itself writes the referenced row before it sets this reference. */
+  writesReferencedRow(row: FileRow, reference: SpaceField): boolean {
+    const referencedId = this.getValueOrFallback(row, reference);
+    if (this.selfReferences.includes(reference)) return this.idIndex.findLine([referencedId]) !== null;
+
+    const sibling = this.siblings.get(reference);
+    if (sibling === undefined || !sibling.hasId(referencedId)) return false;
+    return !sibling.isLater || this.listDeferredReferences(row).includes(reference);
   }
 
   #isDeferred(row: FileRow, reference: SpaceField): boolean {
     const referencedId = row.values[reference.index] ?? null;
     if (referencedId === null) return false;
+
+    const sibling = this.siblings.get(reference);
+    if (sibling !== undefined) return sibling.hasId(referencedId);
 
     const referencedLine = this.idIndex.findLine([referencedId]);
     if (referencedLine === null || referencedLine === row.line) return false;

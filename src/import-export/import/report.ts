@@ -27,6 +27,8 @@ export interface ImportProblem {
   readonly question?: { readonly option: string; readonly choices: readonly string[] };
   /** A value for the option `by` that would avoid the problem, because the import would then update stored rows by that key. */
   readonly upsertBy?: string;
+  /** The space that lacks the row to which the line refers. */
+  readonly missingIn?: string;
   /** Present in the first problem that the option `columns` can settle. */
   readonly layout?: ImportLayout;
 }

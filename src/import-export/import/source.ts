@@ -1,5 +1,9 @@
-import type { FileHandle } from 'node:fs/promises';
+import { constants } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
+import type { DisposeStack } from '../../base/dispose-stack.js';
+import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import type { ByteSource } from '../read/row-file.js';
+import { maxFileBytes, tooLargeMessage } from './options.js';
 
 /** A chunk holds about one batch of rows, so it can be parsed while the database writes the previous batch. */
 const chunkBytes = 2 ** 14;
@@ -17,6 +21,33 @@ export function createFileSource(handle: FileHandle): ByteSource {
 
       position += bytesRead;
       yield buffer.subarray(0, bytesRead);
+    }
+  };
+}
+
+/**
+ * Opens a file until `resources` are released. Each call of the source reads the file from its start, and fails if it has changed.
+ * Rejects with OperatorError.
+ */
+export async function openUnchangedFile(path: string, resources: DisposeStack): Promise<ByteSource> {
+  function fail(cause: unknown): never {
+    throw new OperatorError(`Cannot import ${path}`, [getErrorMessage(cause)], { cause });
+  }
+
+  // Without O_NONBLOCK, opening a named pipe would block.
+  const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK).catch(fail);
+  resources.push(() => file.close());
+
+  const initialStats = await file.stat();
+  if (!initialStats.isFile()) fail('it is read several times, so it must be a regular file');
+  if (initialStats.size > maxFileBytes) fail(tooLargeMessage);
+
+  return async function* readUnchangedFile() {
+    const readChunks = createFileSource(file);
+    for await (const chunk of readChunks()) {
+      const { mtimeMs } = await file.stat();
+      if (mtimeMs !== initialStats.mtimeMs) fail('it has changed during the import');
+      yield chunk;
     }
   };
 }

@@ -40,9 +40,9 @@ export async function tryRows(
     const stored = storedRows[index] ?? null;
     const problem = findLookupProblem(plan, row, stored);
     if (problem !== null) problems.push(problem);
-    else if (canBeSent(plan, row)) rowSteps.push({ row, step: plan.buildStep(row, stored) });
+    else if (needsTrial(row, context) && canBeSent(plan, row))
+      rowSteps.push({ row, step: plan.buildStep(row, stored) });
   }
-  if (!needsTrial(context)) return problems;
 
   const refusals = await sendInParts(rowSteps, (write) =>
     tryWrite(store, { ...write, skipsTransitions: context.isByOperator }),
@@ -76,9 +76,15 @@ function canBeSent(plan: ImportPlan, row: FileRow): boolean {
 }
 
 /** True if a trial could find anything: a conflict with a stored row, a violation of a rule or a constraint, or a broken reference. */
-function needsTrial({ plan: { space }, isSpaceEmpty }: TrialContext): boolean {
-  const hasReferences = space.fields.some(({ references }) => references !== null);
-  return !isSpaceEmpty || space.hasRules || space.constraints.length > 0 || hasReferences;
+function needsTrial(row: FileRow, { plan, isSpaceEmpty }: TrialContext): boolean {
+  const { space } = plan;
+  if (!isSpaceEmpty || space.hasRules || space.constraints.length > 0) return true;
+
+  const needsStoredRow = (field: SpaceField) =>
+    field.references !== null &&
+    plan.getValueOrFallback(row, field) !== null &&
+    !plan.writesReferencedRow(row, field);
+  return space.fields.some(needsStoredRow);
 }
 
 /** Resolves if the write passes all checks, which the store signals with TrialPassedError. */
@@ -92,19 +98,15 @@ async function tryWrite(store: Store, write: Write): Promise<void> {
 }
 
 /**
- * False if the refusal may be an artifact of the trial. In a trial, a row does not see the other rows of the file, and is sent without
+ * False if the refusal may be an artifact of the trial. In a trial, a row does not see the other rows of the import, and is sent without
  * its invalid values.
  */
 function wouldRealWriteFail(refusal: RowRefusal, { plan, store }: TrialContext): boolean {
   if ('limitError' in refusal) return true;
   const { row, step, mistake } = refusal;
 
-  if (mistake.code === 'NOT_FOUND') {
-    const refersToRowInFile = (field: SpaceField) =>
-      plan.selfReferences.includes(field) &&
-      plan.idIndex.findLine([plan.getValueOrFallback(row, field)]) !== null;
-    return !mistake.fields.some(refersToRowInFile);
-  }
+  if (mistake.code === 'NOT_FOUND')
+    return !mistake.fields.some((field) => plan.writesReferencedRow(row, field));
 
   const isIncomplete =
     row.problems.length > 0 || plan.requiredFields.some(({ index }) => row.values[index] === null);
@@ -130,19 +132,29 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
     return plan.createProblem(row, [], 'is not allowed: the rules do not let your token write it');
 
   const [field] = mistake.fields;
-  if (mistake.code === 'NOT_FOUND' && field?.references != null) {
-    const place = plan.selfReferences.includes(field)
-      ? `${field.references} or in this file`
-      : field.references;
-    // The cell may have a label such as `Sales` in place of an id. Only a string field gets this far with a label: for other types, the
-    // parser of the cell has already refused the label with the same advice.
-    const advice = field.type === 'string' ? `: ${idAdvice}` : '';
-    return plan.createProblem(row, [field], `does not exist in ${place}${advice}`);
-  }
+  if (mistake.code === 'NOT_FOUND' && field?.references != null)
+    return explainMissingRow(plan, row, field, field.references);
 
   const takenKey = findTakenKey(plan, mistake);
   if (takenKey !== undefined) return explainTakenKey(plan, row, takenKey);
   return plan.createProblem(row, mistake.fields, mistake.reason);
+}
+
+function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, target: string): FileProblem {
+  const sibling = plan.siblings.get(field);
+  if (sibling?.hasId(plan.getValueOrFallback(row, field))) {
+    const advice = field.isNullable ? 'give this row an id' : `declare ${field.name} with is_nullable: true`;
+    const fact = `is in ${sibling.name}, which is imported later because the spaces refer to each other`;
+    return plan.createProblem(row, [field], `${fact}: ${advice}, so that the reference can be set last`);
+  }
+
+  // The cell may have a label such as `Sales` in place of an id. Only a string field gets this far with a label: for other types, the
+  // parser of the cell has already refused the label with the same advice.
+  const advice = field.type === 'string' ? `: ${idAdvice}` : '';
+  const searchedFile = plan.selfReferences.includes(field) ? 'this file' : sibling?.name;
+  if (searchedFile !== undefined)
+    return plan.createProblem(row, [field], `does not exist in ${target} or in ${searchedFile}${advice}`);
+  return { ...plan.createProblem(row, [field], `does not exist in ${target}${advice}`), missingIn: target };
 }
 
 /** Returns the unique key that a row violates. Returns undefined for any other mistake, and if several keys have the reported field. */

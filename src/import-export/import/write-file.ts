@@ -20,23 +20,49 @@ import {
  * Only one batch is in flight at a time. So rows can refer to earlier rows, generated ids have the order of the file, and an
  * interruption leaves at most one batch with an unknown outcome.
  */
-export async function* writeCheckedFile(
-  check: ImportCheck,
-  { job, run }: { readonly job: FileJob; readonly run: ImportRun },
-): AsyncGenerator<BatchReport, ImportCounts> {
-  const { plan, file, invalidLines } = check;
-  const tracker = new WriteTracker(check);
-  if (!run.hasBegun) await run.begin();
+export class FileWriter {
+  readonly check: ImportCheck;
+  readonly #job: FileJob;
+  readonly #run: ImportRun;
+  readonly #tracker: WriteTracker;
 
-  for (const checkpoint of run.checkpoints ?? []) {
-    tracker.record(checkpoint);
-    const message = 'The nodes refused this row before the import was interrupted';
-    const problems = checkpoint.refused.map((line) => ({ line, column: null, message }));
-    yield { problems, progress: tracker.progress };
+  constructor(check: ImportCheck, { job, run }: { readonly job: FileJob; readonly run: ImportRun }) {
+    this.check = check;
+    this.#job = job;
+    this.#run = run;
+    this.#tracker = new WriteTracker(check);
   }
 
-  for (const pass of writePasses) {
-    if (check.rowsByPass[pass] === 0) continue;
+  get counts(): ImportCounts {
+    return { ...this.#tracker.counts, skipped: this.check.invalidLines.size };
+  }
+
+  async *writeRows(): AsyncGenerator<BatchReport, void> {
+    const run = this.#run;
+    if (!run.hasBegun) await run.begin();
+
+    for (const checkpoint of run.checkpoints ?? []) {
+      this.#tracker.record(checkpoint);
+      const message = 'The nodes refused this row before the import was interrupted';
+      const problems = checkpoint.refused.map((line) => ({ line, column: null, message }));
+      yield { problems, progress: this.#tracker.progress };
+    }
+
+    yield* this.#writePass('withIds');
+    yield* this.#writePass('withoutIds');
+  }
+
+  /** Call this after `writeRows`, when the rows of the file's siblings are written too. */
+  writeReferences(): AsyncGenerator<BatchReport, void> {
+    return this.#writePass('references');
+  }
+
+  async *#writePass(pass: WritePass): AsyncGenerator<BatchReport, void> {
+    const { plan, file, invalidLines, rowsByPass, isFullCheck } = this.check;
+    const tracker = this.#tracker;
+    const run = this.#run;
+    if (rowsByPass[pass] === 0) return;
+
     const isPending = (row: FileRow) =>
       row.line > tracker.lastLineByPass[pass] &&
       !invalidLines.has(row.line) &&
@@ -44,7 +70,7 @@ export async function* writeCheckedFile(
 
     for await (const rows of readBatches(file, isPending)) {
       const batch = { pass, from: rows[0]?.line ?? 0, to: rows.at(-1)?.line ?? 0 };
-      const writer = new BatchWriter(batch, { job, plan, run, hasComparedIds: check.isFullCheck });
+      const writer = new BatchWriter(batch, { job: this.#job, plan, run, hasComparedIds: isFullCheck });
       const { added, updated, problems } = await writer.write(rows);
 
       const refusedLines = new Set(problems.map(({ line }) => line ?? 0));
@@ -54,7 +80,6 @@ export async function* writeCheckedFile(
       yield { problems, progress: tracker.progress };
     }
   }
-  return { ...tracker.counts, skipped: invalidLines.size };
 }
 
 /** Adds up the outcomes of finished batches. */

@@ -62,6 +62,8 @@ export interface FileProblem {
   readonly question?: OptionQuestion;
   /** The unique key with which an upsert would avoid the problem. Unlike a question, this needs no answer: the row can be skipped. */
   readonly upsertBy?: string;
+  /** The space that lacks the row to which the line refers. */
+  readonly missingIn?: string;
   /** The columns of the file. Only the first problem that the option `columns` can settle has them. */
   readonly layout?: FileLayout;
 }

@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { CommandArguments } from '../../../src/cli/command-arguments.js';
 import { runInitCommand } from '../../../src/cli/init.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 
@@ -31,7 +32,7 @@ async function runInit(files: Readonly<Record<string, string>>) {
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   process.chdir(folder);
   try {
-    await runInitCommand();
+    await runInitCommand(new CommandArguments([], []), { signal: new AbortController().signal });
     return { folder, output: write.mock.calls.map(([text]) => String(text)).join('') };
   } finally {
     process.chdir(previous);

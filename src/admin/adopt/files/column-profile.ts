@@ -1,0 +1,87 @@
+import type { CellSettings } from '../../../import-export/read/cell-settings.js';
+import { splitDateTime } from '../../../import-export/read/dates.js';
+import { nullMarkers } from '../../../import-export/read/null-markers.js';
+import type { CellKind } from '../../../import-export/read/table.js';
+import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
+import { NumberProfile, type Cell } from './number-profile.js';
+import { cellTypes, createProbe, TypeCandidate, type CellType } from './probes.js';
+
+/** The cell that has ruled out the last type other than `string`. */
+export interface Misfit extends Cell {
+  /** The number of values above the cell, which all had that type. */
+  readonly valuesAbove: number;
+}
+
+/** Collects what the cells of one column have in common. The size of a profile does not depend on the number of rows. */
+export class ColumnProfile {
+  /** The number of cells with a visible character. */
+  valueCount = 0;
+  /** The number of cells that are not null, but have no visible character: `""`, or only spaces. */
+  blankCount = 0;
+  /** The cells that dumps write for null, such as `NULL`. */
+  readonly nullMarkers = new Set<string>();
+  longestLength = 0;
+  isMultiline = false;
+  /** The first value that begins or ends with a space. */
+  paddedCell: Cell | null = null;
+  misfit: Misfit | null = null;
+  /** The first characters of the cells that are JSON objects or arrays. Any other value adds the empty string. */
+  readonly jsonBrackets = new Set<string>();
+  readonly numbers = new NumberProfile();
+  readonly #candidates: Map<CellType, TypeCandidate>;
+
+  constructor(header: string, settings: CellSettings) {
+    const createCandidate = (type: CellType) => new TypeCandidate(createProbe(type, header, settings));
+    this.#candidates = new Map(cellTypes.map((type) => [type, createCandidate(type)]));
+  }
+
+  /** Returns undefined unless the column has values, and they all fit the type. */
+  findCandidate(type: CellType): TypeCandidate | undefined {
+    const candidate = this.#candidates.get(type);
+    return candidate?.hasValues ? candidate : undefined;
+  }
+
+  /** Adds a cell that is not null. */
+  add(cell: Cell, kind: CellKind | undefined): void {
+    const { text } = cell;
+    const storedText = normalizeText(text);
+    if (storedText === '') {
+      this.blankCount += 1;
+      return;
+    }
+
+    if (nullMarkers.includes(text)) this.nullMarkers.add(text);
+    this.jsonBrackets.add(kind === 'json' ? text.charAt(0) : '');
+    this.#measureText(cell, storedText);
+    if (this.#candidates.size > 0) this.#narrowTypes(cell);
+    this.valueCount += 1;
+  }
+
+  /** Call this after the last cell. The later cells can have shown how a number such as `1,234` is meant. */
+  finish(): void {
+    const candidate = this.#candidates.get('decimal');
+    if (candidate !== undefined) this.numbers.retryUnreadCell(candidate.probe);
+  }
+
+  #measureText(cell: Cell, storedText: string): void {
+    const { text } = cell;
+    const untrimmedText = storedText === text ? text : normalizeWithoutTrimming(text);
+    if (untrimmedText !== storedText) this.paddedCell ??= cell;
+    this.longestLength = Math.max(this.longestLength, untrimmedText.length);
+    this.isMultiline ||= /[\n\t]/.test(untrimmedText);
+  }
+
+  #narrowTypes(cell: Cell): void {
+    for (const [type, candidate] of this.#candidates) {
+      const value = candidate.probe(cell.text);
+      const fits = candidate.add(cell.text, value) && !losesOffset(type, cell.text);
+      if (!fits) this.#candidates.delete(type);
+      else if (type === 'decimal') this.numbers.add(cell, value);
+    }
+    if (this.#candidates.size === 0) this.misfit = { ...cell, valuesAbove: this.valueCount };
+  }
+}
+
+/** The import takes `2026-01-31T00:00+01:00` as a date, but only a `datetime` keeps its offset. */
+const losesOffset = (type: CellType, text: string): boolean =>
+  type === 'date' && text.includes(':') && splitDateTime(text).offset !== null;

@@ -1,0 +1,59 @@
+import { parseDeclaration } from '../../../records/declaration/declaration.js';
+import type { TypeName } from '../../../records/values/field-types.js';
+import type { SurveyedColumn, TableSurvey } from './survey.js';
+
+/* A draft is the proposed declaration of one table. The steps of the proposal complete it: types, keys, references. */
+
+/** An item of the `fields` of a space in config.yaml. An undefined key is not written. */
+export interface DraftFieldEntry {
+  name: string;
+  type: TypeName;
+  generated?: false | undefined;
+  is_nullable?: true | undefined;
+  min?: number | undefined;
+  max?: number | undefined;
+  multiline?: true | undefined;
+  trim?: false | undefined;
+  references?: string | undefined;
+  inverse?: string | undefined;
+}
+
+export interface FieldDraft {
+  entry: DraftFieldEntry;
+  /** Null for a generated id that the table does not have. */
+  readonly column: SurveyedColumn | null;
+  /** What is uncertain about the field, each as the text of a comment. */
+  guesses: string[];
+}
+
+export interface SpaceDraft {
+  readonly name: string;
+  readonly survey: TableSurvey;
+  /** The English word for one row, with which the names of columns refer to the space. */
+  readonly noun: string;
+  graphqlNames: { readonly singular?: string; readonly plural?: string };
+  /** The fields of the primary key come first. */
+  fields: readonly FieldDraft[];
+  key: readonly FieldDraft[];
+  readonly guesses: string[];
+}
+
+/** Returns the entry of `spaces` in config.yaml, without its fields. */
+export function buildSpaceOptions({ graphqlNames, key }: SpaceDraft): object {
+  return key.length > 1 ? { ...graphqlNames, key: key.map(({ entry }) => entry.name) } : graphqlNames;
+}
+
+export function buildFieldEntry({ entry }: FieldDraft): object {
+  const { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse } = entry;
+  const orderedEntry = { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse };
+  return Object.fromEntries(Object.entries(orderedEntry).filter(([, value]) => value !== undefined));
+}
+
+/** Gives the drafts to the parser of declarations, and returns its problems. */
+export function listDraftProblems(drafts: readonly SpaceDraft[]): readonly string[] {
+  const entries = drafts.map((draft) => [
+    draft.name,
+    { ...buildSpaceOptions(draft), fields: draft.fields.map(buildFieldEntry) },
+  ]);
+  return parseDeclaration(Object.fromEntries(entries)).problems;
+}

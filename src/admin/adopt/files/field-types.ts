@@ -1,0 +1,175 @@
+import { quoteExcerpt } from '../../../import-export/read/row-file.js';
+import { fitsInt } from '../../../records/values/number-types.js';
+import { textType } from '../../../records/values/text-type.js';
+import type { ColumnProfile } from './column-profile.js';
+import type { DraftFieldEntry, FieldDraft } from './draft.js';
+import type { Cell, NumberProfile } from './number-profile.js';
+import type { CellType, TypeCandidate } from './probes.js';
+import type { SurveyedColumn, TableSurvey } from './survey.js';
+
+/* Chooses the type and the limits of a field, so that it holds each cell of its column unchanged. */
+
+interface TypeChoice {
+  readonly options: Omit<DraftFieldEntry, 'name'>;
+  readonly guesses: readonly string[];
+  /** Missing for a string and for JSON. */
+  readonly candidate?: TypeCandidate;
+}
+
+/** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
+const codeName =
+  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefon|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn)(_(number|no|nr|code))?_?\d*$/;
+
+/** Amounts of money have up to this many digits after the point. More digits suggest a measurement. */
+const maxMoneyFraction = 4;
+/** A column that has had so many values of one type was probably meant to have only such values. */
+const minValuesForMisfitNote = 5;
+
+const describeCell = ({ line, text }: Cell): string => `line ${line} has ${quoteExcerpt(text)}`;
+
+export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDraft {
+  const { profile } = column;
+  const { options, guesses, candidate } = chooseType(column, survey);
+
+  const blanksAreNull = options.min !== 0 || options.type !== 'string';
+  const filledCount = profile.valueCount + (blanksAreNull ? 0 : profile.blankCount);
+  const isNullable = filledCount === 0 || filledCount < survey.rowCount || candidate?.hasNulls === true;
+
+  const entry: DraftFieldEntry = { name: column.name, ...options, is_nullable: isNullable || undefined };
+  return { entry, column, guesses: [...guesses] };
+}
+
+/** Returns what is known about the cells as values of the field's type. Undefined for a string and for JSON. */
+export function findFieldCandidate({ entry: { type }, column }: FieldDraft): TypeCandidate | undefined {
+  const cellType = cellTypesByFieldType.get(type);
+  return cellType === undefined ? undefined : column?.profile.findCandidate(cellType);
+}
+
+const cellTypesByFieldType = new Map<DraftFieldEntry['type'], CellType>([
+  ['boolean', 'boolean'],
+  ['unsigned', 'decimal'],
+  ['integer', 'decimal'],
+  ['decimal', 'decimal'],
+  ['number', 'number'],
+  ['uuid', 'uuid'],
+  ['date', 'date'],
+  ['datetime', 'datetime'],
+]);
+
+function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
+  const { profile, name } = column;
+  const chooseStringBecause = (reason: string | null) => chooseString(profile, survey, reason);
+  if (profile.valueCount === 0) return chooseStringBecause('the column has no value');
+  if (profile.jsonBrackets.has('{') || profile.jsonBrackets.has('[')) return chooseJson(profile);
+
+  const booleans = profile.findCandidate('boolean');
+  if (booleans !== undefined && areClearlyBooleans(booleans))
+    return { options: { type: 'boolean' }, guesses: [], candidate: booleans };
+
+  const numbers = profile.findCandidate('decimal') ?? profile.findCandidate('number');
+  if (numbers !== undefined) {
+    const obstacle = findObstacleToNumber(name, profile.numbers);
+    return obstacle === null
+      ? { ...chooseNumber(profile), candidate: numbers }
+      : chooseStringBecause(obstacle);
+  }
+
+  for (const type of ['uuid', 'date', 'datetime'] as const) {
+    const candidate = profile.findCandidate(type);
+    if (candidate !== undefined)
+      return { options: { type }, guesses: listTimeGuesses(type, candidate), candidate };
+  }
+
+  const { misfit } = profile;
+  const isSurprise = misfit !== null && misfit.valuesAbove >= minValuesForMisfitNote;
+  return chooseStringBecause(isSurprise ? describeCell(misfit) : null);
+}
+
+/** A column of only `F`, `N` or `x` can be a code. Digits stay numbers, because 0 and 1 can be counts. */
+function areClearlyBooleans({ spellings, probe }: TypeCandidate): boolean {
+  const words = [...spellings];
+  if (words.some((word) => /\d/.test(word))) return false;
+
+  const hasBothValues = new Set(words.map(probe)).size > 1;
+  return hasBothValues || words.some((word) => ['true', 'false', 'yes', 't'].includes(word));
+}
+
+/** Returns why a column of numbers must be a string, or null. */
+function findObstacleToNumber(name: string, numbers: NumberProfile): string | null {
+  if (numbers.codeCell !== null) return describeCell(numbers.codeCell);
+  if (codeName.test(name)) return 'its name suggests a code, not a quantity';
+  if (numbers.currencySymbols.size > 1) return 'the column has several currencies';
+
+  const isWhole = numbers.longestFraction === 0 && Number.isFinite(numbers.max);
+  const isTooLong = Math.max(numbers.max, -numbers.min) > Number.MAX_SAFE_INTEGER;
+  return isWhole && isTooLong ? 'numbers of so many digits are mostly codes' : null;
+}
+
+function chooseNumber(profile: ColumnProfile): TypeChoice {
+  const { numbers } = profile;
+  if (profile.findCandidate('decimal') === undefined) return { options: { type: 'number' }, guesses: [] };
+
+  const [currency] = numbers.currencySymbols;
+  if (currency !== undefined)
+    return { options: { type: 'decimal' }, guesses: [`stored without ${currency}`] };
+  if (numbers.unreadCell !== null)
+    return {
+      options: { type: 'decimal' },
+      guesses: [`${describeCell(numbers.unreadCell)}, about which the import asks`],
+    };
+
+  if (numbers.longestFraction > 0) {
+    const isMeasurement = numbers.longestFraction > maxMoneyFraction && !numbers.needsExactDigits;
+    return { options: { type: isMeasurement ? 'number' : 'decimal' }, guesses: [] };
+  }
+
+  if (!fitsInt({ min: numbers.min, max: numbers.max })) {
+    const limits = { min: Number.MIN_SAFE_INTEGER, max: Number.MAX_SAFE_INTEGER };
+    return { options: { type: 'integer', ...limits }, guesses: ['a BigInt, because values exceed 32 bits'] };
+  }
+  const canBeBoolean = numbers.min === 0 && numbers.max <= 1;
+  return { options: { type: 'integer' }, guesses: canBeBoolean ? ['only 0 and 1: it can be a boolean'] : [] };
+}
+
+function listTimeGuesses(type: CellType, { spellings }: TypeCandidate): readonly string[] {
+  const hasTimes = [...spellings].some((text) => text.includes(':'));
+  return type === 'date' && hasTimes ? ['a date, because all times are midnight'] : [];
+}
+
+function chooseJson({ jsonBrackets }: ColumnProfile): TypeChoice {
+  if (jsonBrackets.size > 1)
+    return { options: { type: 'any' }, guesses: ['the values have several JSON types'] };
+  return { options: { type: jsonBrackets.has('{') ? 'map' : 'array' }, guesses: [] };
+}
+
+/** `reason` says why the field has no other type, if that is not obvious. */
+function chooseString(profile: ColumnProfile, { hasNulls }: TableSurvey, reason: string | null): TypeChoice {
+  const { longestLength, paddedCell } = profile;
+  const guesses = reason === null ? [] : [`a string, because ${reason}`];
+
+  const max = chooseMaxLength(longestLength);
+  if (max !== undefined) guesses.push(`the longest value has ${longestLength} characters`);
+  if (paddedCell !== null) guesses.push(`${describeCell(paddedCell)}: without trim, outer spaces are cut`);
+
+  // A file without any null, such as one that quotes all cells, writes `""` for null.
+  const hasEmptyStrings = profile.blankCount > 0 && hasNulls;
+  if (hasEmptyStrings) guesses.push('min: 0 keeps empty strings apart from null');
+
+  const options = {
+    type: 'string',
+    min: hasEmptyStrings ? 0 : undefined,
+    max,
+    multiline: profile.isMultiline || undefined,
+    trim: paddedCell === null ? undefined : false,
+  } as const;
+  return { options, guesses };
+}
+
+/** Returns a round limit with room for values twice as long. Undefined if the default limit has that room. */
+function chooseMaxLength(longestLength: number): number | undefined {
+  const neededLength = 2 * longestLength;
+  if (neededLength <= (textType.limits?.defaults.max ?? 0)) return undefined;
+
+  const powerOfTen = 10 ** Math.floor(Math.log10(neededLength));
+  return [1, 2, 5, 10].map((factor) => factor * powerOfTen).find((limit) => limit >= neededLength);
+}

@@ -1,0 +1,157 @@
+import { KeyIndex } from '../../../import-export/import/key-index.js';
+import { CellMistake } from '../../../import-export/read/row-file.js';
+import type { TableRecord } from '../../../import-export/read/table.js';
+import type { NonEmptyFields } from '../../../records/model/space.js';
+import type { FieldDraft, SpaceDraft } from './draft.js';
+import { verbatimField } from './probes.js';
+import type { SurveyedColumn } from './survey.js';
+
+/* Chooses the primary key of a table. The names of the columns suggest candidates, and the first with unique values is chosen. */
+
+/** Matches the last word in the name of a column that identifies something, as in `customer_id` and `country_code`. */
+const identifierEnding = /(?:^|_)(?:id|uuid|guid|key|code|sku|ref|fk|no|nr|num|number)$/;
+
+/** Returns `customer` for `customer_id`, `customerid` and `id_customer`, and '' for `id`. Null if the name suggests no identifier. */
+export function findIdentifiedNoun(name: string, knownNouns: readonly string[]): string | null {
+  if (identifierEnding.test(name)) return name.replace(identifierEnding, '');
+  if (name.startsWith('id_')) return name.slice('id_'.length);
+  // Words such as `paid` end in `id` too, so without an underscore, the noun must be known.
+  return knownNouns.find((noun) => name === `${noun.replaceAll('_', '')}id`) ?? null;
+}
+
+export type KeyType = 'integer' | 'uuid' | 'string';
+
+export function findKeyType({ entry: { type } }: FieldDraft): KeyType | null {
+  if (type === 'unsigned' || type === 'integer') return 'integer';
+  return type === 'uuid' || type === 'string' ? type : null;
+}
+
+/** Returns the same text for cells that are the same value of a key. Null for a cell that stands for null. */
+type KeyReader = (record: TableRecord) => string | null;
+
+export function createKeyReader({ position, profile }: SurveyedColumn, type: KeyType): KeyReader {
+  const probe =
+    type === 'string' ? undefined : profile.findCandidate(type === 'uuid' ? 'uuid' : 'decimal')?.probe;
+  return ({ cells }) => {
+    const text = cells[position] || null;
+    if (text === null || probe === undefined) return text;
+
+    const value = probe(text);
+    if (value instanceof CellMistake) return text;
+    return value === null ? null : String(value).toLowerCase().replace(/\.0$/, '');
+  };
+}
+
+/**
+ * Sets the key of the draft. Resolves to the line of each id, if the table has its ids in a single column: only then can other
+ * tables refer to its rows. `nouns` has the noun of each space.
+ */
+export async function chooseKey(draft: SpaceDraft, nouns: readonly string[]): Promise<KeyIndex | null> {
+  for (const key of listCandidateKeys(draft, nouns)) {
+    const indexOrLine = await indexRows(draft, key);
+    if (typeof indexOrLine === 'number') {
+      draft.guesses.push(
+        `${describeKey(key)} cannot be the key, because line ${indexOrLine} repeats a value`,
+      );
+      continue;
+    }
+
+    setKey(draft, key);
+    draft.guesses.push(`the key is ${describeKey(key)}, which no two rows share`);
+    return key.length === 1 ? indexOrLine : null;
+  }
+
+  setKey(draft, [{ entry: { name: 'id', type: 'unsigned' }, column: null, guesses: [] }]);
+  draft.guesses.push('no column identifies a row, so the ids are generated');
+  return null;
+}
+
+const describeKey = (key: readonly FieldDraft[]): string => key.map(({ entry }) => entry.name).join(' with ');
+
+/** A link table has its references in the first columns. More columns would be unique by chance. */
+const maxKeyFields = 3;
+
+/** Lists the possible keys, the most likely first. */
+function listCandidateKeys(draft: SpaceDraft, nouns: readonly string[]): readonly (readonly FieldDraft[])[] {
+  const findNoun = ({ entry }: FieldDraft) => findIdentifiedNoun(entry.name, nouns);
+  const identifiers = draft.fields.filter((field) => findNoun(field) !== null && canBeKey(field, draft));
+
+  const ownNouns = ['', draft.noun, draft.name];
+  const ownIds = identifiers.filter((field) => ownNouns.includes(findNoun(field) ?? ''));
+  const namedAsId = ownIds.filter(({ entry }) => entry.name.endsWith('id'));
+  const [firstField] = draft.fields;
+  // `number` or `code` in a later column can be a house number or a status.
+  const namedAsCode = ownIds.filter((field) => !namedAsId.includes(field) && field === firstField);
+
+  const leadingIdentifiers = takeWhile(draft.fields, (field) => identifiers.includes(field));
+  const prefixes = leadingIdentifiers
+    .slice(0, maxKeyFields)
+    .map((_, index) => leadingIdentifiers.slice(0, index + 1));
+  // In a link table, the first reference can be unique by chance. So if it names another space, it is the key only without a second.
+  const startsWithReference = firstField !== undefined && nouns.includes(findNoun(firstField) ?? '');
+  const isLinkTable = startsWithReference && prefixes.length > 1;
+  const leadingKeys = isLinkTable ? prefixes.slice(1) : prefixes;
+
+  const singleKeys = [...namedAsId, ...namedAsCode].map((field) => [field]);
+  const isTried = ([field, second]: readonly FieldDraft[]) =>
+    second === undefined && singleKeys.some(([tried]) => tried === field);
+  return [...singleKeys, ...leadingKeys.filter((key) => !isTried(key))];
+}
+
+function takeWhile<T>(items: readonly T[], test: (item: T) => boolean): readonly T[] {
+  const end = items.findIndex((item) => !test(item));
+  return end === -1 ? items : items.slice(0, end);
+}
+
+function canBeKey(field: FieldDraft, { survey }: SpaceDraft): boolean {
+  if (survey.rowCount === 0) return true;
+  const { is_nullable: isNullable, multiline } = field.entry;
+  const isComplete = !isNullable && field.column?.profile.valueCount === survey.rowCount;
+  return isComplete && !multiline && findKeyType(field) !== null;
+}
+
+/** Resolves to the index, or to the first line that repeats a key. */
+async function indexRows({ survey }: SpaceDraft, key: readonly FieldDraft[]): Promise<KeyIndex | number> {
+  const readers = key.flatMap((field) =>
+    field.column === null ? [] : createKeyReader(field.column, findKeyType(field) ?? 'string'),
+  );
+  const indexFields: NonEmptyFields = [verbatimField, ...key.slice(1).map(() => verbatimField)];
+  const index = new KeyIndex(indexFields);
+
+  for await (const records of survey.records()) {
+    for (const record of records) {
+      const parts = readers.map((read) => read(record));
+      if (index.add(parts, record.line) !== record.line) return record.line;
+    }
+  }
+  return index;
+}
+
+function setKey(draft: SpaceDraft, key: readonly FieldDraft[]): void {
+  for (const field of key) adaptToKey(field, { isWholeKey: key.length === 1 });
+  draft.key = key;
+  draft.fields = [...key, ...draft.fields.filter((field) => !key.includes(field))];
+}
+
+function adaptToKey(field: FieldDraft, { isWholeKey }: { isWholeKey: boolean }): void {
+  const { name, type, max } = field.entry;
+  const profile = field.column?.profile;
+  if (profile === undefined || profile.valueCount === 0) {
+    field.entry = { name, type: 'unsigned' };
+    field.guesses = [];
+    return;
+  }
+
+  // A key is stored exactly as given, so it needs neither `trim` nor `min`.
+  if (type === 'string') field.entry = { name, type, max };
+  if (type !== 'integer') return;
+
+  field.guesses = [];
+  const { min: lowestId } = profile.numbers;
+  if (lowestId < 0) return;
+
+  const canBeGenerated = isWholeKey && lowestId > 0;
+  if (canBeGenerated) field.entry = { name, type: 'unsigned' };
+  else field.entry = { name, type: 'unsigned', max, generated: isWholeKey ? false : undefined };
+  if (isWholeKey && !canBeGenerated) field.guesses.push('not generated, because a row has the id 0');
+}

@@ -1,0 +1,59 @@
+import { CellMistake } from '../../../import-export/read/row-file.js';
+import type { Probe, ProbeResult } from './probes.js';
+
+export interface Cell {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Matches digits that name something, such as the postal code `01581` or the phone number `+4930123456`. */
+const codeSpelling = /^\s*(0\d|\+\d{6})/;
+/** Captures the digits after the decimal point. `2.0` has none: programs that keep whole numbers as floats write them so. */
+const fractionDigits = /\.(?!0$)(\d+)$/;
+
+/** Collects what the numbers of one column have in common. */
+export class NumberProfile {
+  min = Infinity;
+  max = -Infinity;
+  longestFraction = 0;
+  /** True if a float would change a number. */
+  needsExactDigits = false;
+  /** The first cell that cannot be read without an option, such as `1.234` or `5%`. */
+  unreadCell: Cell | null = null;
+  /** The first cell that a number would not give back, because of its leading zero or plus sign. */
+  codeCell: Cell | null = null;
+  readonly currencySymbols = new Set<string>();
+
+  /** `value` is the cell as the import reads it for a `decimal`. */
+  add(cell: Cell, value: ProbeResult): void {
+    const standsForNull =
+      value === null || (value instanceof CellMistake && value.question?.option === 'null');
+    if (standsForNull) return;
+
+    const symbol = /\p{Sc}/u.exec(cell.text)?.[0];
+    if (symbol !== undefined) this.currencySymbols.add(symbol);
+    if (codeSpelling.test(cell.text)) this.codeCell ??= cell;
+
+    if (value instanceof CellMistake) this.unreadCell ??= cell;
+    else this.#measure(String(value));
+  }
+
+  retryUnreadCell(probe: Probe): void {
+    const cell = this.unreadCell;
+    if (cell === null) return;
+
+    this.unreadCell = null;
+    this.add(cell, probe(cell.text));
+  }
+
+  #measure(number: string): void {
+    const float = Number(number);
+    this.min = Math.min(this.min, float);
+    this.max = Math.max(this.max, float);
+
+    const fraction = fractionDigits.exec(number)?.[1];
+    if (fraction === undefined) return;
+    this.longestFraction = Math.max(this.longestFraction, fraction.length);
+    this.needsExactDigits ||= float.toFixed(fraction.length) !== number;
+  }
+}

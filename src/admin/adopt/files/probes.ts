@@ -1,0 +1,76 @@
+import { createCellReader } from '../../../import-export/read/cells.js';
+import type { CellSettings } from '../../../import-export/read/cell-settings.js';
+import { CellMistake } from '../../../import-export/read/row-file.js';
+import { parseDeclaration } from '../../../records/declaration/declaration.js';
+import { findField, findSpace, type SpaceField } from '../../../records/model/space.js';
+import type { StoredValue } from '../../../records/values/stored-value.js';
+
+/*
+ * A "probe" tests whether cells fit a type. It is the import's own reader for a field of that type, so the import accepts what
+ * the proposal has accepted.
+ */
+
+/** The types that a column can have besides `string`. If the cells fit several, the first is chosen. */
+export const cellTypes = ['boolean', 'decimal', 'number', 'uuid', 'date', 'datetime'] as const;
+export type CellType = (typeof cellTypes)[number];
+
+export type ProbeResult = StoredValue | CellMistake;
+export type Probe = (cell: string) => ProbeResult;
+
+const { spaces } = parseDeclaration({
+  probes: {
+    fields: [
+      { name: 'id', type: 'string' },
+      ...cellTypes.map((type) => ({ name: type, type, is_nullable: true })),
+    ],
+  },
+});
+const probeSpace = findSpace('probes', spaces);
+
+/** A field that holds any string unchanged. */
+export const verbatimField: SpaceField = probeSpace.key[0];
+
+/** Each column needs its own probes, because a probe learns how the column writes numbers and dates. */
+export function createProbe(type: CellType, header: string, settings: CellSettings): Probe {
+  return createCellReader(findField(type, probeSpace), header, settings);
+}
+
+/** Bounds `TypeCandidate.spellings`. A column of booleans has few spellings, and other columns do not need them. */
+const maxSpellings = 8;
+
+/** A type that all cells of a column have fitted so far. */
+export class TypeCandidate {
+  readonly probe: Probe;
+  /** False while all cells stand for null. */
+  hasValues = false;
+  /** True if a cell such as `N/A` stands for null in this type, though not in a string. */
+  hasNulls = false;
+  /** The cells such as `#N/A` that the import reads as null only if an option names them. */
+  readonly nullMarkers = new Set<string>();
+  /** The other options that the import can ask for, such as `timezone`. */
+  readonly questions = new Set<string>();
+  /** The first different values, in lower case. */
+  readonly spellings = new Set<string>();
+
+  constructor(probe: Probe) {
+    this.probe = probe;
+  }
+
+  /** Returns false if the cell does not fit the type. A cell fits if the import can read it, possibly after a question. */
+  add(text: string, value: ProbeResult): boolean {
+    const isMistake = value instanceof CellMistake;
+    const question = isMistake ? value.question?.option : undefined;
+    if (isMistake && question === undefined) return false;
+
+    if (value === null || question === 'null') {
+      this.hasNulls = true;
+      if (question === 'null') this.nullMarkers.add(text);
+      return true;
+    }
+
+    this.hasValues = true;
+    if (question !== undefined) this.questions.add(question);
+    if (this.spellings.size < maxSpellings) this.spellings.add(text.trim().toLowerCase());
+    return true;
+  }
+}

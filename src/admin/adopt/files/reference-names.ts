@@ -1,0 +1,65 @@
+import type { FieldDraft, SpaceDraft } from './draft.js';
+import { findIdentifiedNoun } from './keys.js';
+
+/*
+ * Says which spaces a column can refer to, judging by names. Values alone prove little, because the small numbers of any
+ * column are ids in most tables.
+ */
+
+/**
+ * Why a name suggests a space, from the best reason to the weakest:
+ * - `noun`: `store_id` for `store`.
+ * - `role`: `manager_staff_id` for `staff`.
+ * - `hierarchy`: `parent_id` or `reports_to`, for its own space.
+ * - `person`: `support_rep_id` or `created_by`, for a space of people.
+ * - `word`: `ship_via` for `shippers`. This counts only if the column has every id of the space.
+ * - `id`: the name of an id that suggests no space. This leads only to a comment.
+ */
+export const nameClues = ['noun', 'role', 'hierarchy', 'person', 'word', 'id'] as const;
+export type NameClue = (typeof nameClues)[number];
+
+const superiorWords = /(^|_)(manager|mgr|supervisor|boss|mentor|reports_?to)(_|$)/;
+const parentWords = /(^|_)parent(_|$)/;
+const personWords =
+  /(^|_)(rep|agent|owner|author|assignee|creator|reviewer|contact|seller|buyer)(_|$)|(ed_by|assigned_to)(_id)?$/;
+const personNouns = /(^|_)(employee|emp|staff|user|person|member|worker)$/;
+/** Shorter words begin too many nouns. */
+const minWordLength = 4;
+
+interface Link {
+  readonly field: FieldDraft;
+  readonly source: SpaceDraft;
+  readonly target: SpaceDraft;
+}
+
+/** Returns null if the name of the field does not suggest the target. `nouns` has the noun of each space. */
+export function findNameClue({ field, source, target }: Link, nouns: readonly string[]): NameClue | null {
+  const { name } = field.entry;
+  const identifiedNoun = findIdentifiedNoun(name, nouns);
+  const subject = identifiedNoun ?? name;
+  // A bare `id` or `code` says nothing about what it identifies.
+  if (subject === '') return null;
+
+  const isOwnSpace = source === target;
+  const targetWords = [target.noun, target.name, findKeyNoun(target, nouns)];
+  if (targetWords.includes(subject)) return isOwnSpace ? null : 'noun';
+  if (identifiedNoun !== null && targetWords.some((word) => subject.endsWith(`_${word}`))) return 'role';
+
+  const isPeople = personNouns.test(target.noun);
+  if (isOwnSpace && (parentWords.test(name) || (isPeople && superiorWords.test(name)))) return 'hierarchy';
+  if (isPeople && (personWords.test(name) || superiorWords.test(name))) return 'person';
+  if (isOwnSpace) return null;
+
+  const [firstWord = ''] = subject.split('_');
+  const isStem =
+    firstWord.length >= minWordLength && firstWord !== target.noun && target.noun.startsWith(firstWord);
+  if (isStem) return 'word';
+  return name.endsWith('_id') ? 'id' : null;
+}
+
+/** Returns `emp` for a space whose key is `emp_no`. Other tables mostly repeat the name of the key. */
+function findKeyNoun({ key: [keyField], noun }: SpaceDraft, nouns: readonly string[]): string {
+  const keyNoun = findIdentifiedNoun(keyField?.entry.name ?? '', nouns);
+  // A key that names another space is itself a reference.
+  return keyNoun && !nouns.includes(keyNoun) ? keyNoun : noun;
+}

@@ -1,0 +1,101 @@
+import { basename, join } from 'node:path';
+import { OperatorError } from '../../base/errors.js';
+import type { FolderTable } from '../../import-export/folder/folder.js';
+import { deriveMapping, findSpaceByTitle } from '../../import-export/folder/matching.js';
+import { orderByDependencies } from '../../import-export/folder/order.js';
+import { parseColumnMapping } from '../../import-export/read/column-mapping.js';
+import { listChangeableFields, listDeclaredSpaces, type Space } from '../../records/model/space.js';
+import { CommandArguments, type GivenOption } from '../command-arguments.js';
+import { addOptions, parseTableOptions, selectTableArguments } from './table-options.js';
+
+/* Decides which tables of a folder are imported, into which spaces, in which order, and with which options. */
+
+export interface MatchedTable {
+  readonly table: FolderTable;
+  readonly space: Space;
+  /** The arguments with which the table would be imported alone. */
+  readonly args: CommandArguments;
+}
+
+export interface FolderMatch {
+  /** Each table comes after the tables that it refers to, except in a cycle. */
+  readonly matched: readonly MatchedTable[];
+  /** The tables whose names are those of no space. */
+  readonly unmatched: readonly FolderTable[];
+}
+
+/** Rejects with OperatorError, and with BadInputError for an invalid option. */
+export async function matchTables(
+  tables: readonly FolderTable[],
+  spaces: readonly Space[],
+  args: CommandArguments,
+): Promise<FolderMatch> {
+  const matched: MatchedTable[] = [];
+  const unmatched: FolderTable[] = [];
+  for (const table of tables) {
+    const space = findSpaceByTitle(table.title, spaces);
+    if (space === undefined) {
+      unmatched.push(table);
+      continue;
+    }
+
+    const rival = matched.find((other) => other.space === space);
+    if (rival !== undefined)
+      throw new OperatorError(`${rival.table.name} and ${table.name} both have rows of ${space.name}`, [
+        `move one of them out of the folder, and import it afterwards with import ${space.name} FILE`,
+      ]);
+
+    const givenArguments = placeStateFile(selectTableArguments(args, table, tables), table, space);
+    matched.push({ table, space, args: await addDerivedMapping(givenArguments, table, space) });
+  }
+
+  if (matched.length === 0) {
+    const names = listDeclaredSpaces(spaces).map(({ name }) => name);
+    throw new OperatorError('No file is named after a space', [
+      `the spaces are ${names.join(', ')}`,
+      'to declare a space for each file, see adopt --files',
+    ]);
+  }
+  return { matched: orderByReferences(matched), unmatched };
+}
+
+/** For a folder, `--state` names the folder for the state files of all tables. */
+function placeStateFile(args: CommandArguments, table: FolderTable, space: Space): CommandArguments {
+  const stateFolder = args.getValue('--state');
+  if (stateFolder === undefined) return args;
+  return addOptions(args, [
+    { name: '--state', value: join(stateFolder, `${basename(table.path)}.${space.name}.import`) },
+  ]);
+}
+
+async function addDerivedMapping(
+  args: CommandArguments,
+  table: FolderTable,
+  space: Space,
+): Promise<CommandArguments> {
+  const options = parseTableOptions(args, table);
+  if (parseColumnMapping(options.columns).isList) return args;
+
+  const mapping = await deriveMapping(table.source, space, options);
+  if (mapping === null) return args;
+
+  // The derived options come first, so that the user's options replace them.
+  const derivedOptions: readonly GivenOption[] = [
+    { name: '--columns', value: mapping.columns.join(',') },
+    { name: '--header', value: mapping.header },
+  ];
+  return new CommandArguments([], [...derivedOptions, ...args.options]);
+}
+
+/** Far above the number of references in a space, so that a cycle is broken at nullable references wherever that is possible. */
+const costOfRequiredReference = 1000;
+
+function orderByReferences(tables: readonly MatchedTable[]): readonly MatchedTable[] {
+  return orderByDependencies(tables, ({ space }) =>
+    space.fields.flatMap((field) => {
+      const target = tables.find((other) => other.space.name === field.references);
+      const canBeSetLast = field.isNullable && listChangeableFields(space).includes(field);
+      return target === undefined ? [] : { target, cost: canBeSetLast ? 1 : costOfRequiredReference };
+    }),
+  );
+}

@@ -1,0 +1,254 @@
+import { join } from 'node:path';
+import type { ClusterConnection } from '../../admin/cluster-connection.js';
+import { createFileJobFactory, type FileJobFactory } from '../../admin/command-file-job.js';
+import { DisposeStack } from '../../base/dispose-stack.js';
+import type { FileJob } from '../../import-export/file-job.js';
+import { openFolder } from '../../import-export/folder/folder.js';
+import type { ImportCheck } from '../../import-export/import/check.js';
+import { Importer } from '../../import-export/import/import.js';
+import type { ImportSummary } from '../../import-export/import/report.js';
+import type { Sibling, Siblings } from '../../import-export/import/siblings.js';
+import type { FileWriter } from '../../import-export/import/write-file.js';
+import type { SpaceField } from '../../records/model/space.js';
+import type { CommandArguments } from '../command-arguments.js';
+import { exitCodes } from '../exit-codes.js';
+import { runOnRows } from '../space-command.js';
+import { chooseFileFormat } from './file-format.js';
+import { FolderQuestions } from './folder-questions.js';
+import { matchTables, type MatchedTable } from './folder-tables.js';
+import {
+  assertCanImport,
+  closeJournal,
+  createWarningPrinter,
+  explainStop,
+  readAttempt,
+  type ImportAttempt,
+} from './import-attempt.js';
+import { ImportDisplay } from './import-display.js';
+import { prepareResumption } from './import-resumption.js';
+import { formatQuantity, renderFolderSummary, renderImportSummary } from './import-text.js';
+import { toParameters } from './parameters.js';
+
+/**
+ * `employee-gateway import FOLDER`: checks all files, and then writes them in the order of their references. Each file has its own
+ * journal. All journals stay until the last file is done, so a repeated command knows which files are written.
+ */
+export function importFolder(folder: string, args: CommandArguments, signal: AbortSignal): Promise<number> {
+  return runOnRows(args, async (connection) => {
+    assertCanImport(connection);
+    const display = new ImportDisplay(args);
+    const createJob = await createFileJobFactory(connection, signal);
+    const folderImport = new FolderImport({ folder, args, connection, display, createJob });
+
+    const resources = new DisposeStack();
+    try {
+      const summaries = await display.showProgress(folderImport.run(resources));
+      return summaries.every(({ problemCount }) => problemCount === 0)
+        ? exitCodes.success
+        : exitCodes.failure;
+    } catch (error) {
+      display.printSums();
+      throw explainStop(error, folderImport.progress, signal);
+    } finally {
+      await resources.releaseAll();
+    }
+  });
+}
+
+interface FolderContext {
+  readonly folder: string;
+  readonly args: CommandArguments;
+  readonly connection: ClusterConnection;
+  readonly display: ImportDisplay;
+  readonly createJob: FileJobFactory;
+}
+
+/** The import of one table of the folder. */
+interface TableImport extends MatchedTable, ImportAttempt {
+  /** Names the table in messages. */
+  readonly path: string;
+  readonly job: FileJob;
+  readonly importer: Importer;
+  /** Null until the table is opened, and if it is unreadable. */
+  check: ImportCheck | null;
+}
+
+class FolderImport {
+  /** How far the writing has come, as a sentence. Null before the first write. */
+  progress: string | null = null;
+  readonly #context: FolderContext;
+  readonly #questions = new FolderQuestions();
+
+  constructor(context: FolderContext) {
+    this.#context = context;
+  }
+
+  /** Resolves to the summary of each table. */
+  async run(resources: DisposeStack): Promise<readonly ImportSummary[]> {
+    const { folder, args, connection, display } = this.#context;
+    const tables = await openFolder(folder, resources);
+    const { matched, unmatched } = await matchTables(tables, connection.configuration.cluster.spaces, args);
+    for (const { name } of unmatched)
+      this.#say(`${join(folder, name)}: warning: The file is skipped, because no space has its name`);
+
+    const imports = await this.#prepareAll(matched);
+    if (imports.length === 0) return [];
+
+    await this.#checkAll(imports);
+    display.printSums();
+    for (const line of this.#questions.render((name) => join(folder, name))) this.#say(line);
+
+    const summaries = await this.#finishAll(imports);
+    const isResumed = imports.some(({ journal }) => journal.hasBegun);
+    this.#say(renderFolderSummary(summaries, { questionCount: this.#questions.count, isResumed }));
+    return summaries;
+  }
+
+  async #finishAll(imports: readonly TableImport[]): Promise<readonly ImportSummary[]> {
+    if (this.#context.args.has('--dry-run')) return this.#summarizeDryRun(imports);
+    if (imports.every(({ importer }) => importer.canWrite)) return this.#writeAll(imports);
+    return imports.map(({ importer, check }) => importer.summarize('refused', check));
+  }
+
+  /** Reads the journals. Leaves out the tables that an earlier command has imported completely. */
+  async #prepareAll(tables: readonly MatchedTable[]): Promise<readonly TableImport[]> {
+    const imports: TableImport[] = [];
+    for (const matched of tables) {
+      const tableImport = await this.#prepare(matched, tables);
+      if (tableImport !== null) imports.push(tableImport);
+    }
+
+    const begunCount = imports.filter(({ journal }) => journal.hasBegun).length;
+    if (begunCount > 0 && !this.#context.args.has('--dry-run'))
+      this.#say(`Continuing the import, which has begun with ${formatQuantity(begunCount, 'file')}`);
+    return imports;
+  }
+
+  async #prepare(matched: MatchedTable, tables: readonly MatchedTable[]): Promise<TableImport | null> {
+    const { folder, connection, display, createJob } = this.#context;
+    const { table, space, args } = matched;
+    const { terminal } = display;
+    const position = tables.indexOf(matched);
+    const path = join(folder, table.name);
+
+    const job = createJob(space.name, toParameters(args));
+    const importer = new Importer(job, {
+      format: chooseFileFormat(table.path, args),
+      listener: display.createListener(path, {
+        label: `${table.name} (${position + 1} of ${tables.length})`,
+        onQuestion: (problem) => this.#questions.add(table.name, problem),
+      }),
+      operator: createWarningPrinter(job, { connection, path, terminal, prefix: `${path}: ` }),
+    });
+
+    // The ids of a later table decide which references are set last, so they must be the same when the import is continued.
+    const laterTargets = tables.slice(position + 1).filter((later) => refersTo(matched, later));
+    const laterSources = laterTargets.map((later) => later.table.source);
+    const invocation = {
+      job,
+      cluster: connection.configuration.cluster,
+      importer,
+      path: table.path,
+      laterSources,
+    };
+    const attempt = await readAttempt(table.source, invocation, terminal);
+    if (attempt === null) return null;
+
+    // Only one table can have a batch in doubt, and `--resume-at` is about that batch.
+    const resumeAt = attempt.journal.batchInDoubt === null ? undefined : args.getValue('--resume-at');
+    if (!importer.options.isDryRun) prepareResumption(attempt.journal, invocation, resumeAt);
+    return { ...matched, ...attempt, path, job, importer, check: null };
+  }
+
+  async #checkAll(imports: readonly TableImport[]): Promise<void> {
+    for (const current of imports) {
+      const siblings = findSiblings(current, imports);
+      current.check = await current.importer.open(current.table.source, {
+        repeats: current.repeats,
+        siblings,
+      });
+    }
+
+    for (const [position, current] of imports.entries()) {
+      const hasEarlierReferrer = imports.slice(0, position).some((earlier) => refersTo(earlier, current));
+      if (hasEarlierReferrer && current.check !== null) await current.importer.indexIds(current.check);
+    }
+
+    for (const current of imports) {
+      const { importer, check, journal, space } = current;
+      if (check !== null) await importer.runCheck(check, importer.options.isDryRun ? null : journal);
+      await this.#questions.addHiddenQuestions(current, (args) =>
+        this.#context.createJob(space.name, toParameters(args)),
+      );
+    }
+  }
+
+  async #summarizeDryRun(imports: readonly TableImport[]): Promise<readonly ImportSummary[]> {
+    const summaries: ImportSummary[] = [];
+    for (const { importer, check, path } of imports) {
+      const summary = await importer.summarizeDryRun(check);
+      this.#say(`${path}: ${renderImportSummary(summary)}`);
+      summaries.push(summary);
+    }
+    return summaries;
+  }
+
+  async #writeAll(imports: readonly TableImport[]): Promise<readonly ImportSummary[]> {
+    // The warnings about all tables are printed before the first write.
+    const writers = new Map<TableImport, FileWriter>();
+    for (const current of imports) {
+      if (current.check !== null)
+        writers.set(current, await current.importer.prepareWriting(current.check, current.journal));
+    }
+
+    const summaries: ImportSummary[] = [];
+    const unfinished = new Map<TableImport, FileWriter>();
+    for (const [current, writer] of writers) {
+      this.progress = `The import has reached ${current.path}`;
+      await current.importer.writeRows(writer);
+      unfinished.set(current, writer);
+
+      // A table is finished as soon as the rows of all its targets are written. Outside a cycle, that is at once.
+      const laterImports = imports.slice(imports.indexOf(current) + 1);
+      for (const [waiting, waitingWriter] of unfinished) {
+        if (laterImports.some((later) => refersTo(waiting, later))) continue;
+        unfinished.delete(waiting);
+        summaries.push(await this.#finishWriting(waiting, waitingWriter));
+      }
+    }
+
+    for (const current of imports) await closeJournal(current, current.job);
+    return summaries;
+  }
+
+  async #finishWriting({ importer, repeats, path }: TableImport, writer: FileWriter): Promise<ImportSummary> {
+    const summary = await importer.finishWriting(writer, repeats);
+    this.#context.display.printSums();
+    this.#say(`${path}: ${renderImportSummary(summary)}`);
+    return summary;
+  }
+
+  #say(line: string): void {
+    // The name of a file or a column must not move the cursor of the terminal.
+    this.#context.display.terminal.say(line.replaceAll(/\p{Cc}/gu, ' '));
+  }
+}
+
+const refersTo = (source: MatchedTable, target: MatchedTable): boolean =>
+  source.space.fields.some(({ references }) => references === target.space.name);
+
+function findSiblings(current: TableImport, imports: readonly TableImport[]): Siblings {
+  const siblings = new Map<SpaceField, Sibling>();
+  for (const field of current.space.fields) {
+    const target = imports.find((other) => other !== current && other.space.name === field.references);
+    if (target === undefined) continue;
+
+    siblings.set(field, {
+      name: target.table.name,
+      isLater: imports.indexOf(target) > imports.indexOf(current),
+      // If the ids of the target are not all known, nothing is written anyway. Its own problem then says more than a missing row.
+      hasId: (id) => !target.importer.isUnderstood || target.check?.plan.idIndex.findLine([id]) != null,
+    });
+  }
+  return siblings;
+}

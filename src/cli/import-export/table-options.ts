@@ -1,0 +1,49 @@
+import type { FolderTable } from '../../import-export/folder/folder.js';
+import type { ContentOptions } from '../../import-export/read/content.js';
+import { parseReadOptions } from '../../import-export/read/options.js';
+import { CommandArguments, type GivenOption } from '../command-arguments.js';
+import { chooseFileFormat } from './file-format.js';
+import { toParameters } from './parameters.js';
+
+/*
+ * The options for one table of a folder. An option applies to all tables, unless its value begins with the name of a file and a
+ * colon, as in `--dates orders.csv:dmy`.
+ */
+
+const listPrefixes = ({ name, fileName }: FolderTable): readonly string[] => [`${name}:`, `${fileName}:`];
+
+const findPrefix = ({ value }: GivenOption, table: FolderTable): string | undefined =>
+  listPrefixes(table).find((prefix) => value?.startsWith(prefix));
+
+/** Returns the arguments as if the table were imported alone. Its own options come last, so they replace those for all tables. */
+export function selectTableArguments(
+  { options }: CommandArguments,
+  table: FolderTable,
+  tables: readonly FolderTable[],
+): CommandArguments {
+  const commonOptions = options.filter((option) =>
+    tables.every((other) => findPrefix(option, other) === undefined),
+  );
+  const ownOptions = options.flatMap((option) => {
+    const prefix = findPrefix(option, table);
+    return prefix === undefined ? [] : { name: option.name, value: option.value?.slice(prefix.length) };
+  });
+  const sheetOptions = table.sheet === null ? [] : [{ name: '--sheet', value: table.sheet }];
+  return new CommandArguments([], [...commonOptions, ...ownOptions, ...sheetOptions]);
+}
+
+export const addOptions = (args: CommandArguments, options: readonly GivenOption[]): CommandArguments =>
+  new CommandArguments(args.operands, [...args.options, ...options]);
+
+/** @throws BadInputError */
+export function parseTableOptions(args: CommandArguments, table: FolderTable): ContentOptions {
+  const parameters = toParameters(args);
+  return { ...parseReadOptions((name) => parameters.get(name)), format: chooseFileFormat(table.path, args) };
+}
+
+/** Returns a word that a POSIX shell reads as this text. */
+export const quoteForShell = (text: string): string =>
+  /^[\w.,:=/+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
+
+export const formatOption = ({ name, value }: GivenOption): string =>
+  value === undefined ? name : `${name} ${quoteForShell(value)}`;

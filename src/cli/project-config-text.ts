@@ -1,0 +1,29 @@
+import { readFile } from 'node:fs/promises';
+import { getDefaultClusterConfigPath, packageRoot } from '../base/package-root.js';
+
+const installedDocsFolder = 'node_modules/employee-gateway/docs/';
+
+/** Matches the lines below `spaces:`, and captures the indentation of that key. */
+const declaredSpaces = /(?<=^(?<indentation> +)spaces:\n).*?\n(?=\n)/ms;
+
+/**
+ * Adapts the config.yaml of this package to a project that has installed the package. `spaceLines` replace the spaces of the
+ * example.
+ */
+export async function buildProjectConfigText(spaceLines?: readonly string[]): Promise<string> {
+  const shippedText = await readFile(getDefaultClusterConfigPath(packageRoot), 'utf8');
+  const text = moveSpacesToTop(shippedText).replaceAll('docs/', installedDocsFolder);
+  if (spaceLines === undefined) return text;
+
+  return text.replace(declaredSpaces, (_spaces, indentation: string) =>
+    spaceLines.map((line) => `${indentation}  ${line}\n`).join(''),
+  );
+}
+
+/** Moves the section from `roles:` to the next blank line to the top of the file. It has the spaces, which users edit most. */
+function moveSpacesToTop(configText: string): string {
+  return configText.replace(
+    /^(?<earlierSections>.*?\n\n)(?<rolesSection>roles:.*?\n\n)/s,
+    '$<rolesSection>$<earlierSections>',
+  );
+}
