@@ -7,7 +7,7 @@ import { describeMissingPermission } from '../records/model/permissions.js';
 import type { Space } from '../records/model/space.js';
 import type { Store } from '../records/store/store.js';
 
-export const fileFormats = ['csv', 'jsonl'] as const;
+export const fileFormats = ['csv', 'jsonl', 'xlsx'] as const;
 export type FileFormat = (typeof fileFormats)[number];
 
 export interface FileJobOptions {

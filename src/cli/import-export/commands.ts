@@ -3,15 +3,15 @@ import { type CommandDefinitions, environmentOption, type OptionDefinitions } fr
 const formatOption: OptionDefinitions = {
   '--format': {
     placeholder: 'format',
-    description: 'csv or jsonl',
-    default: 'jsonl for a .jsonl or .ndjson file, else csv',
+    description: 'csv, jsonl or xlsx',
+    default: 'by the ending of the file, else csv',
   },
 };
 
 /** The commands that copy rows between a space and a file. */
 export const fileCommands: CommandDefinitions = {
   export: {
-    summary: 'Print the rows of a space as CSV or JSON Lines',
+    summary: 'Print the rows of a space as CSV, JSON Lines or .xlsx',
     details:
       'In CSV, a string that looks like a spreadsheet formula is prefixed with an apostrophe. An import removes the apostrophe.',
     operands: { '<space>': 'The name of the space' },
@@ -38,7 +38,7 @@ export const fileCommands: CommandDefinitions = {
     load: async () => (await import('./export.js')).runExportCommand,
   },
   import: {
-    summary: 'Add the rows of a CSV or JSON Lines file',
+    summary: 'Add the rows of a CSV, JSON or .xlsx file',
     details: 'Repeat the command to continue an interrupted import. Exit code 1: problems found.',
     operands: { '<space>': 'The name of the space', '<file>': 'The file to read' },
     options: {

@@ -13,7 +13,11 @@ import { formatQuantity } from './import-text.js';
 export function runExportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   return runOnSpace(args, signal, async (job) => {
     const path = args.getValue('--output');
-    const exporter = new Exporter(job, chooseFileFormat(path ?? '', args));
+    const format = chooseFileFormat(path ?? '', args);
+    if (format === 'xlsx' && path === undefined && process.stdout.isTTY)
+      throw new OperatorError('A workbook cannot be printed on a terminal', ['name a file with --output']);
+
+    const exporter = new Exporter(job, format);
     try {
       // If the rows go to the terminal, a progress bar would stand between them.
       if (path === undefined && process.stdout.isTTY) return await printRows(exporter);
@@ -46,7 +50,7 @@ function showProgress<T>(
 }
 
 async function printRows(exporter: Exporter): Promise<number> {
-  for await (const chunk of exporter.streamText()) {
+  for await (const chunk of exporter.stream()) {
     const error = await new Promise((resolve) => process.stdout.write(chunk, resolve));
     // A reader such as `head` closes the pipe when it has enough. That needs no message.
     const isPipeClosed = error instanceof Error && 'code' in error && error.code === 'EPIPE';
@@ -69,7 +73,7 @@ async function saveRows(exporter: Exporter, path: string): Promise<number> {
   const partialPath = `${path}.partial`;
   const file = await open(partialPath, 'w').catch(fail);
   try {
-    for await (const chunk of exporter.streamText()) await file.appendFile(chunk).catch(fail);
+    for await (const chunk of exporter.stream()) await file.appendFile(chunk).catch(fail);
     await file.sync().catch(fail);
     await rename(partialPath, path).catch(fail);
     return exitCodes.success;

@@ -7,9 +7,13 @@ import type { CommandArguments } from '../command-arguments.js';
  * @throws BadInputError
  */
 export function chooseFileFormat(path: string, args: CommandArguments): FileFormat {
-  const formatByExtension = /\.(jsonl|ndjson)$/i.test(path) ? 'jsonl' : 'csv';
-  const name = args.getValue('--format') ?? formatByExtension;
+  const name = args.getValue('--format') ?? findFormatByExtension(path);
   const format = fileFormats.find((supported) => supported === name);
-  if (format === undefined) throw new BadInputError('--format', `must be ${fileFormats.join(' or ')}`);
+  if (format === undefined) throw new BadInputError('--format', `must be one of ${fileFormats.join(', ')}`);
   return format;
+}
+
+function findFormatByExtension(path: string): FileFormat {
+  if (/\.xlsx$/i.test(path)) return 'xlsx';
+  return /\.(jsonl|ndjson)$/i.test(path) ? 'jsonl' : 'csv';
 }

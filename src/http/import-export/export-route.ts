@@ -5,7 +5,14 @@ import { exportOptionNames } from '../../import-export/export/request.js';
 import type { FileFormat } from '../../import-export/file-job.js';
 import { acceptsGzip, addVary, GzipEncoder } from '../compression.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
-import { beginStream, exportPath, openFileJob, reportFailure, getFailureStatus } from './file-requests.js';
+import {
+  beginStream,
+  exportPath,
+  openFileJob,
+  reportFailure,
+  getFailureStatus,
+  workbookMediaType,
+} from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 
 export interface ExportRouteOptions extends FileRouteOptions {
@@ -17,6 +24,7 @@ export interface ExportRouteOptions extends FileRouteOptions {
 const mediaTypes: Readonly<Record<FileFormat, string>> = {
   csv: 'text/csv; charset=utf-8; header=present',
   jsonl: 'application/x-ndjson',
+  xlsx: workbookMediaType,
 };
 
 /** Adds the route that streams the rows of a space (table) as a file, such as `GET /export/employees.csv`. */
@@ -39,17 +47,18 @@ async function serveExport(request: FileRouteRequest, reply: FastifyReply, optio
   if (releaseConnection === null) throw connections.createLimitError();
 
   if (compression) addVary(reply, 'accept-encoding');
-  const shouldCompress = compression && acceptsGzip(request.headers);
+  // A workbook is compressed already.
+  const shouldCompress = compression && format !== 'xlsx' && acceptsGzip(request.headers);
   const gzip = shouldCompress ? new GzipEncoder() : null;
   const headers = buildDownloadHeaders(request.params.file, format);
   if (shouldCompress) headers['content-encoding'] = 'gzip';
 
   try {
     const file = new Exporter(job, format);
-    for await (const text of file.streamText()) {
+    for await (const part of file.stream()) {
       // The response begins only with the first chunk, so that an earlier failure can still get an error status.
       if (!reply.sent) beginStream(reply, headers);
-      const chunk = gzip === null ? text : await gzip.encode(text);
+      const chunk = gzip !== null && typeof part === 'string' ? await gzip.encode(part) : part;
       const canWriteMore = reply.raw.write(chunk);
       if (!canWriteMore) await once(reply.raw, 'drain', { signal: disconnected });
     }

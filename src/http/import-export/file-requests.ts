@@ -7,6 +7,7 @@ import type { Identity } from '../../auth/identity.js';
 import type { Clock } from '../../base/clock.js';
 import { formatFailure } from '../../import-export/failure.js';
 import { fileFormats, FileJob, type FileFormat } from '../../import-export/file-job.js';
+import { repeatableOptions } from '../../import-export/read/options.js';
 import { errorCodes, isErrorCode } from '../../graphql/errors/error-codes.js';
 import { findInternalCause, requestIdKey } from '../../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../../graphql/errors/http-error.js';
@@ -29,9 +30,11 @@ import type { HttpSettings } from '../settings.js';
  * rows of a space (table) in batches, and can take minutes.
  */
 
-// `:file` is the name of a space, followed by `.csv` or `.jsonl`.
+// `:file` is the name of a space, followed by `.csv`, `.jsonl` or `.xlsx`.
 export const exportPath = '/export/:file';
 export const importPath = '/import/:file';
+
+export const workbookMediaType = 'application/vnd.openxmlformats-officedocument.spreadsheetml.sheet';
 
 export type FileRouteRequest = FastifyRequest<{ Params: { file: string } }>;
 
@@ -50,6 +53,8 @@ export interface FileRouteOptions extends Pick<
 interface OpenFileJobOptions extends FileRouteOptions {
   /** The names of the parameters that the URL may have. */
   readonly parameterNames: readonly string[];
+  /** True for an import, which also takes the ending `.json`, and repeats of some parameters. */
+  readonly isImport?: boolean;
 }
 
 /**
@@ -66,8 +71,9 @@ export function openFileJob(
   admitRequest(request, options);
 
   const { pipeline, spaces } = api.current;
-  const { space, format } = parseFileName(request.params.file, spaces);
-  const parameters = parseParameters(request.url, options.parameterNames);
+  const fileName = options.isImport ? request.params.file.replace(/\.json$/, '.jsonl') : request.params.file;
+  const { space, format } = parseFileName(fileName, spaces);
+  const parameters = parseParameters(request.url, options);
 
   const closed = new AbortController();
   const { signal } = closed;
@@ -152,19 +158,26 @@ function parseFileName(fileName: string, spaces: readonly Space[]): { space: Spa
   throw new HttpRequestError(
     404,
     'NOT_FOUND',
-    'The path must end with the name of a space, and .csv or .jsonl',
+    'The path must end with the name of a space, and .csv, .jsonl or .xlsx',
   );
 }
 
-/** Returns the parameters of a URL. Throws if a parameter is repeated, or is not in `names`. */
-function parseParameters(url: string, names: readonly string[]): ReadonlyMap<string, string> {
+/** Returns the parameters of a URL. Throws if a parameter is unknown, or is repeated although its uses do not add up. */
+function parseParameters(
+  url: string,
+  { parameterNames: names, isImport }: OpenFileJobOptions,
+): ReadonlyMap<string, string> {
   checkUrlEncoding(url);
   const parameters = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(getQueryString(url))) {
     if (!names.includes(name))
       throw createBadRequestError(`Unknown parameter ${JSON.stringify(name)}: use ${names.join(', ')}`);
-    if (parameters.has(name)) throw createBadRequestError(`${name} must not be repeated`);
-    parameters.set(name, value);
+
+    const earlierValue = parameters.get(name);
+    const separator = isImport ? repeatableOptions.get(name) : undefined;
+    if (earlierValue === undefined) parameters.set(name, value);
+    else if (separator === undefined) throw createBadRequestError(`${name} must not be repeated`);
+    else parameters.set(name, earlierValue + separator + value);
   }
   return parameters;
 }

@@ -20,7 +20,14 @@ import { isIdempotencyKey } from '../../records/query/idempotency-keys.js';
 import { createBadRequestError, joinHeaderValues, HttpRequestError } from '../operation-request.js';
 import { enableLingeringClose } from '../raw-response.js';
 import { createUnsupportedMediaError } from '../request-body.js';
-import { beginStream, importPath, openFileJob, reportFailure, getFailureStatus } from './file-requests.js';
+import {
+  beginStream,
+  importPath,
+  openFileJob,
+  reportFailure,
+  getFailureStatus,
+  workbookMediaType,
+} from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
 
 const jsonLines = 'application/x-ndjson';
@@ -30,6 +37,8 @@ const mediaTypes = [
   'text/tab-separated-values',
   jsonLines,
   'application/jsonl',
+  'application/json',
+  workbookMediaType,
   'application/octet-stream',
 ];
 /** Bounds the disk usage: each import can keep `maxFileBytes` in the temporary directory. */
@@ -65,7 +74,11 @@ export function addImportRoute(app: FastifyInstance, options: FileRouteOptions):
 async function serveImport(request: FileRouteRequest, reply: FastifyReply, options: ServeImportOptions) {
   // On a keep-alive connection, Node.js would read a refused upload to its end, which would delay a shutdown.
   void reply.header('connection', 'close');
-  const { job, format } = openFileJob(request, reply, { ...options, parameterNames: importParameters });
+  const { job, format } = openFileJob(request, reply, {
+    ...options,
+    parameterNames: importParameters,
+    isImport: true,
+  });
   if (options.isReadOnly) {
     const message = 'This gateway is in select-only mode, because the nodes do not run roles.records';
     throw new HttpRequestError(403, 'FORBIDDEN', message);

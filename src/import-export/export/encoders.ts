@@ -76,9 +76,14 @@ function lookUpChoice(option: string, given: string, choices: Readonly<Record<st
   return chosen;
 }
 
-const createJsonLinesEncoder: CreateEncoder = (columns, parameters) => {
+/** @throws BadInputError */
+export function assertNoCsvOption(parameters: FileJob['parameters']): void {
   const csvOption = ['delimiter', 'decimal'].find((name) => parameters.has(name));
   if (csvOption !== undefined) throw new BadInputError(csvOption, 'is only for CSV');
+}
+
+const createJsonLinesEncoder: CreateEncoder = (columns, parameters) => {
+  assertNoCsvOption(parameters);
 
   function formatLine(values: ExportedValues): string {
     const object = Object.fromEntries(columns.map(({ title }, index) => [title, values[index]]));
@@ -92,8 +97,8 @@ const createJsonLinesEncoder: CreateEncoder = (columns, parameters) => {
   };
 };
 
-/** For each format, the function that creates its encoder. The function throws BadInputError for an invalid parameter. */
-export const encoderFactories: Readonly<Record<FileFormat, CreateEncoder>> = {
+/** For each format of text, the function that creates its encoder. The function throws BadInputError for an invalid parameter. */
+export const encoderFactories: Readonly<Record<Exclude<FileFormat, 'xlsx'>, CreateEncoder>> = {
   csv: createCsvEncoder,
   jsonl: createJsonLinesEncoder,
 };

@@ -8,13 +8,14 @@ import type { Store } from '../../records/store/store.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { formatFailure } from '../failure.js';
 import type { FileFormat, FileJob } from '../file-job.js';
-import { encoderFactories, type FileEncoder, type ExportedValues } from './encoders.js';
+import { incompleteMarker } from '../markers.js';
+import { assertNoCsvOption, encoderFactories, type FileEncoder, type ExportedValues } from './encoders.js';
 import { readPages } from './pages.js';
 import { parseColumns, parseExportQuery, type ExportColumn } from './request.js';
 
 /**
- * Streams the rows of a space that match a filter, as CSV or JSON Lines. Only one page of rows is in memory: the next page is read
- * when the consumer asks for more text.
+ * Streams the rows of a space that match a filter, as CSV, JSON Lines or a workbook. Only one page of rows is in memory: the next page is read
+ * when the consumer asks for more of the file.
  */
 export class Exporter {
   /** The number of rows exported so far. */
@@ -22,14 +23,16 @@ export class Exporter {
   readonly #job: FileJob;
   readonly #query: ConnectionRequest;
   readonly #columns: readonly ExportColumn[];
-  readonly #encoder: FileEncoder;
+  /** Null for a workbook, which is no text. */
+  readonly #encoder: FileEncoder | null;
 
   /** @throws BadInputError for an invalid parameter, GraphQLHttpError for a missing permission */
   constructor(job: FileJob, format: FileFormat) {
     this.#job = job;
     this.#query = parseExportQuery(job);
     this.#columns = parseColumns(job);
-    this.#encoder = encoderFactories[format](this.#columns, job.parameters);
+    if (format === 'xlsx') assertNoCsvOption(job.parameters);
+    this.#encoder = format === 'xlsx' ? null : encoderFactories[format](this.#columns, job.parameters);
   }
 
   /** Resolves to the number of rows that match the filter now. */
@@ -43,23 +46,66 @@ export class Exporter {
    * Yields the file, one page at a time. If the first page fails, it rejects without having yielded. After a later failure it yields
    * a last line that marks the file as incomplete, and then rejects.
    */
-  async *streamText(): AsyncGenerator<string, void> {
-    const encoder = this.#encoder;
+  stream(): AsyncIterable<string | Uint8Array> {
+    return this.#encoder === null ? this.#streamWorkbook() : this.#streamText(this.#encoder);
+  }
+
+  async *#streamText(encoder: FileEncoder): AsyncGenerator<string, void> {
     let hasBegun = false;
     try {
-      for await (const { rows, store } of readPages(this.#job, this.#query)) {
-        const values = await this.#readValues(rows, store);
+      for await (const values of this.#readPages()) {
         const head = hasBegun ? '' : encoder.head;
         const text = head + encoder.encodeRows(values);
 
         hasBegun = true;
-        this.rowCount += rows.length;
+        this.rowCount += values.length;
         yield text;
       }
     } catch (error) {
       const reason = this.#describeFailure(error);
       if (hasBegun) yield encoder.encodeFailure(reason);
       throw error;
+    }
+  }
+
+  async *#streamWorkbook(): AsyncGenerator<string | Uint8Array, void> {
+    // The library is loaded on first use, so that it does not slow the start of the program.
+    const { assertRowsFitSheet, encodeWorkbook } = await import('./workbook.js');
+    // The count only refuses a large export early. If counting is too expensive, the export fails at the first row too many.
+    assertRowsFitSheet(await this.countMatchingRows().catch(() => 0));
+
+    const chunks = encodeWorkbook(this.#readAndCountPages(), {
+      name: this.#job.space.name,
+      columns: this.#columns,
+    });
+    // The library writes the beginning of the archive before it asks for a row. These bytes must wait for the first page.
+    const heldChunks: Uint8Array[] = [];
+    let hasBegun = false;
+    try {
+      for await (const chunk of chunks) {
+        heldChunks.push(chunk);
+        if (this.rowCount === 0) continue;
+        hasBegun = true;
+        yield* heldChunks.splice(0);
+      }
+      yield* heldChunks;
+    } catch (error) {
+      // No program opens an archive without its end. The line tells a client why the download has ended.
+      if (hasBegun) yield `\n${incompleteMarker} ${this.#describeFailure(error)}\n`;
+      throw error;
+    }
+  }
+
+  async *#readPages(): AsyncGenerator<readonly ExportedValues[]> {
+    for await (const { rows, store } of readPages(this.#job, this.#query))
+      yield this.#readValues(rows, store);
+  }
+
+  async *#readAndCountPages(): AsyncGenerator<readonly ExportedValues[]> {
+    for await (const values of this.#readPages()) {
+      yield values;
+      // The library asks for the next page only when it has accepted all rows of this page.
+      this.rowCount += values.length;
     }
   }
 

@@ -3,12 +3,12 @@ import { findFieldByAnyName } from '../../records/model/former-names.js';
 import { getOrderName, type NonEmptyFields, type Space } from '../../records/model/space.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import { parseReadOptions, readOptionNames } from '../read/options.js';
-import type { FileReadOptions } from '../read/row-file.js';
+import { maxFileBytes, type FileReadOptions } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
 import type { ImportParameters } from './report.js';
 
-/** The largest file to import. It equals the default memory of a Tarantool node (`memtx.memory`). */
-export const maxFileBytes = 256 * 2 ** 20;
+export { maxFileBytes };
+
 /** The most rows in one file. Checking so many rows for duplicates takes 100 MB for each unique key. */
 export const maxFileRows = 5_000_000;
 

@@ -1,6 +1,6 @@
 import type { TimeZoneOffsets } from '../../records/values/periods.js';
 import type { Ambiguities } from './convention.js';
-import type { FileReadOptions, LabelTarget } from './row-file.js';
+import { CellMistake, type FileReadOptions, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /** What the parsers of cells know about an imported file: the user's options, and what was detected. */
 export interface CellSettings extends FileReadOptions {
@@ -17,6 +17,13 @@ export interface CellSettings extends FileReadOptions {
   /** The labels by which the caller can give references. */
   readonly labels?: readonly LabelTarget[] | undefined;
 }
+
+/** Returns the mistake for a cell that only an option makes valid. A question would keep `--skip-invalid` from skipping its row. */
+export const askUnlessSkipped = (
+  reason: string,
+  question: OptionQuestion,
+  { skipsInvalid }: CellSettings,
+): CellMistake => new CellMistake(reason, skipsInvalid ? undefined : question);
 
 /**
  * Parses the text of a cell, which is trimmed and not empty. Returns a CellMistake, or the value as a client of the API would give

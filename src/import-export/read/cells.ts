@@ -1,19 +1,20 @@
 import { BadInputError, getErrorMessage } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
 import { toHalfWidth } from '../../base/localized-numbers.js';
-import { hasDefault, type SpaceField } from '../../records/model/space.js';
+import { type SpaceField } from '../../records/model/space.js';
 import { parseValueToStore } from '../../records/model/values.js';
 import { toEnumMemberName } from '../../records/values/enum-type.js';
 import { getFieldType, fieldTypes, type TypeName } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
-import { idLimits } from '../../records/values/number-types.js';
 import { utcOffsets } from '../../records/values/periods.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
-import type { CellParser, CellSettings } from './cell-settings.js';
+import { reconsiderInvalidCell, reconsiderInvalidString, type CellColumn } from './cell-mistakes.js';
+import { askUnlessSkipped, type CellParser, type CellSettings } from './cell-settings.js';
+import { cleanControlCharacters } from './control-characters.js';
 import { createDateParser, createDateTimeParser } from './date-cells.js';
 import { isTooDeep, tooDeepReason } from './json-text.js';
 import { createDecimalParser, createFloatParser, createIntegerParser } from './number-cells.js';
-import { idAdvice, CellMistake } from './row-file.js';
+import { CellMistake, readChoices } from './row-file.js';
 
 /*
  * Turns a cell of an imported file into the value of a field, in two steps. The parser of the field's type turns the text into an
@@ -43,11 +44,38 @@ const parserFactories: Readonly<Record<Exclude<TypeName, 'string'>, CreateParser
 
 /** Returns the function that parses and validates the cells of one column. */
 export function createCellReader(field: SpaceField, header: string, settings: CellSettings): CellReader {
-  if (field.type === 'string') return createStringReader(field);
+  const column = { field, header, settings };
+  const read =
+    field.type === 'string'
+      ? createStringReader(column)
+      : createParsingReader(column, parserFactories[field.type]);
+  return (cell) => {
+    const value = read(cell);
+    return value instanceof CellMistake ? retryWithoutControls(cell, value, { ...column, read }) : value;
+  };
+}
 
+/** Reads an invalid cell again without its control characters, if the user has chosen so. Otherwise asks, if that would help. */
+function retryWithoutControls(
+  cell: string,
+  mistake: CellMistake,
+  { field, settings, read }: CellColumn & { readonly read: CellReader },
+): StoredValue | CellMistake {
+  const cleanedCell = cleanControlCharacters(cell, field, settings.controls ?? 'remove');
+  if (cleanedCell === cell) return mistake;
+
+  const value = read(cleanedCell);
+  if (settings.controls !== undefined || value instanceof CellMistake) return value;
+
+  const fact = mistake.reason.startsWith('must not contain') ? mistake.reason : 'has a control character';
+  const reason = `${fact}. Use --controls remove to drop such characters, or --controls space to replace them`;
+  return askUnlessSkipped(reason, { option: 'controls', choices: readChoices.controls }, settings);
+}
+
+function createParsingReader(column: CellColumn, createParser: CreateParser): CellReader {
+  const { field, header, settings } = column;
   // A header such as `Hired at (UTC)`, which the web console writes, sets the time zone of its column.
   const columnSettings = /\(UTC\)/i.test(header) ? { ...settings, zone: utcOffsets } : settings;
-  const createParser = parserFactories[field.type];
   const parse = createParser(columnSettings, field);
   const isJson = createParser === createJsonParser;
   const isDateTime = getFieldType(field) === fieldTypes.datetime;
@@ -64,11 +92,12 @@ export function createCellReader(field: SpaceField, header: string, settings: Ce
     if (isDateTime && typeof input === 'string') return input;
 
     const value = validateCellInput(input, field);
-    return value instanceof CellMistake ? reconsiderInvalidCell(text, value, field) : value;
+    return value instanceof CellMistake ? reconsiderInvalidCell(text, value, column) : value;
   };
 }
 
-function createStringReader(field: SpaceField): CellReader {
+function createStringReader(column: CellColumn): CellReader {
+  const { field } = column;
   const emptyValue = chooseEmptyValue(field);
   const matchEnumValue = field.values === null ? null : createEnumMatcher(field.values);
 
@@ -77,9 +106,9 @@ function createStringReader(field: SpaceField): CellReader {
 
     const input = matchEnumValue === null ? cell : matchEnumValue(cell);
     const value = validateCellInput(input, field);
+    if (!(value instanceof CellMistake)) return value;
     // A cell of only white space counts as empty, unless the field accepts that string.
-    const isRefusedBlank = value instanceof CellMistake && cell.trim() === '';
-    return isRefusedBlank ? null : value;
+    return cell.trim() === '' ? null : reconsiderInvalidString(cell, value, column);
   };
 }
 
@@ -173,34 +202,4 @@ export function validateCellInput(input: unknown, field: SpaceField): StoredValu
     if (error instanceof BadInputError) return new CellMistake(error.reason);
     throw error;
   }
-}
-
-/**
- * True if a new row can do without a value for this field. A key can be generated, and a `preset` takes the value from the
- * caller's token.
- */
-export const isOptionalInNewRow = (field: SpaceField): boolean =>
-  field.isNullable || field.isKey || hasDefault(field) || field.preset !== null;
-
-/** Matches what databases and statistics programs write for a missing value. Not applied to string fields. */
-const missingValueWords = /^(null|none|n\/?a|\\N|)$/i;
-
-/** Returns null if an invalid cell only says that an optional value is missing. Otherwise returns the most helpful mistake. */
-function reconsiderInvalidCell(text: string, mistake: CellMistake, field: SpaceField): CellMistake | null {
-  if (missingValueWords.test(text))
-    return isOptionalInNewRow(field)
-      ? null
-      : new CellMistake('stands for no value, but the field requires one');
-
-  // A serial field holds ids that the database generates. If such a field refuses a whole number, the number is outside the range of ids.
-  const isOutsideGeneratedIds = field.isSerial && /^\d+(\.0+)?$/.test(text);
-  if (isOutsideGeneratedIds) {
-    const key = field.references === null ? 'the key' : `the key of ${field.references}`;
-    const rule = `is outside the range of generated ids, which is from ${idLimits.min} to ${idLimits.max}`;
-    return new CellMistake(`${rule}: to keep such ids, declare ${key} with generated: false`);
-  }
-
-  const isNumber = /^[-+]?[\d.,]+$/.test(text);
-  const isLabelInsteadOfId = field.references !== null && mistake.question === undefined && !isNumber;
-  return isLabelInsteadOfId ? new CellMistake(`is no id of ${field.references}: ${idAdvice}`) : mistake;
 }

@@ -6,6 +6,7 @@ import type { CellSettings } from './cell-settings.js';
 import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
 import type { ColumnMapping } from './column-mapping.js';
 import { isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
+import { spreadsheetErrors } from './null-markers.js';
 import {
   CellMistake,
   quoteExcerpt,
@@ -81,7 +82,15 @@ export class ColumnRegistry {
       const value = json === undefined ? readCell(text) : validateCellInput(toJsonInput(json), field);
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
+      if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
     };
+  }
+
+  /** A string field accepts a cell such as `#N/A`, which is rarely meant as a string. */
+  #warnOfSpreadsheetError(header: string, text: string): void {
+    if (this.#settings.null === '' || !spreadsheetErrors.includes(text)) return;
+    const fact = `${quoteExcerpt(text)} in the column ${quoteExcerpt(header)} is read as a string`;
+    this.warnings.add(`${fact}. If it stands for no value, name it with --null`);
   }
 
   #createCellReader(header: string, field: SpaceField, overrides: Partial<CellSettings>) {

@@ -1,5 +1,5 @@
 import type { FileFormat } from '../file-job.js';
-import { openText } from './encoding.js';
+import { openText, readFirstBytes } from './encoding.js';
 import { openCsvGrid, readStart, type Grid } from './grid.js';
 import { openJsonRecords, type JsonRecords } from './json-records.js';
 import type { ByteSource, FileReadOptions } from './row-file.js';
@@ -17,8 +17,22 @@ export type FileContent = { readonly warning: string | undefined } & (
 /** Matches the beginning of an object, of a list of objects, and an empty list. */
 const jsonStart = /^\s*(\{\s*"|\[\s*\{|\[\s*\]\s*$)/;
 
+/** True if the file begins as a ZIP archive does, which each workbook is. */
+export async function isZipArchive(source: ByteSource): Promise<boolean> {
+  const firstBytes = await readFirstBytes(source);
+  return firstBytes.startsWith('PK\x03\x04');
+}
+
+/** The libraries for workbooks are loaded on first use, so that they do not slow the start of the program. */
+export const loadWorkbookReader = () => import('./workbook/workbook.js');
+
 /** Detects the format and the encoding of a file. Rejects with UnreadableFileError. */
 export async function openContent(source: ByteSource, options: ContentOptions): Promise<FileContent> {
+  if (await isZipArchive(source)) {
+    const { openSheetGrid } = await loadWorkbookReader();
+    return { kind: 'grid', grid: await openSheetGrid(source, options), warning: undefined };
+  }
+
   const text = await openText(source, options.encoding);
   const { warning } = text;
   const start = await readStart(text);

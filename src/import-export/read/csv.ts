@@ -1,4 +1,4 @@
-import { isOptionalInNewRow } from './cells.js';
+import { isOptionalInNewRow } from './cell-mistakes.js';
 import { reportMistake, type FileReadContext, type RowDraft } from './columns.js';
 import type { BoundColumn } from './csv-columns.js';
 import type { CsvHeader } from './csv-header.js';

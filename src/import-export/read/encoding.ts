@@ -26,10 +26,10 @@ const saveAsCsv = 'in a spreadsheet, choose Save As and "CSV UTF-8"';
 /** The formats that cannot be imported. A signature is the first bytes of such a file. */
 const unsupportedFormats = [
   {
-    signature: 'PK\x03\x04',
-    description: `a workbook (.xlsx, .ods, .numbers) or a ZIP archive: ${saveAsCsv}`,
+    signature: '\xD0\xCF\x11\xE0',
+    description:
+      'an old Excel workbook (.xls), or a workbook with a password: save it as .xlsx without a password',
   },
-  { signature: '\xD0\xCF\x11\xE0', description: `an Excel workbook (.xls): ${saveAsCsv}` },
   { signature: '\x1F\x8B', description: 'compressed with gzip: unpack it first' },
   { signature: '%PDF-', description: 'a PDF document: import the data that it was made from' },
   { signature: '\xFF\xFE\0\0', description: 'UTF-32: save it as UTF-8' },
@@ -67,7 +67,7 @@ export async function openText(
 }
 
 /** Resolves to the start of the file, as a string with one character for each byte. */
-async function readFirstBytes(source: ByteSource): Promise<string> {
+export async function readFirstBytes(source: ByteSource): Promise<string> {
   const maxLength = 512;
   let bytes = '';
   for await (const chunk of source()) {

@@ -2,7 +2,7 @@ import { parseLocalizedNumber } from '../../base/localized-numbers.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { toCanonicalNumber } from '../../records/values/exact-number.js';
 import { fieldTypes } from '../../records/values/field-types.js';
-import type { CellParser, CellSettings } from './cell-settings.js';
+import { askUnlessSkipped, type CellParser, type CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
 import { CellMistake, readChoices } from './row-file.js';
 
@@ -44,15 +44,16 @@ export function createDecimalParser(settings: CellSettings): CellParser {
 function createNumberParser(
   convert: (number: string) => unknown,
   noun: string,
-  { decimal, prefersDecimalPoint, ambiguities }: CellSettings,
+  settings: CellSettings,
 ): CellParser {
+  const { decimal, percent, prefersDecimalPoint, ambiguities } = settings;
   const separators = decimal ? [decimal] : readChoices.decimal;
   const convention = new ColumnConvention('decimal', separators, ambiguities);
   const separatorHint = decimal ? ` with a decimal ${decimal}` : '';
   const notANumber = new CellMistake(`must be ${noun}${separatorHint}, without words or units`);
 
-  return (text) => {
-    if (plainInteger.test(text)) return convert(text);
+  function parseNumber(text: string): string | CellMistake {
+    if (plainInteger.test(text)) return text;
 
     // In a file that normally has decimal points, `1.234` is read as a fraction. `1,234` stays ambiguous even in such a file.
     const preferredSeparator = prefersDecimalPoint && text.includes('.') ? 'point' : undefined;
@@ -60,9 +61,30 @@ function createNumberParser(
       (separator) => parseLocalizedNumber(text, separator),
       preferredSeparator,
     );
-    if (number === null) return notANumber;
+    return number ?? notANumber;
+  }
+
+  function parsePercentage(text: string): string | CellMistake {
+    const number = parseNumber(text.slice(0, -1).trimEnd());
+    if (number instanceof CellMistake || percent === 'number') return number;
+    if (percent === 'fraction') return divideByHundred(number);
+
+    const answers = `--percent fraction for ${divideByHundred(number)}, or --percent number for ${number}`;
+    const question = { option: 'percent', choices: readChoices.percent } as const;
+    return askUnlessSkipped(`is a percentage: use ${answers}`, question, settings);
+  }
+
+  return (text) => {
+    const number = text.endsWith('%') ? parsePercentage(text) : parseNumber(text);
     return number instanceof CellMistake ? number : convert(number);
   };
+}
+
+/** Moves the decimal point of a number in the notation of JavaScript. A division would add rounding errors. */
+function divideByHundred(number: string): string {
+  const [digits, exponent = '0'] = number.split(/e/i);
+  const quotient = `${digits}e${Number(exponent) - 2}`;
+  return toCanonicalNumber(quotient) ?? quotient;
 }
 
 /** Returns a string of digits if the integer is too large for a JavaScript number. */

@@ -114,6 +114,9 @@ export function quoteExcerpt(text: string): string {
   return JSON.stringify(excerpt).replace(controlCharacters, '\uFFFD');
 }
 
+/** The largest file to import, and the most that a workbook may unpack to. It equals the default memory of a Tarantool node (`memtx.memory`). */
+export const maxFileBytes = 256 * 2 ** 20;
+
 /** Bounds the memory for a quote that is never closed, or a file without line breaks. Rows that can be stored are far shorter. */
 export const maxRowLength = 8 * 2 ** 20;
 

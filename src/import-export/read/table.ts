@@ -1,4 +1,4 @@
-import { openContent, type ContentOptions } from './content.js';
+import { isZipArchive, loadWorkbookReader, openContent, type ContentOptions } from './content.js';
 import { chooseHeaderByShape, listTitleWarnings } from './csv-header.js';
 import { isBlank, type CellKind, type CsvRecord } from './csv-records.js';
 import { GridCells } from './grid-cells.js';
@@ -47,9 +47,11 @@ export async function openTable(source: ByteSource, options: ContentOptions): Pr
   return openGridTable(content.grid, options, warnings);
 }
 
-/** Resolves to the names of the visible sheets that have cells. The list is empty if the file is no workbook. */
-export async function listSheetNames(_source: ByteSource): Promise<readonly string[]> {
-  return [];
+/** Resolves to the names of the visible sheets that have cells. The list is empty if the file is no workbook. Rejects with UnreadableFileError. */
+export async function listSheetNames(source: ByteSource): Promise<readonly string[]> {
+  if (!(await isZipArchive(source))) return [];
+  const { listFilledSheetNames } = await loadWorkbookReader();
+  return listFilledSheetNames(source);
 }
 
 async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set<string>): Promise<Table> {

@@ -50,6 +50,7 @@ const libraries: readonly (readonly [library: RegExp, parts: readonly string[]])
   [/^(fastify|@fastify\/.*|@as-integrations\/.*|ws|graphql-ws)$/, ['src/http', 'web']],
   [/^@apollo\//, ['src/graphql', 'src/http']],
   [/^csv-(parse|stringify)\b/, ['src/import-export']],
+  [/^(hucre|yauzl|saxen)\b/, ['src/import-export']],
   [/^commander$/, ['src/cli']],
   [/^(jiti|croner)$/, ['src/extensions']],
   [/^jose$/, ['src/auth']],

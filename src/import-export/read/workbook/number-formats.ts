@@ -1,0 +1,97 @@
+import { isDateFormat } from 'hucre';
+
+/*
+ * A workbook stores numbers, dates and percentages all as floating-point numbers, and only the format of a cell tells them apart. The
+ * text of such a cell has all digits of the value, and also the zeros that the format shows, as in `01234` and `12.50`.
+ */
+
+export type NumberFormat =
+  | { readonly kind: 'date' | 'dateTime' | 'time' | 'percent' }
+  | { readonly kind: 'number'; readonly minIntegerDigits: number; readonly minFractionDigits: number };
+
+export const generalFormat: NumberFormat = { kind: 'number', minIntegerDigits: 1, minFractionDigits: 0 };
+
+/** The formats that a workbook uses without declaring them (ECMA-376, 18.8.30), each reduced to what matters here. */
+const builtInFormats: readonly (readonly [code: string, ids: readonly number[]])[] = [
+  ['0.00', [2, 4, 7, 8, 39, 40, 43, 44]],
+  ['0%', [9, 10]],
+  ['yyyy-mm-dd', [14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 54, 57, 58]],
+  ['h:mm', [18, 19, 20, 21, 32, 33, 45, 46, 47]],
+  ['yyyy-mm-dd h:mm', [22]],
+];
+
+export const findBuiltInFormatCode = (id: number): string | undefined =>
+  builtInFormats.find(([, ids]) => ids.includes(id))?.[0];
+
+/** Matches what a format only displays: quoted and escaped text, padding, and a color or currency in brackets. `[h]` counts hours. */
+const literalParts = /"[^"]*"|[\\_*].|\[(?![hms]+\])[^\]]*\]/gi;
+/** The longest format that Excel accepts. */
+const maxCodeLength = 255;
+
+export function parseNumberFormat(code: string): NumberFormat {
+  // Later sections are for negative numbers, zero and text.
+  const [pattern = ''] = code.slice(0, maxCodeLength).replaceAll(literalParts, '').split(';');
+  if (/general/i.test(pattern)) return generalFormat;
+  if (pattern.includes('%')) return { kind: 'percent' };
+  if (isDateFormat(pattern) && !/^[\d.,]+$/.test(pattern)) {
+    if (!/[hs]/i.test(pattern)) return { kind: 'date' };
+    return { kind: /[yd]/i.test(pattern) ? 'dateTime' : 'time' };
+  }
+  if (/e[-+]/i.test(pattern)) return generalFormat;
+
+  const minIntegerDigits = /^0+$/.test(pattern) ? pattern.length : 1;
+  return { kind: 'number', minIntegerDigits, minFractionDigits: /\.(0+)/.exec(pattern)?.[1]?.length ?? 0 };
+}
+
+/** A spreadsheet computes with 15 digits. Further digits in the file are noise, as in 1.1000000000000001. */
+const significantDigits = 15;
+
+const roundNoise = (value: number): number => Number(value.toPrecision(significantDigits));
+
+/** `stored` is the text of the number in the file. */
+export function formatNumberCell(stored: string, format: NumberFormat): string {
+  const value = Number(stored);
+  if (format.kind === 'percent') return `${roundNoise(value * 100)}%`;
+
+  const isPlainInteger = /^-?\d+$/.test(stored);
+  // The exponent shows the parser of integers that digits can be lost.
+  if (!isPlainInteger && Math.abs(value) >= 10 ** significantDigits) return value.toExponential();
+
+  const text = isPlainInteger ? stored : String(roundNoise(value));
+  if (format === generalFormat || format.kind !== 'number') return text;
+
+  const [, sign = '', integer, fraction = ''] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
+  if (integer === undefined) return text;
+  const paddedInteger = sign + integer.padStart(format.minIntegerDigits, '0');
+  const paddedFraction = fraction.padEnd(format.minFractionDigits, '0');
+  return paddedFraction === '' ? paddedInteger : `${paddedInteger}.${paddedFraction}`;
+}
+
+const msPerDay = 86_400_000;
+const epochs = { 1900: Date.UTC(1899, 11, 30), 1904: Date.UTC(1904, 0, 1) };
+
+/** The year from which a workbook counts its days. Excel for the Mac has long used 1904. */
+export type DateSystem = keyof typeof epochs;
+
+/** Returns `2026-01-31`, `2026-01-31 13:05:00` or `13:05:00`. Returns null if the count of days is outside the years 0 to 9999. */
+export function formatDateCell(days: number, { kind }: NumberFormat, dateSystem: DateSystem): string | null {
+  if (kind === 'time' && days >= 0 && days < 366) return formatDuration(days);
+
+  // Excel counts a 29 February 1900, which did not exist. The epoch is right for all later days.
+  const isBeforeFalseLeapDay = dateSystem === 1900 && days >= 1 && days < 60;
+  const date = new Date(epochs[dateSystem] + Math.round((isBeforeFalseLeapDay ? days + 1 : days) * msPerDay));
+  const year = date.getUTCFullYear();
+  if (!(year >= 0 && year <= 9999)) return null;
+
+  const text = date
+    .toISOString()
+    .replace('T', ' ')
+    .replace(/(\.000)?Z$/, '');
+  return kind === 'date' ? text.replace(' 00:00:00', '') : text;
+}
+
+function formatDuration(days: number): string {
+  const seconds = Math.round((days * msPerDay) / 1000);
+  const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60];
+  return parts.map((part) => String(part).padStart(2, '0')).join(':');
+}

@@ -1,0 +1,173 @@
+import type { CellKind, CsvRecord } from '../csv-records.js';
+import { createUnreadableError, maxFileBytes } from '../row-file.js';
+import { createDamagedError, createTooLargeError } from './archive.js';
+import {
+  formatDateCell,
+  formatNumberCell,
+  generalFormat,
+  type DateSystem,
+  type NumberFormat,
+} from './number-formats.js';
+import { parseXml, StringCollector, type Attributes, type XmlListener } from './xml.js';
+
+/** What the cells of a sheet refer to. */
+export interface SheetContext {
+  readonly strings: readonly string[];
+  readonly formats: readonly NumberFormat[];
+  readonly dateSystem: DateSystem;
+}
+
+/** Bounds the memory, because a few bytes can put a cell into the last of 16,384 columns. */
+const maxColumns = 1024;
+
+interface Cell {
+  readonly text: string;
+  readonly kind: CellKind;
+}
+
+/** Returns 0 for `A1`, and 27 for `AB7`. */
+function parseColumnIndex(reference: string): number {
+  let number = 0;
+  for (let position = 0; position < reference.length; position++) {
+    const letterNumber = reference.charCodeAt(position) - 64;
+    if (letterNumber < 1) break;
+    number = number * 26 + letterNumber;
+  }
+  return number - 1;
+}
+
+/** Turns the XML of a sheet into records. A row without values gives no record. */
+class SheetListener implements XmlListener {
+  readonly records: CsvRecord[] = [];
+  readonly #context: SheetContext;
+  readonly #collector = new StringCollector();
+  #line = 0;
+  #cells: (string | null)[] = [];
+  #kinds: (CellKind | undefined)[] = [];
+  #columnIndex = -1;
+  #cellAttributes: Attributes = {};
+  #hasFormula = false;
+  /** The length of all cells so far. Many cells can refer to one long string, so the size of the XML does not limit that length. */
+  #totalLength = 0;
+
+  constructor(context: SheetContext) {
+    this.#context = context;
+  }
+
+  onOpen(name: string, getAttributes: () => Attributes): void {
+    if (name === 'c') this.#beginCell(getAttributes());
+    else if (name === 'row') this.#beginRow(getAttributes());
+    else if (name === 'f') this.#hasFormula = true;
+    else this.#collector.onOpen(name);
+  }
+
+  onText(text: string): void {
+    this.#collector.onText(text);
+  }
+
+  onClose(name: string): void {
+    this.#collector.onClose(name);
+    if (name === 'c') this.#finishCell();
+    else if (name === 'row' && this.#cells.length > 0)
+      this.records.push({ line: this.#line, cells: this.#cells, kinds: this.#kinds });
+  }
+
+  #beginRow({ r: number }: Attributes): void {
+    const line = number === undefined ? this.#line + 1 : Number(number);
+    // An import identifies a row by its line, and relies on their order.
+    if (!Number.isSafeInteger(line) || line <= this.#line)
+      throw createDamagedError('its rows are out of order');
+
+    this.#line = line;
+    this.#cells = [];
+    this.#kinds = [];
+    this.#columnIndex = -1;
+  }
+
+  #beginCell(attributes: Attributes): void {
+    const reference = attributes['r'];
+    this.#columnIndex = reference === undefined ? this.#columnIndex + 1 : parseColumnIndex(reference);
+    this.#cellAttributes = attributes;
+    this.#hasFormula = false;
+  }
+
+  #finishCell(): void {
+    const cell = this.#readCell(this.#collector.take());
+    if (cell === null) return;
+
+    const index = this.#columnIndex;
+    if (index < 0) throw createDamagedError('a cell has no column');
+    if (index >= maxColumns)
+      throw createUnreadableError(
+        this.#line,
+        `The row has a value beyond the first ${maxColumns} columns: remove it`,
+      );
+    this.#totalLength += cell.text.length;
+    if (this.#totalLength > maxFileBytes) throw createTooLargeError();
+
+    while (this.#cells.length < index) {
+      this.#cells.push(null);
+      this.#kinds.push(undefined);
+    }
+    this.#cells[index] = cell.text;
+    this.#kinds[index] = cell.kind;
+  }
+
+  /** Returns null for an empty cell. `stored` is the value in the file, which for a formula is its last result. */
+  #readCell(stored: string): Cell | null {
+    const { t: type = 'n', r: reference = '' } = this.#cellAttributes;
+    if (type === 'inlineStr') return { text: stored, kind: 'string' };
+    if (stored === '') {
+      // The type `str` is for a formula whose result is a string, which can be empty.
+      if (!this.#hasFormula || type === 'str') return null;
+      const message = `The formula in ${reference.slice(0, 10)} has no saved result: open the file in a spreadsheet, and save it`;
+      throw createUnreadableError(this.#line, message);
+    }
+
+    if (type === 'n') return this.#readNumber(stored);
+    if (type === 'b') return { text: String(stored === '1' || stored === 'true'), kind: 'boolean' };
+    if (type === 'd') return { text: stored, kind: 'date' };
+    if (type !== 's') return { text: stored, kind: 'string' };
+
+    const text = this.#context.strings[Number(stored)];
+    if (text === undefined) throw createDamagedError('a cell refers to a missing string');
+    return { text, kind: 'string' };
+  }
+
+  #readNumber(stored: string): Cell {
+    const value = Number(stored);
+    if (!Number.isFinite(value)) return { text: stored, kind: 'string' };
+
+    const { formats, dateSystem } = this.#context;
+    const format = formats[Number(this.#cellAttributes['s'] ?? 0)] ?? generalFormat;
+    const isDate = format.kind !== 'number' && format.kind !== 'percent';
+    const date = isDate ? formatDateCell(value, format, dateSystem) : null;
+    if (date === null) return { text: formatNumberCell(stored, format), kind: 'number' };
+    return { text: date, kind: date.includes('-') ? 'date' : 'string' };
+  }
+}
+
+/** Streams the rows of a sheet. The line of a record is the number of its row. @throws UnreadableFileError */
+export async function* parseSheet(
+  chunks: AsyncIterable<string>,
+  context: SheetContext,
+): AsyncGenerator<readonly CsvRecord[]> {
+  const listener = new SheetListener(context);
+  for await (const _ of parseXml(chunks, listener)) {
+    if (listener.records.length > 0) yield listener.records.splice(0);
+  }
+}
+
+/** Resolves to true as soon as a cell of the sheet has a value. */
+export async function hasValues(chunks: AsyncIterable<string>): Promise<boolean> {
+  let hasValue = false;
+  const listener: XmlListener = {
+    onOpen(name) {
+      hasValue ||= name === 'v' || name === 'is';
+    },
+  };
+  for await (const _ of parseXml(chunks, listener)) {
+    if (hasValue) return true;
+  }
+  return false;
+}
