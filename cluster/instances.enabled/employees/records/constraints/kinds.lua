@@ -26,11 +26,14 @@ local kinds = {}
 
 -- True if a reference has the value that an import gives it until the referenced row exists: null, or the id of its own row.
 local function is_placeholder(space, field, row)
-    if field.references ~= space.name then
+    if field.references == nil then
         return false
     end
     local value = field_values.get(row, field)
-    return value == nil or field_values.are_equal(field, value, row[space.key[1].number])
+    if value == nil then
+        return true
+    end
+    return field.references == space.name and field_values.are_equal(field, value, row[space.key[1].number])
 end
 
 ---@return Constraint

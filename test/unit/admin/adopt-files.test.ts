@@ -1,0 +1,260 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { stringify } from 'csv-stringify/sync';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { adoptFiles } from '../../../src/cli/adopt-files.js';
+import { CommandArguments, type GivenOption } from '../../../src/cli/command-arguments.js';
+import { deriveMapping } from '../../../src/import-export/folder/matching.js';
+import { openFile } from '../../../src/import-export/read/open-file.js';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { findSpace } from '../../../src/records/model/space.js';
+
+type Files = Readonly<Record<string, string>>;
+
+async function adopt(files: Files, options: readonly GivenOption[] = []) {
+  const folder = await mkdtemp(join(tmpdir(), 'adopt-'));
+  try {
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
+    const adoption = await adoptFiles(
+      folder,
+      new CommandArguments([], options),
+      new AbortController().signal,
+    );
+    const text = adoption.configText ?? '';
+    const spaces = parse(text)?.roles_cfg['roles.records'].spaces;
+    const hideFolder = (output: string) => output.replaceAll(folder, 'data');
+    return { text, spaces, report: hideFolder(adoption.report), advice: hideFolder(adoption.importAdvice) };
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+
+/** Resolves to the proposed field for a column beside a column of ids. */
+async function adoptColumn(header: string, cells: readonly string[]) {
+  const lines = cells.map((cell, index) => `${index + 1};${cell}`);
+  const { spaces } = await adopt({ 'things.csv': [`id;${header}`, ...lines].join('\n') });
+  const { name: _name, ...options } = spaces.things.fields[1];
+  return options;
+}
+
+describe('types', () => {
+  test.each([
+    ['count', ['1', '-20'], { type: 'integer' }],
+    ['count', ['1', ''], { type: 'integer', is_nullable: true }],
+    ['count', ['1', 'N/A'], { type: 'integer', is_nullable: true }],
+    ['count', ['1', '#N/A', '-'], { type: 'integer', is_nullable: true }],
+    ['count', ['2.0', '3.0'], { type: 'integer' }],
+    ['count', ['1,234', '1,234,567'], { type: 'integer' }],
+    ['bytes', ['1', '3000000000'], { type: 'integer', min: -(2 ** 53 - 1), max: 2 ** 53 - 1 }],
+    ['price', ['14.00', '3'], { type: 'decimal' }],
+    ['price', ['1.234,50 €', '3 €'], { type: 'decimal' }],
+    ['price', ['$1.50', '€2.50'], { type: 'string' }],
+    ['share', ['52.88%', '3%'], { type: 'decimal' }],
+    ['latitude', ['52.520008', '-13.4'], { type: 'number' }],
+    ['pi', ['3.14159265358979323846'], { type: 'decimal' }],
+    ['area', ['98122', '01581'], { type: 'string' }],
+    ['PostalCode', ['98122', '12209'], { type: 'string' }],
+    ['contact', ['+4930123456'], { type: 'string' }],
+    ['home_phone', ['5550100'], { type: 'string' }],
+    ['card', ['4006381333931000123'], { type: 'string' }],
+    ['active', ['Yes', 'no'], { type: 'boolean' }],
+    ['sex', ['F', 'F'], { type: 'string' }],
+    ['born', ['24.03.1985', '01.02.1990'], { type: 'date' }],
+    ['born', ['1948-12-08 00:00:00.000'], { type: 'date' }],
+    ['at', ['2026-01-31T00:00:00+01:00'], { type: 'datetime' }],
+    ['at', ['2026-01-31', '2026-01-31 13:05'], { type: 'datetime' }],
+    ['token', [crypto.randomUUID()], { type: 'uuid' }],
+    ['note', ['"a\nb"', 'x'.repeat(300)], { type: 'string', max: 1000, multiline: true }],
+    ['city', ['Edinburgh '], { type: 'string', trim: false }],
+    ['city', ['""', '', 'Rome'], { type: 'string', is_nullable: true, min: 0 }],
+    ['city', ['NULL', 'Rome'], { type: 'string', is_nullable: true }],
+  ])('%s with %j is %j', async (header, cells, expected) => {
+    expect(await adoptColumn(header, cells)).toEqual(expected);
+  });
+
+  test('JSON gives its objects and lists their types, and a key can appear late', async () => {
+    const { spaces } = await adopt({
+      'posts.json': '[{"id":1,"tags":["a"]},{"id":2,"tags":[],"meta":{"a":1}}]',
+    });
+    expect(spaces.posts.fields).toEqual([
+      { name: 'id', type: 'unsigned' },
+      { name: 'tags', type: 'array' },
+      { name: 'meta', type: 'map', is_nullable: true },
+    ]);
+  });
+
+  test('a comment names the cell that has made a column of numbers a string', async () => {
+    const { text } = await adopt({ 'sales.csv': 'day,amount\na,1\nb,2\nc,3\nd,4\ne,5\nf,about 6\n' });
+    expect(text).toContain('{ name: amount, type: string } # Guess: a string, because line 7 has "about 6"');
+  });
+});
+
+describe('keys', () => {
+  test.each([
+    [
+      'name,CustomerID\nAnn,7\nBob,9',
+      [
+        { name: 'customer_id', type: 'unsigned' },
+        { name: 'name', type: 'string' },
+      ],
+    ],
+    [
+      'id,n\n0,1\n1,5',
+      [
+        { name: 'id', type: 'unsigned', generated: false },
+        { name: 'n', type: 'integer' },
+      ],
+    ],
+    [
+      'code,n\n01,1\n02,5',
+      [
+        { name: 'code', type: 'string' },
+        { name: 'n', type: 'integer' },
+      ],
+    ],
+    [
+      'name,n\nAnn,1\nBob,5',
+      [
+        { name: 'id', type: 'unsigned' },
+        { name: 'name', type: 'string' },
+        { name: 'n', type: 'integer' },
+      ],
+    ],
+  ])('of %j', async (text, fields) => {
+    const { spaces } = await adopt({ 'customers.csv': text });
+    expect(spaces.customers.fields).toEqual(fields);
+  });
+
+  test('a column id that repeats gets another name, which the advised command maps', async () => {
+    const { spaces, advice, text } = await adopt({ 'visits.csv': 'id,n\n1,5\n1,6\n' });
+    expect(spaces.visits.fields.map(({ name }: { name: string }) => name)).toEqual(['id', 'source_key', 'n']);
+    expect(text).toContain('id cannot be the key, because line 3 repeats a value');
+    expect(advice).toBe('npx employee-gateway import data --columns visits.csv:id=source_key');
+  });
+});
+
+describe('references', () => {
+  const shop = {
+    'staff.csv': 'staff_id,store_id,reports_to\n1,1,\n2,2,1\n',
+    'store.csv': 'store_id,manager_staff_id\n1,1\n2,2\n',
+    'shippers.csv': 'id,name\n1,Fast\n2,Slow\n',
+    'orders.csv': 'id,store_id,ShipVia,SupportRepId,quantity,staff_id\n1,1,1,2,1,1\n2,1,2,2,2,7\n',
+    'order_stores.csv': 'order_id,store_id\n1,1\n2,1\n',
+  };
+
+  test('names suggest them, and values confirm them', async () => {
+    const { spaces, text } = await adopt(shop);
+    expect(spaces.orders.fields.slice(1)).toEqual([
+      { name: 'store_id', type: 'unsigned', references: 'store' },
+      { name: 'ship_via_id', type: 'unsigned', references: 'shippers' },
+      { name: 'support_rep_id', type: 'unsigned', references: 'staff' },
+      { name: 'quantity', type: 'integer' },
+      { name: 'staff_id', type: 'integer' },
+    ]);
+    expect(text).toContain('no reference, because line 3 has "7", which is no id of staff');
+    expect(spaces.staff.fields[2]).toMatchObject({ name: 'reports_to_id', references: 'staff' });
+    expect(spaces.order_stores.key).toEqual(['order_id', 'store_id']);
+  });
+
+  test('in a cycle, the reference with a role becomes nullable', async () => {
+    const { spaces } = await adopt(shop);
+    expect(spaces.store.fields[1]).toMatchObject({ references: 'staff', is_nullable: true });
+    expect(spaces.staff.fields[1]).toEqual({ name: 'store_id', type: 'unsigned', references: 'store' });
+  });
+
+  test('a reference takes the type of the key, and a key can be a reference', async () => {
+    const { spaces } = await adopt({
+      'areas.csv': 'area_id,n\n01581,1\n98122,2\n',
+      'users.csv': 'id,area_id\n1,98122\n',
+      'profiles.csv': 'user_id,bio\n1,Hello\n',
+    });
+    expect(spaces.users.fields[1]).toEqual({ name: 'area_id', type: 'string', references: 'areas' });
+    expect(spaces.profiles.fields[0]).toEqual({
+      name: 'user_id',
+      type: 'unsigned',
+      generated: false,
+      references: 'users',
+    });
+  });
+
+  test('names that are taken in GraphQL are avoided', async () => {
+    const { spaces, text } = await adopt({
+      'users.csv': 'id,posts\n1,5\n',
+      'user.csv': 'id,n\n7,5\n',
+      'posts.csv': 'id,users_id\n1,1\n',
+      'notes.csv': 'id,post,post_id\n1,Hello,1\n',
+      'query.csv': 'id,n\n1,5\n',
+    });
+    expect(parseDeclaration(spaces).problems).toEqual([]);
+    expect(spaces.posts.fields[1]).toMatchObject({ references: 'users', inverse: 'posts_by_users' });
+    expect(text).toContain('a reference would need the name post, which is taken');
+  });
+});
+
+test('the advised command has the options that the proposal has assumed', async () => {
+  const files = { 'log.csv': 'id,at,note\n1,2026-01-31 13:05,\\N\n' };
+  const { advice } = await adopt(files, [{ name: '--encoding', value: 'log.csv:utf-8' }]);
+  expect(advice.split('\n')[0]).toBe(
+    String.raw`npx employee-gateway import data --encoding log.csv:utf-8 --null '\N' --timezone UTC`,
+  );
+});
+
+test('unreadable files and overlong rows are reported, and other files are passed over', async () => {
+  const { spaces, report } = await adopt({
+    'empty.csv': '',
+    'README.txt': 'About the data',
+    'people.csv': 'id,street,age\n1,Main St,30\n2,Rua do Paço, 67,41\n3,High St,25\n',
+    'people.json': '[{"id":1}]',
+  });
+  expect(Object.keys(spaces)).toEqual(['people']);
+  expect(spaces.people.fields[2]).toEqual({ name: 'age', type: 'integer' });
+  expect(report).toContain('data/empty.csv: The file is empty');
+  expect(report).toContain(
+    'data/people.csv: warning: The header has too few cells for 1 row, such as line 3',
+  );
+  expect(report).toContain('data/people.json: The space people is made from people.csv already');
+});
+
+test('the import reads every row of any table into the proposed space', async () => {
+  const cellKinds = [
+    fc.integer().map(String),
+    fc.integer().map((cents) => (cents / 100).toFixed(2)),
+    fc.constantFrom('true', 'false'),
+    fc.date({ min: new Date(0), max: new Date(2e12), noInvalidDate: true }).map((date) => date.toISOString()),
+    fc.string({ unit: 'grapheme' }),
+    fc.constantFrom('007', ' a', 'b\nc', 'N/A', '# x: {', '\u2028'),
+  ];
+  const column = fc.subarray(cellKinds, { minLength: 1, maxLength: 2 }).chain((kinds) =>
+    fc.record({
+      header: fc.oneof(fc.string({ unit: 'grapheme' }), fc.constantFrom('name', 'Name', '2019', 'valueOf')),
+      cells: fc.array(fc.option(fc.oneof(...kinds)), { minLength: 4, maxLength: 4 }),
+    }),
+  );
+
+  const property = fc.asyncProperty(fc.array(column, { minLength: 2, maxLength: 5 }), async (columns) => {
+    const rows = [0, 1, 2, 3].map((row) => [`row ${row}`, ...columns.map(({ cells }) => cells[row])]);
+    const csv = stringify([['title', ...columns.map(({ header }) => header)], ...rows]);
+    const declaration = parseDeclaration((await adopt({ 'things.csv': csv })).spaces);
+    expect(declaration.problems).toEqual([]);
+
+    const space = findSpace('things', declaration.spaces);
+    const source = async function* readBytes() {
+      yield Buffer.from(csv);
+    };
+    const mapping = await deriveMapping(source, space, { format: 'csv' });
+    const file = await openFile(space, source, { format: 'csv', ...mapping });
+    for await (const chunk of file.rows()) {
+      expect(chunk.flatMap(({ problems }) => problems).filter(({ question }) => !question)).toEqual([]);
+      for (const { values, problems } of chunk) {
+        const missing = space.fields.filter(
+          (field) => !field.isKey && !field.isNullable && values[field.index] == null,
+        );
+        expect(missing.length).toBeLessThanOrEqual(problems.length);
+      }
+    }
+  });
+  await fc.assert(property, { numRuns: 20 });
+});
