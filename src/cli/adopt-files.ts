@@ -95,14 +95,21 @@ function describeSpace({ name, survey, key, fields }: SpaceDraft): readonly stri
   return [name, survey.rowCount.toLocaleString('en-US'), keyNames.join(', '), [...targets].join(', ')];
 }
 
-function listWarnings({ survey: { warnings, overlongRows } }: SpaceDraft): readonly string[] {
-  if (overlongRows.count === 0) return [...warnings];
+function listWarnings({ survey }: SpaceDraft): readonly string[] {
+  const { columns, overlongRows } = survey;
+  const warnings = [...survey.warnings];
+  if (columns.length === 1)
+    warnings.push(
+      'The file has one column. To have more, it needs commas, semicolons, tabs or pipes between its cells',
+    );
 
-  const fact = `The header has too few cells for ${formatQuantity(overlongRows.count, 'row')}, such as line ${overlongRows.firstLine}`;
-  return [
-    ...warnings,
-    `${fact}. The import refuses such rows: put quotes around a value that contains the delimiter`,
-  ];
+  if (overlongRows.count > 0) {
+    const fact = `The header has too few cells for ${formatQuantity(overlongRows.count, 'row')}, such as line ${overlongRows.firstLine}`;
+    warnings.push(
+      `${fact}. The import refuses such rows: put quotes around a value that contains the delimiter`,
+    );
+  }
+  return warnings;
 }
 
 function renderImportAdvice(

@@ -33,7 +33,8 @@ export async function matchTables(
   const matched: MatchedTable[] = [];
   const unmatched: FolderTable[] = [];
   for (const table of tables) {
-    const space = findSpaceByTitle(table.title, spaces);
+    // The space of a file with a namesake, such as `sales.csv` beside `sales.json`, has the ending in its name.
+    const space = findSpaceByTitle(table.name, spaces) ?? findSpaceByTitle(table.title, spaces);
     if (space === undefined) {
       unmatched.push(table);
       continue;

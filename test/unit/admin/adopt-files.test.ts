@@ -207,7 +207,6 @@ test('unreadable files and overlong rows are reported, and other files are passe
     'empty.csv': '',
     'README.txt': 'About the data',
     'people.csv': 'id,street,age\n1,Main St,30\n2,Rua do Paço, 67,41\n3,High St,25\n',
-    'people.json': '[{"id":1}]',
   });
   expect(Object.keys(spaces)).toEqual(['people']);
   expect(spaces.people.fields[2]).toEqual({ name: 'age', type: 'integer' });
@@ -215,7 +214,11 @@ test('unreadable files and overlong rows are reported, and other files are passe
   expect(report).toContain(
     'data/people.csv: warning: The header has too few cells for 1 row, such as line 3',
   );
-  expect(report).toContain('data/people.json: The space people is made from people.csv already');
+});
+
+test('files that differ only in their ending get a space each', async () => {
+  const { spaces } = await adopt({ 'sales.csv': 'id,n\n1,5\n', 'sales.json': '[{"id":1}]' });
+  expect(Object.keys(spaces)).toEqual(['sales_csv', 'sales_json']);
 });
 
 test('the import reads every row of any table into the proposed space', async () => {

@@ -3,6 +3,7 @@ import { deriveSpaceName } from '../../../import-export/folder/derived-names.js'
 import type { FolderTable } from '../../../import-export/folder/folder.js';
 import type { ContentOptions } from '../../../import-export/read/content.js';
 import { quoteExcerpt, UnreadableFileError, type FileProblem } from '../../../import-export/read/row-file.js';
+import { normalizeHeader } from '../../../import-export/read/headers.js';
 import { hasDoubtfulSingular, singularize } from '../../../records/model/plurals.js';
 import { breakCycles } from './cycles.js';
 import { listDraftProblems, type SpaceDraft } from './draft.js';
@@ -71,7 +72,7 @@ async function draftSpaces({ tables, getOptions, signal }: FolderReading, nullMa
   const leftOut: LeftOutTable[] = [];
   for (const table of tables) {
     try {
-      const name = deriveSpaceName(table.title);
+      const name = chooseSpaceName(table, tables);
       assertNameIsFree(name, drafts);
       const survey = await surveyTable(table, getOptions(table, nullMarkers), signal);
       drafts.push(draftSpace(name, survey, drafts));
@@ -81,6 +82,14 @@ async function draftSpaces({ tables, getOptions, signal }: FolderReading, nullMa
     }
   }
   return { drafts, leftOut };
+}
+
+/** `sales.csv` and `sales.json` in one folder become `sales_csv` and `sales_json`. */
+function chooseSpaceName(table: FolderTable, tables: readonly FolderTable[]): string {
+  const hasNamesake = tables.some(
+    (other) => other !== table && normalizeHeader(other.title) === normalizeHeader(table.title),
+  );
+  return deriveSpaceName(hasNamesake ? table.name : table.title);
 }
 
 /** @throws UnreadableFileError */
