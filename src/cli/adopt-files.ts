@@ -96,11 +96,16 @@ function describeSpace({ name, survey, key, fields }: SpaceDraft): readonly stri
 }
 
 function listWarnings({ survey }: SpaceDraft): readonly string[] {
-  const { columns, overlongRows } = survey;
+  const { columns, overlongRows, totalsLine } = survey;
   const warnings = [...survey.warnings];
   if (columns.length === 1)
     warnings.push(
       'The file has one column. To have more, it needs commas, semicolons, tabs or pipes between its cells',
+    );
+
+  if (totalsLine !== null)
+    warnings.push(
+      `Line ${totalsLine} looks like a row of totals, which can have changed the types: remove it, and repeat the command`,
     );
 
   if (overlongRows.count > 0) {

@@ -216,6 +216,11 @@ test('unreadable files and overlong rows are reported, and other files are passe
   );
 });
 
+test('a row of totals is pointed out', async () => {
+  const { report } = await adopt({ 'sales.csv': 'id,n\n1,5\n2,6\nTotal,11\n' });
+  expect(report).toContain('data/sales.csv: warning: Line 4 looks like a row of totals');
+});
+
 test('files that differ only in their ending get a space each', async () => {
   const { spaces } = await adopt({ 'sales.csv': 'id,n\n1,5\n', 'sales.json': '[{"id":1}]' });
   expect(Object.keys(spaces)).toEqual(['sales_csv', 'sales_json']);

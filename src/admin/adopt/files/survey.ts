@@ -35,7 +35,9 @@ export interface TableSurvey {
   readonly hasNulls: boolean;
   /** The rows with more cells than the header. Their cells can be in the wrong columns, so nothing is inferred from them. */
   readonly overlongRows: { readonly count: number; readonly firstLine: number };
-  /** Reads the other rows again. */
+  /** The line of the last row, if that row seems to sum up the others. */
+  readonly totalsLine: number | null;
+  /** Reads the rows again, without the overlong ones. */
   records(): AsyncIterable<readonly TableRecord[]>;
 }
 
@@ -61,6 +63,7 @@ export async function surveyTable(
     rowCount: profiles.rowCount,
     hasNulls: columns.some(({ profile }) => profile.valueCount + profile.blankCount < profiles.rowCount),
     overlongRows: profiles.overlongRows,
+    totalsLine: findTotalsLine(profiles.lastRecord),
     async *records() {
       for await (const records of table.records()) {
         signal.throwIfAborted();
@@ -68,6 +71,13 @@ export async function surveyTable(
       }
     },
   };
+}
+
+const totalsLabel = /^\s*(grand |sub)?(totals?|sum|summe|gesamt|totale|totaal)\s*:?\s*$/i;
+
+function findTotalsLine(record: TableRecord | null): number | null {
+  const label = record?.cells.find((cell) => !isBlank(cell ?? null));
+  return record !== null && totalsLabel.test(label ?? '') ? record.line : null;
 }
 
 function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
@@ -78,6 +88,7 @@ function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
 /** Has a profile for each column. New columns can appear in any row of a JSON file, or of a file without a header. */
 class TableProfile {
   rowCount = 0;
+  lastRecord: TableRecord | null = null;
   readonly overlongRows = { count: 0, firstLine: 0 };
   readonly #table: Table;
   readonly #settings: CellSettings;
@@ -103,6 +114,7 @@ class TableProfile {
     }
 
     this.rowCount += 1;
+    this.lastRecord = record;
     for (const [position, text] of cells.entries()) {
       if (text == null) continue;
       // The option `decimal` is about numbers in text. A number of JSON or of a sheet always comes with a point.
