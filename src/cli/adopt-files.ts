@@ -12,6 +12,7 @@ import type { CommandArguments, GivenOption } from './command-arguments.js';
 import { formatQuantity, renderProblem } from './import-export/import-text.js';
 import {
   addOptions,
+  assertPrefixesExist,
   formatOption,
   parseTableOptions,
   quoteForShell,
@@ -56,6 +57,7 @@ async function proposeForFolder(
   const resources = new DisposeStack();
   try {
     const tables = await openFolder(folder, resources);
+    assertPrefixesExist(args, tables);
     return await proposeFromFiles({
       tables,
       signal,
@@ -117,19 +119,17 @@ function listWarnings({ survey }: SpaceDraft): readonly string[] {
   return warnings;
 }
 
-function renderImportAdvice(
-  { spaces, nullMarkers }: FilesProposal,
-  folder: string,
-  args: CommandArguments,
-): string {
+function renderImportAdvice({ spaces }: FilesProposal, folder: string, args: CommandArguments): string {
   const options = args.options.filter(({ name }) =>
     readOptionNames.some((optionName) => name === `--${optionName}`),
   );
   const notes: string[] = [];
 
-  options.push(...nullMarkers.map(toNullOption));
-  if (nullMarkers.length > 0)
-    notes.push(`--null: a cell with ${nullMarkers.join(' or ')} is taken for no value`);
+  for (const { survey, nullMarkers } of spaces)
+    options.push(...nullMarkers.map((marker) => toNullOption(`${survey.file.name}:${marker}`)));
+  const allMarkers = [...new Set(spaces.flatMap(({ nullMarkers }) => nullMarkers))];
+  if (allMarkers.length > 0)
+    notes.push(`--null: a cell with ${allMarkers.join(' or ')} is taken for no value`);
 
   const fields = spaces.flatMap((space) => space.fields);
   if (fields.some((field) => findFieldCandidate(field)?.questions.has('timezone'))) {

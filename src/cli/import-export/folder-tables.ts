@@ -1,4 +1,3 @@
-import { basename, join } from 'node:path';
 import { OperatorError } from '../../base/errors.js';
 import type { FolderTable } from '../../import-export/folder/folder.js';
 import { deriveMapping, findSpaceByTitle } from '../../import-export/folder/matching.js';
@@ -6,7 +5,7 @@ import { orderByDependencies } from '../../import-export/folder/order.js';
 import { parseColumnMapping } from '../../import-export/read/column-mapping.js';
 import { listChangeableFields, listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { CommandArguments, type GivenOption } from '../command-arguments.js';
-import { addOptions, parseTableOptions, selectTableArguments } from './table-options.js';
+import { assertPrefixesExist, parseTableOptions, selectTableArguments } from './table-options.js';
 
 /* Decides which tables of a folder are imported, into which spaces, in which order, and with which options. */
 
@@ -30,6 +29,7 @@ export async function matchTables(
   spaces: readonly Space[],
   args: CommandArguments,
 ): Promise<FolderMatch> {
+  assertPrefixesExist(args, tables);
   const matched: MatchedTable[] = [];
   const unmatched: FolderTable[] = [];
   for (const table of tables) {
@@ -46,7 +46,7 @@ export async function matchTables(
         `move one of them out of the folder, and import it afterwards with import ${space.name} FILE`,
       ]);
 
-    const givenArguments = placeStateFile(selectTableArguments(args, table, tables), table, space);
+    const givenArguments = selectTableArguments(args, table, tables);
     matched.push({ table, space, args: await addDerivedMapping(givenArguments, table, space) });
   }
 
@@ -58,15 +58,6 @@ export async function matchTables(
     ]);
   }
   return { matched: orderByReferences(matched), unmatched };
-}
-
-/** For a folder, `--state` names the folder for the state files of all tables. */
-function placeStateFile(args: CommandArguments, table: FolderTable, space: Space): CommandArguments {
-  const stateFolder = args.getValue('--state');
-  if (stateFolder === undefined) return args;
-  return addOptions(args, [
-    { name: '--state', value: join(stateFolder, `${basename(table.path)}.${space.name}.import`) },
-  ]);
 }
 
 async function addDerivedMapping(

@@ -88,10 +88,18 @@ export async function readAttempt(
 }
 
 /** Keeps the journal of a complete import only if a later import needs it to recognize repeated rows. */
-export async function closeJournal({ journal, repeats }: ImportAttempt, job: FileJob): Promise<void> {
-  const importedRows = repeats?.listImported() ?? null;
-  if (importedRows === null) journal.remove();
-  else journal.complete({ ...importedRows, lastId: await readLastId(job) });
+export async function closeJournals(
+  attempts: readonly (ImportAttempt & { readonly job: FileJob })[],
+): Promise<void> {
+  const needlessJournals: ImportJournal[] = [];
+  for (const { journal, repeats, job } of attempts) {
+    const importedRows = repeats?.listImported() ?? null;
+    if (importedRows === null) needlessJournals.push(journal);
+    else journal.complete({ ...importedRows, lastId: await readLastId(job) });
+  }
+
+  // Nothing can fail or wait from here on. Without its journal, a file would count as not yet imported.
+  for (const journal of needlessJournals) journal.remove();
 }
 
 /** Returns an error that says how far the import has come. `progress` is null before the first write. */

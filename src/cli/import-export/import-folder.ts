@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { createFileJobFactory, type FileJobFactory } from '../../admin/command-file-job.js';
@@ -18,7 +19,7 @@ import { FolderQuestions } from './folder-questions.js';
 import { matchTables, type MatchedTable } from './folder-tables.js';
 import {
   assertCanImport,
-  closeJournal,
+  closeJournals,
   createWarningPrinter,
   explainStop,
   readAttempt,
@@ -26,7 +27,7 @@ import {
 } from './import-attempt.js';
 import { ImportDisplay } from './import-display.js';
 import { prepareResumption } from './import-resumption.js';
-import { formatQuantity, renderFolderSummary, renderImportSummary } from './import-text.js';
+import { renderFolderSummary, renderImportSummary } from './import-text.js';
 import { toParameters } from './parameters.js';
 
 /**
@@ -118,9 +119,9 @@ class FolderImport {
       if (tableImport !== null) imports.push(tableImport);
     }
 
-    const begunCount = imports.filter(({ journal }) => journal.hasBegun).length;
-    if (begunCount > 0 && !this.#context.args.has('--dry-run'))
-      this.#say(`Continuing the import, which has begun with ${formatQuantity(begunCount, 'file')}`);
+    const isResumed = imports.some(({ journal }) => journal.hasBegun);
+    if (isResumed && !this.#context.args.has('--dry-run'))
+      this.#say('Continuing the import that the state files record');
     return imports;
   }
 
@@ -149,7 +150,7 @@ class FolderImport {
       cluster: connection.configuration.cluster,
       importer,
       path: table.path,
-      laterSources,
+      folder: { laterSources },
     };
     const attempt = await readAttempt(table.source, invocation, terminal);
     if (attempt === null) return null;
@@ -201,6 +202,12 @@ class FolderImport {
         writers.set(current, await current.importer.prepareWriting(current.check, current.journal));
     }
 
+    const stateFolder = this.#context.args.getValue('--state');
+    // If the folder cannot be created, the first journal reports that.
+    if (stateFolder !== undefined) await mkdir(stateFolder, { recursive: true }).catch(() => {});
+    // All journals begin now, so that no journal of an earlier import stays in force if this import is interrupted.
+    for (const { journal } of imports) if (!journal.hasBegun) journal.begin();
+
     const summaries: ImportSummary[] = [];
     const unfinished = new Map<TableImport, FileWriter>();
     for (const [current, writer] of writers) {
@@ -217,7 +224,7 @@ class FolderImport {
       }
     }
 
-    for (const current of imports) await closeJournal(current, current.job);
+    await closeJournals(imports);
     return summaries;
   }
 
@@ -247,7 +254,7 @@ function findSiblings(current: TableImport, imports: readonly TableImport[]): Si
       name: target.table.name,
       isLater: imports.indexOf(target) > imports.indexOf(current),
       // If the ids of the target are not all known, nothing is written anyway. Its own problem then says more than a missing row.
-      hasId: (id) => !target.importer.isUnderstood || target.check?.plan.idIndex.findLine([id]) != null,
+      mayHaveId: (id) => !target.importer.isUnderstood || target.check?.plan.idIndex.findLine([id]) != null,
     });
   }
   return siblings;

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { accessSync, constants, readdirSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { OperatorError } from '../../base/errors.js';
 import type { ClusterDefinition } from '../../config/cluster-config.js';
@@ -26,8 +26,8 @@ export interface ImportInvocation {
   readonly importer: Importer;
   /** The file to import. */
   readonly path: string;
-  /** The files of the same folder that this file refers to, but that are written after it. */
-  readonly laterSources?: readonly ByteSource[];
+  /** Present if the file is imported with its folder. `laterSources` are the files that it refers to, but that are written after it. */
+  readonly folder?: { readonly laterSources: readonly ByteSource[] };
 }
 
 interface ImportState {
@@ -43,10 +43,10 @@ export async function readImportState(
   source: ByteSource,
   invocation: ImportInvocation,
 ): Promise<ImportState> {
-  const { job, cluster, importer, laterSources = [] } = invocation;
+  const { job, cluster, importer, folder } = invocation;
   const journalPath = chooseJournalPath(invocation);
   const fileAndOptionsDigest = await importer.computeDigest(source);
-  const laterDigests = await Promise.all(laterSources.map(digestContent));
+  const laterDigests = await Promise.all((folder?.laterSources ?? []).map(digestContent));
   const runDigest = [fileAndOptionsDigest, ...laterDigests, ...listNodeAddresses(cluster)].join(' ');
   const journal = ImportJournal.read(journalPath, runDigest, job.context.clock);
   const contentDigest = await digestContent(source);
@@ -63,12 +63,16 @@ export async function readImportState(
 }
 
 /** Without `--state`, the journal is beside the file, or in the working directory if the file's folder is read-only. */
-function chooseJournalPath({ job, path }: ImportInvocation): string {
-  const givenPath = job.parameters.get('state');
-  if (givenPath !== undefined) return givenPath;
+function chooseJournalPath({ job, path, folder }: ImportInvocation): string {
+  const state = job.parameters.get('state');
+  if (state !== undefined && folder === undefined) return state;
 
-  const pathBesideFile = `${path}.${job.space.name}.import`;
-  return isWritable(dirname(path)) ? pathBesideFile : basename(pathBesideFile);
+  const defaultFolder = isWritable(dirname(path)) ? dirname(path) : '.';
+  const toPath = (spaceName: string) => join(state ?? defaultFolder, `${basename(path)}.${spaceName}.import`);
+  if (folder === undefined) return toPath(job.space.name);
+
+  // The command for a folder stays the same when a space is renamed. It must not overlook the journal that it has begun before.
+  return listSpaceNames(job.space).map(toPath).find(existsSync) ?? toPath(job.space.name);
 }
 
 /** True if the journal is to be ignored: with `--restart`, or if the recorded run has added rows but the space is empty now. */
@@ -104,7 +108,7 @@ async function findPreviousImport(
  * nodes can have been replaced one by one.
  */
 function isCompleteOnCluster(journal: ImportJournal, cluster: ClusterDefinition): boolean {
-  // The recorded digest has the form of `runDigest`: `HASH host1:3301 host2:3301`.
+  // The recorded digest has the form of `runDigest`: one or more hashes, and then `host1:3301 host2:3301`.
   const recordedParts = journal.recordedDigest.split(' ');
   const hasCommonNode = listNodeAddresses(cluster).some((address) => recordedParts.includes(address));
   return journal.isComplete && hasCommonNode;

@@ -11,7 +11,7 @@ import { runOnSpace } from '../space-command.js';
 import { chooseFileFormat } from './file-format.js';
 import {
   assertCanImport,
-  closeJournal,
+  closeJournals,
   createWarningPrinter,
   explainStop,
   readAttempt,
@@ -83,7 +83,7 @@ async function importOrResume(
   if (journal.hasBegun) terminal.say(`Continuing the import that ${journal.path} records`);
   try {
     const summary = await importer.write(source, journal, repeats);
-    if (summary.outcome === 'imported') await closeJournal(attempt, job);
+    if (summary.outcome === 'imported') await closeJournals([{ ...attempt, job }]);
     return summary;
   } catch (cause) {
     throw explainStop(cause, journal.hasBegun ? describeImportProgress(journal) : null, job.signal);

@@ -1,4 +1,5 @@
-import type { FolderTable } from '../../import-export/folder/folder.js';
+import { OperatorError } from '../../base/errors.js';
+import { tableEndings, type FolderTable } from '../../import-export/folder/folder.js';
 import type { ContentOptions } from '../../import-export/read/content.js';
 import { parseReadOptions } from '../../import-export/read/options.js';
 import { CommandArguments, type GivenOption } from '../command-arguments.js';
@@ -14,6 +15,23 @@ const listPrefixes = ({ name, fileName }: FolderTable): readonly string[] => [`$
 
 const findPrefix = ({ value }: GivenOption, table: FolderTable): string | undefined =>
   listPrefixes(table).find((prefix) => value?.startsWith(prefix));
+
+/** Captures what looks like the name of a table before a colon. */
+const tablePrefix = new RegExp(
+  `^([^:]+\\.(?:${tableEndings.map((ending) => ending.slice(1)).join('|')})(?:#[^:]+)?):`,
+  'i',
+);
+
+/** Refuses a misspelled file, because its option would apply to all files, with the name as part of the value. @throws OperatorError */
+export function assertPrefixesExist({ options }: CommandArguments, tables: readonly FolderTable[]): void {
+  for (const option of options) {
+    const name = tablePrefix.exec(option.value ?? '')?.[1];
+    if (name === undefined || tables.some((table) => findPrefix(option, table) !== undefined)) continue;
+    throw new OperatorError(`${option.name} names ${JSON.stringify(name)}, which is not in the folder`, [
+      `use ${tables.map((table) => table.name).join(', ')}`,
+    ]);
+  }
+}
 
 /** Returns the arguments as if the table were imported alone. Its own options come last, so they replace those for all tables. */
 export function selectTableArguments(

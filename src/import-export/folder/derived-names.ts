@@ -8,22 +8,33 @@ import { camelCase, snakeCase } from '../../records/model/names.js';
  */
 
 /** Leaves room for a prefix or a suffix within the 60 characters of a name. */
-const maxStemLength = 48;
+const maxStemLength = 40;
+const hashLength = 5;
 
 /** Latin letters that Unicode does not split into an ASCII letter and an accent. */
 const asciiSpellings: ReadonlyMap<string, string> = new Map(
   Object.entries({ ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' }),
 );
 
-/** Returns `unit_price` for `UnitPrice` and `Unit price (€)`, and the empty string for a text without ASCII letters and digits. */
+/**
+ * Returns `unit_price` for `UnitPrice` and `Unit price (€)`. A hash of the text stands for the letters of other scripts, so that
+ * different texts keep different names, in whatever order they come.
+ */
 function toStem(text: string): string {
   const withoutAccents = text.normalize('NFKD').replaceAll(/[\p{M}'’]/gu, '');
-  const ascii = snakeCase(withoutAccents).replaceAll(
+  const latin = snakeCase(withoutAccents).replaceAll(
     /\p{L}/gu,
     (letter) => asciiSpellings.get(letter) ?? letter,
   );
-  const words = ascii.match(/[a-z\d]+/g) ?? [];
-  return words.join('_').slice(0, maxStemLength).replace(/_$/, '');
+  const words = latin.match(/[a-z\d]+/g) ?? [];
+  const stem = words.join('_').slice(0, maxStemLength).replace(/_$/, '');
+
+  const isIncomplete = /(?![a-z])\p{L}/u.test(latin) || (stem === '' && text !== '');
+  if (!isIncomplete) return stem;
+
+  const hash = createHash('sha256').update(text.normalize('NFC')).digest('hex').slice(0, hashLength);
+  // A name cannot begin with a digit, so a bare hash always gets the prefix `table_` or `column_`.
+  return stem === '' ? `0${hash}` : `${stem}_${hash}`;
 }
 
 /** Tests names with the parser of declarations, which knows the reserved ones. */
@@ -38,14 +49,10 @@ const sortingPrefix = /^\d{1,3}_(?=[a-z])/;
 /** `title` is the name of a file without its ending, or the name of a sheet. */
 export function deriveSpaceName(title: string): string {
   const stem = toStem(title).replace(sortingPrefix, '');
-  if (canDeclare(stem, 'id')) return stem;
-  if (stem !== '') return `table_${stem}`;
-
-  const hash = createHash('sha256').update(title.normalize('NFC')).digest('hex');
-  return `table_${hash.slice(0, 6)}`;
+  return canDeclare(stem, 'id') ? stem : `table_${stem || 0}`;
 }
 
-/** Returns a different name for each header. A column whose header gives no name is named after its position: `column_3`. */
+/** Returns a different name for each header. A column without a header is named after its position: `column_3`. */
 export function deriveFieldNames(headers: readonly string[]): readonly string[] {
   const takenGraphqlNames = new Set<string>();
   return headers.map((header, index) => {

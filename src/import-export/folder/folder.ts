@@ -6,7 +6,7 @@ import { openUnchangedFile } from '../import/source.js';
 import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
 import { listSheetNames } from '../read/table.js';
 
-const tableEndings = ['.csv', '.tsv', '.txt', '.dat', '.data', '.json', '.jsonl', '.ndjson', '.xlsx'];
+export const tableEndings = ['.csv', '.tsv', '.txt', '.dat', '.data', '.json', '.jsonl', '.ndjson', '.xlsx'];
 /** Matches hidden files, the lock files of Excel, and the texts that come with a data set. */
 const otherFileName = /^[.~]|^(readme|licen[cs]e|changelog|copying|notice)\.txt$/i;
 /** All files of a folder stay open. A declaration has no room for nearly as many spaces. */

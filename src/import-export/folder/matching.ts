@@ -46,7 +46,7 @@ export async function deriveMapping(
     const table = await openTable(source, options);
     if (table.headers === null)
       return options.columns === undefined ? await mapPositions(table, matcher) : null;
-    return await mapHeaders(table, table.headers, matcher);
+    return await mapHeaders(table, matcher);
   } catch (error) {
     // The import reads the file again, and reports the problem.
     if (error instanceof UnreadableFileError) return null;
@@ -54,20 +54,17 @@ export async function deriveMapping(
   }
 }
 
-async function mapHeaders(
-  table: Table,
-  headers: readonly string[],
-  matcher: HeaderMatcher,
-): Promise<DerivedMapping | null> {
-  // The headers of JSON are its keys, which are known only after all records were read. Keys have no positions.
-  const hasKeys = headers.length === 0;
-  if (hasKeys) await readToEnd(table);
+async function mapHeaders(table: Table, matcher: HeaderMatcher): Promise<DerivedMapping | null> {
+  // Only JSON has no headers at first: they are its keys, which can appear in any record. Keys have no positions.
+  const isJson = table.headers?.length === 0;
+  if (isJson) await readToEnd(table);
 
+  const headers = table.headers ?? [];
   const pairs = deriveFieldNames(headers).flatMap((name, position) => {
     const header = headers[position] ?? '';
     const target = matcher.find(name);
     if (target === undefined || target === matcher.find(header)) return [];
-    return `${hasKeys ? header : formatPositionName(position)}=${name}`;
+    return `${isJson ? header : formatPositionName(position)}=${name}`;
   });
   return pairs.length === 0 ? null : { columns: pairs, header: 'yes' };
 }

@@ -142,7 +142,7 @@ export class ImportPlan {
     if (this.selfReferences.includes(reference)) return this.idIndex.findLine([referencedId]) !== null;
 
     const sibling = this.siblings.get(reference);
-    if (sibling === undefined || !sibling.hasId(referencedId)) return false;
+    if (sibling === undefined || !sibling.mayHaveId(referencedId)) return false;
     return !sibling.isLater || this.listDeferredReferences(row).includes(reference);
   }
 
@@ -151,7 +151,7 @@ export class ImportPlan {
     if (referencedId === null) return false;
 
     const sibling = this.siblings.get(reference);
-    if (sibling !== undefined) return sibling.hasId(referencedId);
+    if (sibling !== undefined) return sibling.mayHaveId(referencedId);
 
     const referencedLine = this.idIndex.findLine([referencedId]);
     if (referencedLine === null || referencedLine === row.line) return false;

@@ -6,7 +6,8 @@ export interface Sibling {
   readonly name: string;
   /** True if the file is written after the file that refers to it. That happens only in a cycle of references. */
   readonly isLater: boolean;
-  hasId(id: StoredValue): boolean;
+  /** True if the file has a row with this id, or could not be read completely. */
+  mayHaveId(id: StoredValue): boolean;
 }
 
 /** For each reference of a file, the sibling with the rows of the referenced space, if there is one. */

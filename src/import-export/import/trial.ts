@@ -142,7 +142,7 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
 
 function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, target: string): FileProblem {
   const sibling = plan.siblings.get(field);
-  if (sibling?.hasId(plan.getValueOrFallback(row, field))) {
+  if (sibling?.mayHaveId(plan.getValueOrFallback(row, field))) {
     const advice = field.isNullable ? 'give this row an id' : `declare ${field.name} with is_nullable: true`;
     const fact = `is in ${sibling.name}, which is imported later because the spaces refer to each other`;
     return plan.createProblem(row, [field], `${fact}: ${advice}, so that the reference can be set last`);

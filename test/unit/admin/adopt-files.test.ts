@@ -61,6 +61,10 @@ describe('types', () => {
     ['home_phone', ['5550100'], { type: 'string' }],
     ['card', ['4006381333931000123'], { type: 'string' }],
     ['active', ['Yes', 'no'], { type: 'boolean' }],
+    ['shape', ['x', 'f', 'y'], { type: 'string' }],
+    ['country', ['NO', 'SI'], { type: 'string' }],
+    ['version', ['1.1', '1.10'], { type: 'string' }],
+    ['seat', ['12E4', '3'], { type: 'string' }],
     ['sex', ['F', 'F'], { type: 'string' }],
     ['born', ['24.03.1985', '01.02.1990'], { type: 'date' }],
     ['born', ['1948-12-08 00:00:00.000'], { type: 'date' }],
@@ -180,6 +184,18 @@ describe('references', () => {
     });
   });
 
+  test('a count is no reference, and a word for null makes a reference nullable', async () => {
+    const { spaces } = await adopt({
+      'users.csv': 'id,name\n1,Ann\n2,Bob\n',
+      'cars.csv': 'id,owner_age,parent_count,user_id\n1,1,1,01\n2,2,1,NA\n',
+    });
+    expect(spaces.cars.fields.slice(1)).toEqual([
+      { name: 'owner_age', type: 'integer' },
+      { name: 'parent_count', type: 'integer' },
+      { name: 'user_id', type: 'unsigned', is_nullable: true, references: 'users' },
+    ]);
+  });
+
   test('names that are taken in GraphQL are avoided', async () => {
     const { spaces, text } = await adopt({
       'users.csv': 'id,posts\n1,5\n',
@@ -198,7 +214,7 @@ test('the advised command has the options that the proposal has assumed', async 
   const files = { 'log.csv': 'id,at,note\n1,2026-01-31 13:05,\\N\n' };
   const { advice } = await adopt(files, [{ name: '--encoding', value: 'log.csv:utf-8' }]);
   expect(advice.split('\n')[0]).toBe(
-    String.raw`npx employee-gateway import data --encoding log.csv:utf-8 --null '\N' --timezone UTC`,
+    String.raw`npx employee-gateway import data --encoding log.csv:utf-8 --null 'log.csv:\N' --timezone UTC`,
   );
 });
 
@@ -213,6 +229,23 @@ test('unreadable files and overlong rows are reported, and other files are passe
   expect(report).toContain('data/empty.csv: The file is empty');
   expect(report).toContain(
     'data/people.csv: warning: The header has too few cells for 1 row, such as line 3',
+  );
+});
+
+test('a marker for null applies only to its file, and a string that it hits gets a comment', async () => {
+  const { spaces, text, advice } = await adopt({
+    'scores.csv': 'id,points,note\n1,5,-\n2,-,late\n',
+    'genes.csv': 'id,strand\n1,+\n2,-\n',
+  });
+  expect(advice.split('\n')[0]).toBe('npx employee-gateway import data --null scores.csv:-');
+  expect(spaces.genes.fields[1]).toEqual({ name: 'strand', type: 'string' });
+  expect(text).toContain('{ name: note, type: string, is_nullable: true } # Guess: "-" is taken for null');
+});
+
+test('an option for a file that does not exist is refused', async () => {
+  const adoption = adopt({ 'orders.csv': 'id,n\n1,5\n' }, [{ name: '--null', value: 'order.csv:NA' }]);
+  await expect(adoption).rejects.toThrow(
+    '--null names "order.csv", which is not in the folder: use orders.csv',
   );
 });
 

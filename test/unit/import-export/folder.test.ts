@@ -17,10 +17,20 @@ describe('derived names', () => {
   });
 
   test('headers become distinct names of fields', () => {
-    const headers = ['customerID', 'Price (€)', 'Price %', '2019', '', '名前', 'constructor', "Owner's name"];
+    const headers = ['customerID', 'Price (€)', 'Price %', '2019', '', 'constructor', "Owner's name"];
     expect(deriveFieldNames(headers).join(' ')).toBe(
-      'customer_id price price_2 column_2019 column_5 column_6 column_constructor owners_name',
+      'customer_id price price_2 column_2019 column_5 column_constructor owners_name',
     );
+  });
+
+  test('a header in another script keeps its name in any position', () => {
+    const names = deriveFieldNames(['ID клиента', 'ID заказа', '名前']);
+    expect(names).toEqual([
+      expect.stringMatching(/^id_\w{5}$/),
+      expect.stringMatching(/^id_\w{5}$/),
+      expect.stringMatching(/^column_\w{6}$/),
+    ]);
+    expect(deriveFieldNames(['名前', 'ID заказа', 'ID клиента'])).toEqual(names.toReversed());
   });
 
   test('any title and any headers can be declared', () => {

@@ -1,10 +1,12 @@
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
 import { splitDateTime } from '../../../import-export/read/dates.js';
-import { nullMarkers } from '../../../import-export/read/null-markers.js';
+import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
 import { NumberProfile, type Cell } from './number-profile.js';
 import { cellTypes, createProbe, TypeCandidate, type CellType } from './probes.js';
+
+const allMarkers = new Set(cellsForNull);
 
 /** The cell that has ruled out the last type other than `string`. */
 export interface Misfit extends Cell {
@@ -18,8 +20,8 @@ export class ColumnProfile {
   valueCount = 0;
   /** The number of cells that are not null, but have no visible character: `""`, or only spaces. */
   blankCount = 0;
-  /** The cells that dumps write for null, such as `NULL`. */
-  readonly nullMarkers = new Set<string>();
+  /** The cells that can stand for null, such as `NULL` and `-`. */
+  readonly possibleMarkers = new Set<string>();
   longestLength = 0;
   isMultiline = false;
   /** The first value that begins or ends with a space. */
@@ -50,7 +52,7 @@ export class ColumnProfile {
       return;
     }
 
-    if (nullMarkers.includes(text)) this.nullMarkers.add(text);
+    if (allMarkers.has(text)) this.possibleMarkers.add(text);
     this.jsonBrackets.add(kind === 'json' ? text.charAt(0) : '');
     this.#measureText(cell, storedText);
     if (this.#candidates.size > 0) this.#narrowTypes(cell);

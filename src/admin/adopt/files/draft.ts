@@ -29,6 +29,8 @@ export interface FieldDraft {
 export interface SpaceDraft {
   readonly name: string;
   readonly survey: TableSurvey;
+  /** The cells that are taken for null. The import must be told of them. */
+  readonly nullMarkers: readonly string[];
   /** The English word for one row, with which the names of columns refer to the space. */
   readonly noun: string;
   graphqlNames: { readonly singular?: string; readonly plural?: string };

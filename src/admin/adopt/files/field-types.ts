@@ -1,3 +1,4 @@
+import { normalizeHeader } from '../../../import-export/read/headers.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import { fitsInt } from '../../../records/values/number-types.js';
 import { textType } from '../../../records/values/text-type.js';
@@ -18,12 +19,14 @@ interface TypeChoice {
 
 /** Matches the names of columns whose digits are not a quantity. A later value can begin with a zero, or have a letter. */
 const codeName =
-  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefon|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn)(_(number|no|nr|code))?_?\d*$/;
+  /(^|_)(zip(code)?|post(al)?_?code|postal|plz|postleitzahl|cep|(tele|cell)?phone(number)?|tel|telefon|mobile|fax|extension|isbn\d*|issn|ean\d*|upc|gtin|barcode|sku|iban|ssn|version|(dial|dialing|calling)_code)(_(number|no|nr|code))?_?\d*$/;
 
 /** Amounts of money have up to this many digits after the point. More digits suggest a measurement. */
 const maxMoneyFraction = 4;
 /** A column that has had so many values of one type was probably meant to have only such values. */
 const minValuesForMisfitNote = 5;
+
+export const trimAdvice = 'trim: false keeps such outer spaces';
 
 const describeCell = ({ line, text }: Cell): string => `line ${line} has ${quoteExcerpt(text)}`;
 
@@ -36,7 +39,13 @@ export function draftField(column: SurveyedColumn, survey: TableSurvey): FieldDr
   const isNullable = filledCount === 0 || filledCount < survey.rowCount || candidate?.hasNulls === true;
 
   const entry: DraftFieldEntry = { name: column.name, ...options, is_nullable: isNullable || undefined };
-  return { entry, column, guesses: [...guesses] };
+  return { entry, column, guesses: [...listNameGuesses(column), ...guesses] };
+}
+
+/** A name has only ASCII letters and digits, so it can be hard to tell which column a field is. */
+function listNameGuesses({ header, name }: SurveyedColumn): readonly string[] {
+  const isRecognizable = header === '' || normalizeHeader(header) === normalizeHeader(name);
+  return isRecognizable ? [] : [`named after the column ${quoteExcerpt(header)}`];
 }
 
 /** Returns what is known about the cells as values of the field's type. Undefined for a string and for JSON. */
@@ -64,7 +73,7 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
 
   const booleans = profile.findCandidate('boolean');
   if (booleans !== undefined && areClearlyBooleans(booleans))
-    return { options: { type: 'boolean' }, guesses: [], candidate: booleans };
+    return { options: { type: 'boolean' }, guesses: listBooleanGuesses(booleans), candidate: booleans };
 
   const numbers = profile.findCandidate('decimal') ?? profile.findCandidate('number');
   if (numbers !== undefined) {
@@ -85,13 +94,23 @@ function chooseType(column: SurveyedColumn, survey: TableSurvey): TypeChoice {
   return chooseStringBecause(isSurprise ? describeCell(misfit) : null);
 }
 
-/** A column of only `F`, `N` or `x` can be a code. Digits stay numbers, because 0 and 1 can be counts. */
-function areClearlyBooleans({ spellings, probe }: TypeCandidate): boolean {
-  const words = [...spellings];
-  if (words.some((word) => /\d/.test(word))) return false;
+/** Letters such as `x`, `y` and `f` can be codes, so only these pairs count. Digits stay numbers, because 0 and 1 can be counts. */
+const booleanPairs = 'true/false t/f yes/no y/n on/off wahr/falsch ja/nein vrai/faux oui/non verdadero/falso'
+  .split(' ')
+  .map((pair) => pair.split('/'));
+/** A column with only one word is boolean only for these words. */
+const unmistakableBooleans = ['true', 'false', 'yes', 't'];
 
-  const hasBothValues = new Set(words.map(probe)).size > 1;
-  return hasBothValues || words.some((word) => ['true', 'false', 'yes', 't'].includes(word));
+function areClearlyBooleans({ spellings }: TypeCandidate): boolean {
+  if (spellings.size === 1) return unmistakableBooleans.some((word) => spellings.has(word));
+  return spellings.size === 2 && booleanPairs.some((pair) => pair.every((word) => spellings.has(word)));
+}
+
+function listBooleanGuesses({ spellings }: TypeCandidate): readonly string[] {
+  const words = [...spellings];
+  return words.every((word) => word === 'true' || word === 'false')
+    ? []
+    : [`a boolean, because the column has only ${words.join(' and ')}`];
 }
 
 /** Returns why a column of numbers must be a string, or null. */
@@ -149,7 +168,7 @@ function chooseString(profile: ColumnProfile, { hasNulls }: TableSurvey, reason:
 
   const max = chooseMaxLength(longestLength);
   if (max !== undefined) guesses.push(`the longest value has ${longestLength} characters`);
-  if (paddedCell !== null) guesses.push(`${describeCell(paddedCell)}: without trim, outer spaces are cut`);
+  if (paddedCell !== null) guesses.push(`${describeCell(paddedCell)}: ${trimAdvice}`);
 
   // A file without any null, such as one that quotes all cells, writes `""` for null.
   const hasEmptyStrings = profile.blankCount > 0 && hasNulls;

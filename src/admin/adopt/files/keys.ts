@@ -3,6 +3,7 @@ import { CellMistake } from '../../../import-export/read/row-file.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
 import type { NonEmptyFields } from '../../../records/model/space.js';
 import type { FieldDraft, SpaceDraft } from './draft.js';
+import { trimAdvice } from './field-types.js';
 import { verbatimField } from './probes.js';
 import type { SurveyedColumn } from './survey.js';
 
@@ -57,7 +58,8 @@ export async function chooseKey(draft: SpaceDraft, nouns: readonly string[]): Pr
     }
 
     setKey(draft, key);
-    draft.guesses.push(`the key is ${describeKey(key)}, which no two rows share`);
+    const evidence = draft.survey.rowCount === 0 ? 'by its name' : 'which no two rows share';
+    draft.guesses.push(`the key is ${describeKey(key)}, ${evidence}`);
     return key.length === 1 ? indexOrLine : null;
   }
 
@@ -137,13 +139,16 @@ function adaptToKey(field: FieldDraft, { isWholeKey }: { isWholeKey: boolean }):
   const { name, type, max } = field.entry;
   const profile = field.column?.profile;
   if (profile === undefined || profile.valueCount === 0) {
-    field.entry = { name, type: 'unsigned' };
+    field.entry = { name, type: name.endsWith('id') ? 'unsigned' : 'string' };
     field.guesses = [];
     return;
   }
 
   // A key is stored exactly as given, so it needs neither `trim` nor `min`.
-  if (type === 'string') field.entry = { name, type, max };
+  if (type === 'string') {
+    field.entry = { name, type, max };
+    field.guesses = field.guesses.filter((guess) => !guess.endsWith(trimAdvice));
+  }
   if (type !== 'integer') return;
 
   field.guesses = [];

@@ -6,8 +6,8 @@ export interface Cell {
   readonly text: string;
 }
 
-/** Matches digits that name something, such as the postal code `01581` or the phone number `+4930123456`. */
-const codeSpelling = /^\s*(0\d|\+\d{6})/;
+/** Matches digits that name something, such as the postal code `01581`, the phone number `+4930123456` or the seat `12E4`. */
+const codeSpelling = /^\s*(0\d|\+\d{6}|\d+E\d+\s*$)/;
 /** Captures the digits after the decimal point. `2.0` has none: programs that keep whole numbers as floats write them so. */
 const fractionDigits = /\.(?!0$)(\d+)$/;
 

@@ -45,9 +45,7 @@ export class TypeCandidate {
   hasValues = false;
   /** True if a cell such as `N/A` stands for null in this type, though not in a string. */
   hasNulls = false;
-  /** The cells such as `#N/A` that the import reads as null only if an option names them. */
-  readonly nullMarkers = new Set<string>();
-  /** The other options that the import can ask for, such as `timezone`. */
+  /** The options that the import can ask for, such as `timezone`. */
   readonly questions = new Set<string>();
   /** The first different values, in lower case. */
   readonly spellings = new Set<string>();
@@ -64,7 +62,6 @@ export class TypeCandidate {
 
     if (value === null || question === 'null') {
       this.hasNulls = true;
-      if (question === 'null') this.nullMarkers.add(text);
       return true;
     }
 

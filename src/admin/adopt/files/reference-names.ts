@@ -18,10 +18,11 @@ import { findIdentifiedNoun } from './keys.js';
 export const nameClues = ['noun', 'role', 'hierarchy', 'person', 'word', 'id'] as const;
 export type NameClue = (typeof nameClues)[number];
 
-const superiorWords = /(^|_)(manager|mgr|supervisor|boss|mentor|reports_?to)(_|$)/;
-const parentWords = /(^|_)parent(_|$)/;
+// These patterns match the end of a name without `_id`. In `parent_count` and `owner_age`, the word is not what the column holds.
+const superiorWords = /(^|_)(manager|mgr|supervisor|boss|mentor|reports_?to)$/;
+const parentWords = /(^|_)parent$/;
 const personWords =
-  /(^|_)(rep|agent|owner|author|assignee|creator|reviewer|contact|seller|buyer)(_|$)|(ed_by|assigned_to)(_id)?$/;
+  /(^|_)(rep|agent|owner|author|assignee|creator|reviewer|contact|seller|buyer|assigned_to)$|ed_by$/;
 const personNouns = /(^|_)(employee|emp|staff|user|person|member|worker)$/;
 /** Shorter words begin too many nouns. */
 const minWordLength = 4;
@@ -46,8 +47,9 @@ export function findNameClue({ field, source, target }: Link, nouns: readonly st
   if (identifiedNoun !== null && targetWords.some((word) => subject.endsWith(`_${word}`))) return 'role';
 
   const isPeople = personNouns.test(target.noun);
-  if (isOwnSpace && (parentWords.test(name) || (isPeople && superiorWords.test(name)))) return 'hierarchy';
-  if (isPeople && (personWords.test(name) || superiorWords.test(name))) return 'person';
+  if (isOwnSpace && (parentWords.test(subject) || (isPeople && superiorWords.test(subject))))
+    return 'hierarchy';
+  if (isPeople && (personWords.test(subject) || superiorWords.test(subject))) return 'person';
   if (isOwnSpace) return null;
 
   const [firstWord = ''] = subject.split('_');

@@ -2,6 +2,7 @@ import type { KeyIndex } from '../../../import-export/import/key-index.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import type { TableRecord } from '../../../import-export/read/table.js';
 import { listDraftProblems, type FieldDraft, type SpaceDraft } from './draft.js';
+import { findFieldCandidate } from './field-types.js';
 import { createKeyReader, findKeyType, type KeyType } from './keys.js';
 import type { Cell } from './number-profile.js';
 import { findNameClue, nameClues, type NameClue } from './reference-names.js';
@@ -60,6 +61,9 @@ class ReferenceTrial {
   }
 }
 
+const isWholeKey = (field: FieldDraft, { key }: SpaceDraft): boolean =>
+  key.length === 1 && key.includes(field);
+
 const isNamedAfterTarget = (clue: NameClue): boolean => clue === 'noun' || clue === 'role';
 
 /** Reads the table, and resolves to its references. A likely reference that the values refute becomes a comment on its field. */
@@ -90,9 +94,9 @@ function createTrial(link: Omit<Reference, 'clue'>, nouns: readonly string[]): R
   if (field.column === null || keyType === null || clue === null) return null;
 
   // Other spaces can refer to a whole key, so its type must stay. A weak clue does not make a key a reference.
-  const isWholeKey = source.key.length === 1 && source.key.includes(field);
   const hasSameType = field.entry.type === target.keyField.entry.type;
-  if (isWholeKey && (clue !== 'noun' || !hasSameType || !isNamedAfterNoun(field, target))) return null;
+  if (isWholeKey(field, source) && (clue !== 'noun' || !hasSameType || !isNamedAfterNoun(field, target)))
+    return null;
   return new ReferenceTrial({ ...link, clue }, field.column, keyType);
 }
 
@@ -121,7 +125,8 @@ function chooseReference(trials: readonly ReferenceTrial[]): Reference | null {
 }
 
 function noteRefutation({ reference: { field, target, clue }, danglingCell }: ReferenceTrial): void {
-  const looksLikeReference = isNamedAfterTarget(clue) && field.entry.name !== target.draft.noun;
+  const looksLikeReference =
+    (isNamedAfterTarget(clue) || clue === 'hierarchy') && field.entry.name !== target.draft.noun;
   if (danglingCell === null || !looksLikeReference) return;
 
   const fact = `line ${danglingCell.line} has ${quoteExcerpt(danglingCell.text)}`;
@@ -144,6 +149,8 @@ export function declareReference(reference: Reference, drafts: readonly SpaceDra
       ? `each value is an id of ${target.draft.name}`
       : 'the column has no value to confirm this';
     field.guesses = [isNamedAfterTarget(clue) ? evidence : `${evidence}, but the name does not say so`];
+    if (isWholeKey(field, source))
+      field.guesses.push(`as the key, it allows only one row for each row of ${target.draft.name}`);
     return true;
   }
 
@@ -170,15 +177,16 @@ function listAffectedDrafts(
 function buildReferenceEntry({ source, field, target }: Reference): FieldDraft['entry'] {
   const { name, is_nullable: wasNullable } = field.entry;
   const { type, min, max } = target.keyField.entry;
-  const isWholeKey = source.key.length === 1 && source.key.includes(field);
-  const isNullable = wasNullable || Boolean(field.column?.profile.blankCount);
+  // A column of strings can become a reference of another type, in which a cell such as `NA` stands for null.
+  const candidate = findFieldCandidate({ ...field, entry: { name, type } });
+  const isNullable = wasNullable || Boolean(field.column?.profile.blankCount) || candidate?.hasNulls;
   return {
     // The name of a reference must end in `_id`. The import also finds it without that ending.
     name: name.endsWith('_id') ? name : `${name}_id`,
     type,
     min,
     max,
-    generated: isWholeKey && type === 'unsigned' ? false : undefined,
+    generated: isWholeKey(field, source) && type === 'unsigned' ? false : undefined,
     is_nullable: isNullable || undefined,
     references: target.draft.name,
   };
