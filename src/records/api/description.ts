@@ -25,6 +25,7 @@ import {
   type MutationAccess,
 } from './client-view.js';
 import { describeConstraints, type ConstraintDescription } from './constraint-description.js';
+import { describeDependents, isFormerSpace, type DependentsDescription } from './dependents-description.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
 
 /*
@@ -62,11 +63,7 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDesc
   /** The declared fields. Every row also has an `id`, which is listed only if it is a declared field. */
   readonly fields: readonly FieldDescription[];
   readonly referrers: readonly ReferrerDescription[];
-  /**
-   * The spaces that the removal of a row can affect, by the names of their list queries. In the `removed` spaces, a cascade
-   * removes rows, at any depth. In the `cleared` spaces, references are set to null.
-   */
-  readonly dependents: Readonly<Record<'removed' | 'cleared', readonly string[]>>;
+  readonly dependents: DependentsDescription;
 }
 
 interface RowLabelDescription {
@@ -124,6 +121,8 @@ export interface RelationDescription extends RowLabelDescription {
   readonly many: string;
   /** True if the client may filter by the related row. */
   readonly canFilter: boolean;
+  /** What happens to the referring row when the related row is removed. */
+  readonly onRemove: SpaceField['onRemove'];
 }
 
 /** A list of the rows that refer to this space, such as `Department.employees`. */
@@ -135,6 +134,9 @@ export interface ReferrerDescription {
   readonly field: string;
   /** Whether the client may nest new rows of the list in the add and update mutations of this space. */
   readonly canAddIn: Readonly<Record<'add' | 'update', boolean>>;
+  /** Whether the client may update, and remove, rows of the list in the update mutation of this space. */
+  readonly canUpdate: boolean;
+  readonly canRemove: boolean;
 }
 
 const findFilterKeyName = (space: Space, kind: 'and' | 'or' | 'search'): string =>
@@ -296,6 +298,7 @@ function describeRelation(space: Space, field: SpaceField, view: ClientView): Re
     many: target.names.many,
     ...describeLabel(target, view),
     canFilter: canFilter(space, name, view),
+    onRemove: field.onRemove,
   };
 }
 
@@ -314,37 +317,15 @@ function describeReferrers(
       view.allows(`${names.type}.${name}`) && canFilter(referringSpace, field.graphqlName, view);
     if (isFormerSpace(referringSpace) || !canList) return [];
 
-    const canAddIn = {
-      add: add.accepts(name),
-      update: update.accepts(name) && view.allows(`${update.getFieldType(name)}.add`),
+    const canNest = (kind: 'add' | 'update' | 'remove') =>
+      update.accepts(name) && view.allows(`${update.getFieldType(name)}.${kind}`);
+    return {
+      name,
+      many: referringSpace.names.many,
+      field: field.graphqlName,
+      canAddIn: { add: add.accepts(name), update: canNest('add') },
+      canUpdate: canNest('update'),
+      canRemove: canNest('remove'),
     };
-    return { name, many: referringSpace.names.many, field: field.graphqlName, canAddIn };
   });
-}
-
-/** True for the generated copy that keeps the former API of a renamed space. */
-const isFormerSpace = (space: Space): boolean => space.renamedTo !== null;
-
-/** Finds the spaces that the removal of a row can affect, by following cascading references. */
-function describeDependents(start: Space, { spaces }: ClientView): SpaceDescription['dependents'] {
-  const removed = new Set<string>();
-  const cleared = new Set<string>();
-
-  // The loop also visits the spaces that are added to the set while it runs.
-  const reached = new Set([start]);
-  for (const { referrers } of reached) {
-    for (const { space, field } of referrers) {
-      if (field.onRemove === 'restrict') continue;
-      const referringSpace = findSpace(space, spaces);
-      if (isFormerSpace(referringSpace)) continue;
-
-      if (field.onRemove === 'cascade') {
-        removed.add(referringSpace.names.many);
-        reached.add(referringSpace);
-      } else {
-        cleared.add(referringSpace.names.many);
-      }
-    }
-  }
-  return { removed: [...removed], cleared: [...cleared] };
 }

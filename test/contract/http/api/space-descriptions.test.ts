@@ -48,11 +48,12 @@ test('relations are described in both directions, except those that the client m
     { name: 'departmentId', relation: { name: 'department', many: 'departments', label: 'title' } },
     { name: 'mentorId', relation: null },
   ]);
+  const readOnly = { canAddIn: { add: false, update: false }, canUpdate: false, canRemove: false };
   expect(departments.referrers).toEqual([
-    { name: 'employees', many: 'employees', field: 'departmentId', canAddIn: { add: false, update: false } },
+    { name: 'employees', many: 'employees', field: 'departmentId', ...readOnly },
   ]);
   expect(employees.referrers).toEqual([
-    { name: 'departments', many: 'departments', field: 'headId', canAddIn: { add: false, update: false } },
+    { name: 'departments', many: 'departments', field: 'headId', ...readOnly },
   ]);
 });
 
