@@ -16,6 +16,8 @@ export interface VisitOptions {
   readonly width?: number;
   readonly height?: number;
   readonly colorScheme?: 'light' | 'dark';
+  /** The time zone of the browser. The default is UTC, whatever the zone of the machine. */
+  readonly timezoneId?: string;
   /** Runs in the page before anything of its own. */
   readonly script?: string;
   /** What a browser complains of because the test makes it happen, such as a gateway that is stopped. */
@@ -78,12 +80,13 @@ async function open(
     width = 1280,
     height = 800,
     colorScheme = 'light',
+    timezoneId = 'UTC',
     script = '',
     forgives,
     intercepts = false,
   }: VisitOptions & { readonly url: string },
 ): Promise<Visit> {
-  const context = await browser.newContext({ viewport: { width, height }, colorScheme });
+  const context = await browser.newContext({ viewport: { width, height }, colorScheme, timezoneId });
   const page = await context.newPage();
   const problems: string[] = [];
   const complain = (problem: string) => {
