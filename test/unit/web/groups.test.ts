@@ -7,6 +7,8 @@ import {
   buildGroupsQuery,
   buildGroupRowsAddress,
 } from '../../../web/console/state/groups.js';
+import { listChartLines } from '../../../web/console/state/chart-lines.js';
+import { findPeriodRange } from '../../../web/console/state/periods.js';
 import { personSpace, schema } from './console-spaces.js';
 
 const space = personSpace();
@@ -49,8 +51,49 @@ test.each([
 ])('by %s, the group %j leads to %s', (groups, by, expected) => {
   const address = parseConsoleAddress(`#groups=${groups}`);
   const { key } = resolveGroupingChoice(space, address);
-  const rows = key && buildGroupRowsAddress({ by: { id: '', ...by }, count: 1 }, { key, space, address });
+  const rows =
+    key &&
+    buildGroupRowsAddress({ by: { id: '', ...by }, count: 1 }, { key, space, address, timeZone: 'UTC' });
   expect(rows && decodeURIComponent(formatConsoleAddress(rows))).toBe(expected);
+});
+
+test.each([
+  ['2026-03-29', 'day', 'Europe/Berlin', '2026-03-28T23:00', '2026-03-29T22:00'],
+  ['2026-10', 'month', 'Europe/Berlin', '2026-09-30T22:00', '2026-10-31T23:00'],
+  ['2026', 'year', 'Asia/Kolkata', '2025-12-31T18:30', '2026-12-31T18:30'],
+  // The clocks skip midnight on the first of these days, and repeat it on the second.
+  ['2018-11-04', 'day', 'America/Sao_Paulo', '2018-11-04T03:00', '2018-11-05T02:00'],
+  ['2024-11-03', 'day', 'America/Havana', '2024-11-03T04:00', '2024-11-04T05:00'],
+] as const)('the period %s (%s) in %s lasts from %s to %s UTC', (name, period, zone, start, end) => {
+  expect(findPeriodRange(name, period, zone)).toEqual({
+    start: new Date(`${start}Z`),
+    end: new Date(`${end}Z`),
+  });
+});
+
+function listLines(choices: string, names: readonly (string | number | null)[]) {
+  const grouping = resolveGroupingChoice(space, parseConsoleAddress(`#groups=HIRED_AT_${choices}`));
+  const groups = names.map((name) => ({ by: { id: '', [grouping.key?.graphqlName ?? '']: name }, count: 1 }));
+  return listChartLines(groups, grouping).map(({ label, totals }) => `${label}: ${totals.count}`);
+}
+
+test.each([
+  ['DAY', ['2024-02-28', '2024-03-01'], ['2024-02-28: 1', '2024-02-29: 0', '2024-03-01: 1']],
+  ['MONTH', [null, '2025-11', '2026-01'], ['No value: 1', '2025-11: 1', '2025-12: 0', '2026-01: 1']],
+  ['YEAR', [2024, 2026], ['2024: 1', '2025: 0', '2026: 1']],
+  ['YEAR&rank=size', [2024, 2026], ['2024: 1', '2026: 1']],
+  [
+    'DAY',
+    ['0001-01-01', '2026-01-01', '2026-01-03'],
+    ['0001-01-01: 1', '0001-01-02 to 2025-12-31: 0', '2026-01-01: 1', '2026-01-02: 0', '2026-01-03: 1'],
+  ],
+])('by %s, the groups %j have the lines %j', (choices, names, expected) => {
+  expect(listLines(choices, names)).toEqual(expected);
+});
+
+test('the empty periods between two pages end the first page', () => {
+  const years = Array.from({ length: 101 }, (_, index) => 1800 + 2 * index);
+  expect(listLines('YEAR', years).slice(-2)).toEqual(['1998: 1', '1999: 0']);
 });
 
 test('bars begin at zero, also for negative values', () => {

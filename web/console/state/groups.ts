@@ -3,6 +3,7 @@ import type { TypedOperation } from '../graphql/operations.js';
 import { hasInvalidStoredValue, type ApiRow, type CellValue, getScalarValue } from '../graphql/records.js';
 import { type ConsoleAddress, type AddressCondition, ungrouped } from './address.js';
 import { listFilterFields, buildConditionFilter } from './conditions.js';
+import { findPeriodRange } from './periods.js';
 import { formatFieldTitle, formatValue, formatInputText, hasNumberInput } from './values.js';
 
 /*
@@ -32,6 +33,8 @@ export interface GroupingChoice {
   readonly measure: Measure;
   /** The order of the groups: by the value of the key, or by the size of the measure. */
   readonly rank: 'value' | 'size';
+  /** The time zone in which the periods of a time begin, such as `Europe/Berlin`. */
+  readonly timeZone: string;
 }
 
 export interface GroupTotals {
@@ -53,7 +56,11 @@ export interface GroupsQueryResult {
 }
 
 /** Resolves the choices of an address against a space. Missing and unknown choices get defaults. */
-export function resolveGroupingChoice(space: SpaceDescription, address: ConsoleAddress): GroupingChoice {
+export function resolveGroupingChoice(
+  space: SpaceDescription,
+  address: ConsoleAddress,
+  timeZone = 'UTC',
+): GroupingChoice {
   const keys = attachFields(space.groups.keys, space).map(withPeriodInTitle);
   const requestedKey = keys.find(({ name }) => name === address.groups);
   const key = requestedKey ?? keys.find(hasFewValues) ?? keys[0];
@@ -69,7 +76,7 @@ export function resolveGroupingChoice(space: SpaceDescription, address: ConsoleA
   const uniqueKeyFields = space.upsertKeys.flat();
   const number = requestedNumber ?? numbers.find(({ field }) => !uniqueKeyFields.includes(field.name));
 
-  return { keys, numbers, key, number, measure, rank: chooseRank(address.rank, key) };
+  return { keys, numbers, key, number, measure, rank: chooseRank(address.rank, key), timeZone };
 }
 
 /** Looks up the field that each item names. Items with an unknown field are dropped. */
@@ -83,8 +90,16 @@ function attachFields<Item extends { readonly field: string }>(
   });
 }
 
-const withPeriodInTitle = (key: GroupKeyChoice): GroupKeyChoice =>
-  key.period === null ? key : { ...key, title: `${key.title}: ${key.period}` };
+function withPeriodInTitle(key: GroupKeyChoice): GroupKeyChoice {
+  if (key.period === null) return key;
+  // The title of a time names UTC, which is not the zone of its periods.
+  const title = formatFieldTitle({ ...key.field, input: 'day' });
+  return { ...key, title: `${title}: ${key.period}` };
+}
+
+/** True if the groups depend on the time zone. A date is the same in all zones. */
+export const dependsOnTimeZone = ({ field, period }: GroupKeyChoice): boolean =>
+  field.input === 'time' && period !== null;
 
 /** True if the key probably yields few groups, which makes it a good default. */
 function hasFewValues({ field, period }: GroupKeyChoice): boolean {
@@ -128,11 +143,15 @@ function buildTotalsSelection(number: NumberField | undefined): string {
 }
 
 /** Builds the GraphQL selection for a page of groups. It asks for one extra group, to learn whether there is a next page. */
-function buildGroupsSelection(key: GroupKeyChoice, { number, measure, rank }: GroupingChoice): string {
+function buildGroupsSelection(
+  key: GroupKeyChoice,
+  { number, measure, rank, timeZone }: GroupingChoice,
+): string {
   // The order is `{ count: true }`, or names a field: `{ sum: TOTAL }`. Without `orderBy`, groups are sorted by their key.
   const orderOperand = measure === 'count' ? 'true' : number?.name;
   const orderBy = rank === 'value' ? '' : `orderBy: { ${measure}: ${orderOperand}, direction: DESC }`;
-  const groupArguments = `by: [${key.name}], first: ${groupsPerPage + 1}, offset: $offset, ${orderBy}`;
+  const zone = dependsOnTimeZone(key) ? `timeZone: ${JSON.stringify(timeZone)}` : '';
+  const groupArguments = `by: [${key.name}], ${zone} first: ${groupsPerPage + 1}, offset: $offset, ${orderBy}`;
 
   const { relation } = key.field;
   const relatedRow = relation === null ? '' : `${relation.name} { id ${relation.labelFields.join(' ')} }`;
@@ -154,12 +173,19 @@ export function formatGroupLabel(group: AggregatedGroup, key: GroupKeyChoice): s
 export const hasOrFilter = ({ match, filter }: ConsoleAddress): boolean =>
   match === 'any' && filter.length > 1;
 
+interface GroupContext {
+  readonly key: GroupKeyChoice;
+  readonly space: SpaceDescription;
+  readonly address: ConsoleAddress;
+  readonly timeZone: string;
+}
+
 /** Returns the address that lists only the rows of a group. Null if no filter of the console can select these rows. */
 export function buildGroupRowsAddress(
   group: AggregatedGroup,
-  { key, space, address }: { key: GroupKeyChoice; space: SpaceDescription; address: ConsoleAddress },
+  { key, space, address, timeZone }: GroupContext,
 ): ConsoleAddress | null {
-  const conditions = buildGroupConditions(group, key);
+  const conditions = buildGroupConditions(group, key, timeZone);
   if (hasOrFilter(address) || hasInvalidKey(group, key)) return null;
 
   // The conditions are on a field of this space, so no related spaces are needed.
@@ -174,33 +200,21 @@ export function buildGroupRowsAddress(
 function buildGroupConditions(
   { by }: AggregatedGroup,
   { field, period, graphqlName }: GroupKeyChoice,
+  timeZone: string,
 ): readonly AddressCondition[] {
   const path = field.name;
   const value = getScalarValue(by, graphqlName);
   if (value === null) return [{ path, operator: 'empty', text: '' }];
   if (period === null) return [{ path, operator: 'eq', text: formatInputText(by, field) }];
 
-  // The value of a period is `2026`, `2026-01` or `2026-01-31`.
-  const [year = 0, month = 1, day = 1] = String(value).split('-').map(Number);
-  const start = { year, month, day };
-  const nextStart = { ...start, [period]: start[period] + 1 };
+  // The input of a time is in UTC, and can omit zero seconds.
+  const isDate = field.input === 'day';
+  const format = (time: Date) => time.toISOString().replace(isDate ? /T.*/ : /(:00)?\.000Z$/, '');
+  const { start, end } = findPeriodRange(String(value), period, isDate ? 'UTC' : timeZone);
   return [
-    { path, operator: 'gte', text: formatStartOfDay(start, field) },
-    { path, operator: 'lt', text: formatStartOfDay(nextStart, field) },
+    { path, operator: 'gte', text: format(start) },
+    { path, operator: 'lt', text: format(end) },
   ];
-}
-
-/** Formats midnight UTC for the input of a field. Months count from 1. A month or day beyond its range carries over. */
-function formatStartOfDay(
-  { year, month, day }: { year: number; month: number; day: number },
-  field: FieldDescription,
-): string {
-  // `Date.UTC` would add 1900 to the years below 100.
-  const date = new Date(0);
-  date.setUTCFullYear(year, month - 1, day);
-
-  const format = field.input === 'day' ? 'YYYY-MM-DD' : 'YYYY-MM-DDThh:mm';
-  return date.toISOString().slice(0, format.length);
 }
 
 /** Returns the number that the bar of a group shows. A missing sum or average counts as 0. */

@@ -1,13 +1,13 @@
 import { type SpaceDescription, camelCaseToWords } from '../../../spaces.js';
 import type { CellValue } from '../../graphql/records.js';
 import { type ConsoleAddress, formatConsoleAddress } from '../../state/address.js';
+import { listChartLines } from '../../state/chart-lines.js';
 import { formatCount } from '../../state/format.js';
 import {
   layOutBars,
   type GroupingChoice,
   type GroupsQueryResult,
-  groupsPerPage,
-  formatGroupLabel,
+  dependsOnTimeZone,
   type Measure,
   getMeasuredValue,
   buildGroupRowsAddress,
@@ -27,10 +27,9 @@ interface Props extends GroupsQueryResult {
  * The table is also a bar chart: each bar lies between the label of its group and the number.
  */
 export function GroupTable({ space, address, grouping, isBusy, all: grandTotals, groups = [] }: Props) {
-  const { key, number: numberField, measure } = grouping;
-  // The response has one extra group if there is a next page.
-  const pageGroups = groups.slice(0, groupsPerPage);
-  const bars = layOutBars(pageGroups.map((group) => getMeasuredValue(group, measure)));
+  const { key, number: numberField, measure, timeZone } = grouping;
+  const lines = listChartLines(groups, grouping);
+  const bars = layOutBars(lines.map(({ totals }) => getMeasuredValue(totals, measure)));
   const columns = listMeasureColumns(grouping);
   const titles = {
     count: 'Count',
@@ -50,7 +49,10 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
       <table class="groups" aria-label={`Groups of ${camelCaseToWords(space.many)}`} aria-busy={isBusy}>
         <thead>
           <tr>
-            <th scope="col">{key?.title}</th>
+            <th scope="col">
+              {key?.title}
+              {key !== undefined && dependsOnTimeZone(key) && ` (${timeZone})`}
+            </th>
             <td class="chart" />
             {columns.map((column) => (
               <th key={column} scope="col" class="number">
@@ -61,14 +63,14 @@ export function GroupTable({ space, address, grouping, isBusy, all: grandTotals,
         </thead>
         <tbody>
           {key !== undefined &&
-            pageGroups.map((group, index) => (
-              <tr key={index}>
+            lines.map(({ label, totals, group }, index) => (
+              <tr key={index} class={group === null ? 'muted' : undefined}>
                 <LabelCell
-                  label={formatGroupLabel(group, key)}
-                  rowsAddress={buildGroupRowsAddress(group, { key, space, address })}
+                  label={label}
+                  rowsAddress={group && buildGroupRowsAddress(group, { key, space, address, timeZone })}
                 />
                 <BarCell {...bars[index]} />
-                {renderTotalCells(group)}
+                {renderTotalCells(totals)}
               </tr>
             ))}
         </tbody>

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks';
 import { type SpaceDescription, camelCaseToWords } from '../../../spaces.js';
 import { getLastBookmark } from '../../api/mutate.js';
 import { ApiError } from '../../graphql/response.js';
@@ -47,7 +48,8 @@ function buildGroupVariables({ spaces, space, address, records }: Props, page: n
 /** Aggregates the rows that match the current filter, like SQL's GROUP BY: the controls, and a table of the groups. */
 export function GroupsPanel(props: Props) {
   const { spaces, space, address, records, live, revision, onReload } = props;
-  const grouping = resolveGroupingChoice(space, address);
+  const [timeZone, setTimeZone] = useState(() => new Intl.DateTimeFormat().resolvedOptions().timeZone);
+  const grouping = resolveGroupingChoice(space, address, timeZone);
   const requestedPage = Number.parseInt(address.page, 10) || 1;
   const page = Math.max(1, requestedPage);
 
@@ -55,7 +57,13 @@ export function GroupsPanel(props: Props) {
   // and the list has found a kind of text search that the cluster accepts.
   const isListLoaded = !records.isLoading && records.page !== null;
   const variables = isListLoaded ? buildGroupVariables(props, page) : null;
-  const { loaded, isLoading } = useGroups({ space, grouping, variables, revision });
+  const { loaded, isLoading } = useGroups({
+    space,
+    grouping,
+    variables,
+    revision,
+    onUnknownZone: () => setTimeZone('UTC'),
+  });
   const isBusy = records.isLoading || (isListLoaded && isLoading);
 
   const hasListFailed = !records.isLoading && records.page === null;

@@ -11,6 +11,8 @@ interface GroupsRequest {
   readonly variables: object | null;
   /** A counter whose change reloads the groups. */
   readonly revision: number;
+  /** Called in place of an error if the gateway does not know the time zone of the grouping. */
+  readonly onUnknownZone: () => void;
 }
 
 interface LoadedGroups {
@@ -25,7 +27,7 @@ interface LoadedGroups {
  * Loads an aggregation (counts, sums and averages by group) whenever the request changes. `loaded` is null until the first
  * response. Changes of rows do not update the result, because each update could cost a scan of all rows.
  */
-export function useGroups({ space, grouping, variables, revision }: GroupsRequest) {
+export function useGroups({ space, grouping, variables, revision, onUnknownZone }: GroupsRequest) {
   const [loaded, setLoaded] = useState<LoadedGroups | null>(null);
   const operation = buildGroupsQuery(space, grouping);
   // The measure (count, sum or average) is part of the key, because changing it need not change the query. Without a new load,
@@ -41,7 +43,9 @@ export function useGroups({ space, grouping, variables, revision }: GroupsReques
       ({ list }) => storeResult(list),
       (error: unknown) => {
         // An aborted request rejects with another kind of error, which is ignored.
-        if (error instanceof ApiError) storeResult(error);
+        if (!(error instanceof ApiError)) return;
+        if (error.field === 'timeZone') onUnknownZone();
+        else storeResult(error);
       },
     );
     return () => controller.abort();
