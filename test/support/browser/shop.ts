@@ -33,7 +33,9 @@ export const shop = {
       return status === 'paid' ? [...row, day] : row;
     }),
   },
-  invoice_lines: { fields: [id, to('invoice', 'invoices'), to('track', 'tracks')] },
+  invoice_lines: {
+    fields: [id, { ...to('invoice', 'invoices'), on_remove: 'cascade' }, to('track', 'tracks')],
+  },
   customers: {
     renamed_from: 'clients',
     fields: [id, name, { ...to('agent', 'employees'), is_nullable: true }],

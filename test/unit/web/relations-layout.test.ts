@@ -8,30 +8,39 @@ import { declare } from '../../support/spaces.js';
 const id = { name: 'id', type: 'unsigned' };
 const spaces = declare({ ...shop, notes: { fields: [id, { name: 'text', type: 'string' }] } });
 const schema = buildGatewaySchema(spaces);
-const layOut = (has: (permission: string) => boolean) =>
-  layOutRelations(describeSpaces({ spaces, schema }, { has }));
+const layOut = (has: (permission: string) => boolean, maxColumns = 5) =>
+  layOutRelations(describeSpaces({ spaces, schema }, { has }), maxColumns);
 
-test('boxes are inside the drawing, and neither another box nor an arrow covers them', () => {
-  const { boxes, arrows, width, height } = layOut(() => true);
-  expect([boxes.length, arrows.length]).toEqual([13, 15]);
-  const lanes = arrows.flatMap(({ path }) =>
-    [...path.matchAll(/(\d+) (\d+) L(\d+)/g)].map(([, start, y, end]) => ({
-      left: Math.min(Number(start), Number(end)),
-      y: Number(y),
-      height: 0,
-    })),
-  );
-  expect(lanes).not.toEqual([]);
-  const all = [...boxes.map((box) => ({ left: getLeftEdge(box), y: box.y, height: box.height })), ...lanes];
-  for (const one of all) {
-    const touching = all.filter(
-      ({ left, y, height: own }) => left === one.left && y <= one.y + one.height && one.y <= y + own,
+test.each([3, 5, 20])(
+  'boxes are inside of %s columns, and neither another box nor an arrow covers them',
+  (maxColumns) => {
+    const { boxes, arrows, width, height } = layOut(() => true, maxColumns);
+    expect(Math.max(...boxes.map(({ column }) => column))).toBeLessThan(maxColumns);
+    expect([boxes.length, arrows.length]).toEqual([13, 15]);
+    const lanes = arrows.flatMap(({ path }) =>
+      [...path.matchAll(/(\d+) (\d+) L(\d+)/g)].map(([, start, y, end]) => ({
+        left: Math.min(Number(start), Number(end)),
+        y: Number(y),
+        height: 0,
+      })),
     );
-    expect(touching).toEqual([one]);
-    expect(
-      Math.min(one.left, one.y, width - one.left - boxWidth, height - one.y - one.height),
-    ).toBeGreaterThanOrEqual(0);
-  }
+    expect(lanes).not.toEqual([]);
+    const all = [...boxes.map((box) => ({ left: getLeftEdge(box), y: box.y, height: box.height })), ...lanes];
+    for (const one of all) {
+      const touching = all.filter(
+        ({ left, y, height: own }) => left === one.left && y <= one.y + one.height && one.y <= y + own,
+      );
+      expect(touching).toEqual([one]);
+      expect(
+        Math.min(one.left, one.y, width - one.left - boxWidth, height - one.y - one.height),
+      ).toBeGreaterThanOrEqual(0);
+    }
+  },
+);
+
+test('an arrow tells what a removal does', () => {
+  const cascades = layOut(() => true).arrows.filter(({ onRemove }) => onRemove === 'cascade');
+  expect(cascades).toMatchObject([{ from: 'invoiceLines', field: 'invoiceId', to: 'invoices' }]);
 });
 
 test('a space that the user may not read has no box, and no arrow', () => {

@@ -1,19 +1,22 @@
-import type { FieldDescription, SpaceDescription } from '../../spaces.js';
+import type { FieldDescription, RelationDescription, SpaceDescription } from '../../spaces.js';
 
 /*
  * Lays out the diagram of relations: a box for each space (table), and an arrow for each reference field (foreign key). Boxes stand in
- * columns, each to the left of the boxes that it refers to. An arrow reserves a lane in each column that it passes, so that it crosses no
+ * columns, each to the left of the boxes that it refers to, unless there is no room for so many columns. An arrow reserves a lane in each column that it passes, so that it crosses no
  * box. A space is identified by `many`, its plural name. Lengths are in pixels.
  */
 
-export const boxWidth = 168;
-export const titleHeight = 34;
-export const lineHeight = 20;
+export const boxWidth = 188;
+export const titleHeight = 30;
+export const lineHeight = 18;
 const paddingBelowLines = 6;
-const columnGap = 64;
+const columnGap = 56;
+/** How far an arrow within one column can reach into the gap on its right. */
+const maxLoopWidth = 0.75 * columnGap;
 const columnWidth = boxWidth + columnGap;
 const verticalGap = 18;
-const minUnrelatedBoxesPerRow = 3;
+/** The number of fields that a box shows. Keys and references are shown beyond that number too. */
+const maxFieldsPerBox = 20;
 /** The number of passes over the columns, which is enough for the order of their items to settle. */
 const sweepCount = 8;
 
@@ -27,7 +30,9 @@ interface Item {
 
 export interface SpaceBoxLayout extends Item {
   readonly space: SpaceDescription;
-  /** The reference fields. Each has one line below the title. */
+  /** The fields that have a line below the title. If the space has more fields, a last line counts them. */
+  readonly fields: readonly FieldDescription[];
+  /** The fields that have an arrow. */
   readonly references: readonly FieldDescription[];
 }
 
@@ -43,6 +48,7 @@ export interface Arrow {
   readonly from: string;
   readonly field: string;
   readonly to: string;
+  readonly onRemove: RelationDescription['onRemove'];
   /** The `d` attribute of an SVG path. */
   readonly path: string;
 }
@@ -54,26 +60,25 @@ interface Route extends Omit<Arrow, 'path'> {
 
 export const getLeftEdge = ({ column }: Item): number => column * columnWidth;
 
+/** Returns the number of columns that fit into a width. With fewer than three columns, most arrows would run beside each other. */
+export const countFittingColumns = (width: number): number =>
+  Math.max(3, Math.floor((width + columnGap / 4) / columnWidth));
+
 /** Returns the positioned boxes and arrows, and the size of the diagram. */
-export function layOutRelations(spaces: readonly SpaceDescription[]) {
-  const columns = assignColumns(spaces);
+export function layOutRelations(spaces: readonly SpaceDescription[], maxColumns: number) {
+  const columns = mergeColumns(assignColumns(spaces), maxColumns);
   const boxes = spaces.map((space) => createBox(space, columns));
   const routes = boxes.flatMap((box) => createRoutes(box, boxes));
 
   const connectedItems = positionConnectedItems(routes);
   const unrelatedBoxes = boxes.filter((box) => !connectedItems.includes(box));
-  positionUnrelatedBoxes(unrelatedBoxes, connectedItems);
+  positionUnrelatedBoxes(unrelatedBoxes, connectedItems, maxColumns);
 
   const allItems = [...connectedItems, ...unrelatedBoxes];
   return {
     boxes: boxes.toSorted((a, b) => a.column - b.column || a.y - b.y),
-    arrows: routes.map(({ from, field, to, ports }): Arrow => ({
-      from,
-      field,
-      to,
-      path: buildSvgPath(ports),
-    })),
-    width: Math.max(...allItems.map(getLeftEdge)) + boxWidth + columnGap / 2,
+    arrows: routes.map(({ ports, ...arrow }): Arrow => ({ ...arrow, path: buildSvgPath(ports) })),
+    width: Math.max(...allItems.map(getLeftEdge)) + boxWidth + maxLoopWidth,
     height: Math.max(...allItems.map(({ y, height }) => y + height)),
   };
 }
@@ -113,24 +118,40 @@ function assignColumns(spaces: readonly SpaceDescription[]): ReadonlyMap<string,
   return columns;
 }
 
-/** Creates a box that lists the references to spaces in the diagram. Its `y` is set later. */
+/** Joins neighboring columns, so that there are at most `maxColumns`. Related spaces can then share a column. */
+function mergeColumns(columns: ReadonlyMap<string, number>, maxColumns: number): ReadonlyMap<string, number> {
+  const columnCount = Math.max(...columns.values()) + 1;
+  if (columnCount <= maxColumns) return columns;
+  return new Map(
+    [...columns].map(([name, column]) => [name, Math.floor((column * maxColumns) / columnCount)]),
+  );
+}
+
+/** Creates the box of a space. Its `y` is set later. */
 function createBox(space: SpaceDescription, columns: ReadonlyMap<string, number>): SpaceBoxLayout {
   const references = space.fields.filter(({ relation }) => relation !== null && columns.has(relation.many));
-  const padding = references.length > 0 ? paddingBelowLines : 0;
-  const height = titleHeight + references.length * lineHeight + padding;
-  return { space, references, column: columns.get(space.many) ?? 0, height, y: 0 };
+  const fields = space.fields.filter(
+    (field, index) => index < maxFieldsPerBox || field.isKey || references.includes(field),
+  );
+  const lineCount = fields.length < space.fields.length ? fields.length + 1 : fields.length;
+  const height = titleHeight + lineCount * lineHeight + paddingBelowLines;
+  return { space, fields, references, column: columns.get(space.many) ?? 0, height, y: 0 };
 }
 
 /** Creates a route for each reference of a box, from the middle of the reference's line to the middle of the target's title. */
 function createRoutes(source: SpaceBoxLayout, boxes: readonly SpaceBoxLayout[]): readonly Route[] {
-  return source.references.flatMap(({ name, relation }, lineIndex) => {
+  return source.references.flatMap((field) => {
+    const { name, relation } = field;
     const target = boxes.find(({ space }) => space.many === relation?.many);
-    if (target === undefined) return [];
+    if (target === undefined || relation === null) return [];
 
+    const lineIndex = source.fields.indexOf(field);
     const start = { item: source, offset: titleHeight + (lineIndex + 0.5) * lineHeight };
     const end = { item: target, offset: titleHeight / 2 };
     const ports = [start, ...createLanes(source.column, target.column), end];
-    return [{ from: source.space.many, field: name, to: target.space.many, ports }];
+    return [
+      { from: source.space.many, field: name, to: target.space.many, onRemove: relation.onRemove, ports },
+    ];
   });
 }
 
@@ -215,15 +236,19 @@ function positionColumn(items: readonly Item[], segments: readonly Segment[]): v
   for (const item of items) item.y -= displacement;
 }
 
-/** Sets `column` and `y` of the boxes without arrows, which fill a grid below the connected items. */
-function positionUnrelatedBoxes(boxes: readonly SpaceBoxLayout[], connectedItems: readonly Item[]): void {
+/** Sets `column` and `y` of the boxes without arrows. Each goes to the end of the shortest column below the connected items. */
+function positionUnrelatedBoxes(
+  boxes: readonly SpaceBoxLayout[],
+  connectedItems: readonly Item[],
+  columnCount: number,
+): void {
   const top = Math.max(0, ...connectedItems.map(({ y, height }) => y + height + 2 * verticalGap));
-  const boxesPerRow = Math.max(minUnrelatedBoxesPerRow, ...connectedItems.map(({ column }) => column + 1));
+  const columnEnds = Array.from({ length: columnCount }, () => top);
 
-  for (const [index, box] of boxes.entries()) {
-    const row = Math.floor(index / boxesPerRow);
-    box.column = index % boxesPerRow;
-    box.y = top + row * (titleHeight + verticalGap);
+  for (const box of boxes) {
+    box.y = Math.min(...columnEnds);
+    box.column = columnEnds.indexOf(box.y);
+    columnEnds[box.column] = box.y + box.height + verticalGap;
   }
 }
 
@@ -233,7 +258,7 @@ function buildSvgPath(ports: readonly Port[]): string {
   return `M${curves.join(' L')}`;
 }
 
-/** Returns the start point of a segment and its Bézier curve. A reference of a space to itself is a loop on the right of its box. */
+/** Returns the start point of a segment and its Bézier curve. A reference within one column is a loop on the right of its boxes. */
 function buildCurve({ from, to }: Segment): string {
   const pointsLeft = to.item.column < from.item.column;
   const pointsRight = to.item.column > from.item.column;
@@ -241,8 +266,11 @@ function buildCurve({ from, to }: Segment): string {
 
   const startX = getLeftEdge(from.item) + (pointsLeft ? 0 : boxWidth);
   const endX = getLeftEdge(to.item) + (pointsRight ? 0 : boxWidth);
-  const controlX = isLoop ? startX + columnGap / 2 : (startX + endX) / 2;
   const startY = getPortY(from);
   const endY = getPortY(to);
+  // A longer loop reaches further out, so that loops do not cover each other.
+  const loopWidth = Math.min(maxLoopWidth, maxLoopWidth / 2 + Math.abs(endY - startY) / 10);
+  // A curve reaches three quarters of the way to its control points.
+  const controlX = isLoop ? startX + loopWidth / 0.75 : (startX + endX) / 2;
   return `${startX} ${startY} C${controlX} ${startY} ${controlX} ${endY} ${endX} ${endY}`;
 }

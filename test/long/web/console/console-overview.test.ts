@@ -98,6 +98,29 @@ test.each([
   await untilCount(page, count);
 });
 
+test('a chart has the days of the time zone of the browser, and the empty days between them', async () => {
+  const address = `${gateway.url}/#space=invoices&groups=PAID_AT_DAY&measure=average-TOTAL&id-lte=3`;
+  const { page } = await open(address, { timezoneId: 'America/New_York' });
+  await untilGroups(page, [
+    'No value 46.50 1 46.50',
+    '2025-10-31 9.50 1 9.50',
+    '2025-11-01 – 0 0',
+    '2025-11-02 83.50 1 83.50',
+    'All 46.50 3 139.50',
+  ]);
+  await page.getByRole('columnheader', { name: 'Paid at: day (America/New_York)' }).waitFor();
+  // The clocks go back on this day.
+  await link(page, '2025-11-02').click();
+  await untilCount(page, '1 invoice');
+  expect(decodeURIComponent(page.url())).toContain('paidAt-gte=2025-11-02T04:00&paidAt-lt=2025-11-03T05:00');
+});
+
+test('a chart is in UTC if the gateway does not know the time zone of the browser', async () => {
+  const script = `Intl.DateTimeFormat.prototype.resolvedOptions = () => ({ timeZone: 'Etc/Unknown' })`;
+  const { page } = await open(`${gateway.url}/#space=invoices&groups=PAID_AT_YEAR`, { script });
+  await page.getByRole('columnheader', { name: 'Paid at: year (UTC)' }).waitFor();
+});
+
 test('more than 100 groups have pages', async () => {
   const { page } = await open(`${gateway.url}/#space=invoices&groups=ISSUED_ON`);
   await page.getByRole('button', { name: 'Next' }).click();
@@ -111,6 +134,10 @@ test('the drawing has all spaces and references, and leads to a space by keyboar
   await link(page, 'Invoices. Customer refers to Customers').waitFor();
   expect(await page.locator('.relations a').count()).toBe(12);
   expect(await page.locator('.relations .arrow').count()).toBe(15);
+  expect(await page.locator('.relations .arrow.cascade').count()).toBe(1);
+  await link(page, 'Invoices. Customer refers to Customers').getByText('Issued on').waitFor();
+  const drawing = await page.locator('.relations').boundingBox();
+  expect((drawing?.x ?? 0) + (drawing?.width ?? Infinity)).toBeLessThan(1280);
   expect(await pageWidth(page)).toBe(1280);
   await link(page, 'Customers. Agent refers to Employees').focus();
   await expect.poll(() => page.locator('.arrow.marked').count(), { timeout: 30_000 }).toBe(3);

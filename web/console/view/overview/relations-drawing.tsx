@@ -1,18 +1,10 @@
-import { useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type FieldDescription, type SpaceDescription, camelCaseToTitle } from '../../../spaces.js';
 import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '../../state/address.js';
-import { truncateMiddle } from '../../state/messages.js';
-import {
-  type SpaceBoxLayout,
-  boxWidth,
-  layOutRelations,
-  getLeftEdge,
-  lineHeight,
-  titleHeight,
-} from '../../state/relations-layout.js';
-import { formatFieldTitle } from '../../state/values.js';
+import { type SpaceBoxLayout, countFittingColumns, layOutRelations } from '../../state/relations-layout.js';
 import '../../style/relations.css';
 import { useMediaQuery } from '../hooks.js';
+import { formatFieldName, SpaceBox } from './space-box.js';
 
 interface Props {
   readonly spaces: readonly SpaceDescription[];
@@ -22,30 +14,56 @@ interface Props {
 /** The room around the drawing, in pixels, so that the focus outline of a box is not clipped. */
 const margin = 6;
 
-/** The numbers of characters that fit into a box. */
-const maxTitleLength = 16;
-const maxFieldLength = 20;
+/** What the removal of a row does to the rows that refer to it. */
+const removalEffects = {
+  restrict: 'prevents the removal',
+  cascade: 'is removed too',
+  set_null: 'loses its reference',
+};
 
 /**
- * An entity-relationship diagram: a box for each space (a Tarantool table), and an arrow for each field that refers to a
+ * An entity-relationship diagram: a box with the fields of each space (a Tarantool table), and an arrow for each field that refers to a
  * space. A box links to the rows of its space. Pointing at a box, or focusing it, highlights its arrows.
  */
-export function RelationsDrawing({ spaces, address }: Props) {
-  const { boxes, arrows, width, height } = useMemo(() => layOutRelations(spaces), [spaces]);
+export function RelationsDrawing(props: Props) {
+  const isNarrowScreen = useMediaQuery('(max-width: 640px)');
+  return isNarrowScreen ? <RelationList {...props} /> : <Diagram {...props} />;
+}
+
+/** Returns the number of columns that fit into an element, and the ref for that element. */
+function useFittingColumns() {
+  const container = useRef<HTMLDivElement>(null);
+  const [maxColumns, setMaxColumns] = useState(countFittingColumns(0));
+  useLayoutEffect(() => {
+    const measure = () =>
+      setMaxColumns(countFittingColumns((container.current?.clientWidth ?? 0) - 2 * margin));
+    measure();
+    addEventListener('resize', measure);
+    return () => removeEventListener('resize', measure);
+  }, []);
+  return { container, maxColumns };
+}
+
+function Diagram({ spaces, address }: Props) {
+  const { container, maxColumns } = useFittingColumns();
+  const { boxes, arrows, width, height } = useMemo(
+    () => layOutRelations(spaces, maxColumns),
+    [spaces, maxColumns],
+  );
   // A space is identified by its plural name, `many`.
   const [highlightedSpace, setHighlightedSpace] = useState<string | null>(null);
-  const isNarrowScreen = useMediaQuery('(max-width: 640px)');
-  if (isNarrowScreen) return <RelationList boxes={boxes} address={address} />;
 
   const outerWidth = width + 2 * margin;
   const outerHeight = height + 2 * margin;
   return (
-    <>
+    <div ref={container}>
       <p class="muted">
+        A key is bold, and a question mark follows the type of an optional field.{' '}
         {arrows.length === 0
           ? 'No space refers to another.'
           : 'An arrow leads from a field to the space that it refers to.'}
       </p>
+      {arrows.length > 0 && <Legend />}
       <div class="scroll">
         <svg
           class="relations"
@@ -54,10 +72,10 @@ export function RelationsDrawing({ spaces, address }: Props) {
           viewBox={`${-margin} ${-margin} ${outerWidth} ${outerHeight}`}
         >
           <ArrowheadMarker />
-          {arrows.map(({ from, field, to, path }) => (
+          {arrows.map(({ from, field, to, onRemove, path }) => (
             <path
               key={`${from} ${field}`}
-              class={`arrow ${from === highlightedSpace || to === highlightedSpace ? 'marked' : ''}`}
+              class={`arrow ${onRemove} ${from === highlightedSpace || to === highlightedSpace ? 'marked' : ''}`}
               d={path}
               marker-end="url(#arrow)"
             />
@@ -77,59 +95,64 @@ export function RelationsDrawing({ spaces, address }: Props) {
           ))}
         </svg>
       </div>
-    </>
+    </div>
   );
 }
 
+const Legend = () => (
+  <p class="relations-legend muted">
+    When a row is removed, a row that refers to it:
+    {Object.entries(removalEffects).map(([onRemove, effect]) => (
+      <span key={onRemove}>
+        <svg width="32" height="8" aria-hidden="true">
+          <path class={onRemove} d="M0 4H32" />
+        </svg>
+        {effect} ({onRemove})
+      </span>
+    ))}
+  </p>
+);
+
 const ArrowheadMarker = () => (
-  <marker id="arrow" viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+  <marker
+    id="arrow"
+    viewBox="0 0 8 8"
+    refX="8"
+    refY="4"
+    markerUnits="userSpaceOnUse"
+    markerWidth="9"
+    markerHeight="9"
+    orient="auto"
+  >
     <path d="M0 0 8 4 0 8Z" />
   </marker>
 );
 
-/** Lists the relations as text, for screens that have no room for two boxes and an arrow. */
-const RelationList = ({ boxes, address }: { boxes: readonly SpaceBoxLayout[]; address: ConsoleAddress }) => (
+/** Lists the fields and the relations as text, for screens that have no room for two boxes and an arrow. */
+const RelationList = ({ spaces, address }: Props) => (
   <dl class="relation-list">
-    {boxes.map(({ space: { many }, references }) => (
+    {spaces.map(({ many, fields }) => (
       <div key={many}>
         <dt>
           <a href={formatConsoleAddress(buildSpaceAddress(address, many))}>{camelCaseToTitle(many)}</a>
         </dt>
-        {references.map((field) => (
-          <dd key={field.name}>{describeReference(field)}</dd>
-        ))}
+        <dd class="muted">{fields.map(formatFieldName).join(', ')}</dd>
+        {fields
+          .filter(({ relation }) => relation !== null)
+          .map((field) => (
+            <dd key={field.name}>{describeReference(field)}</dd>
+          ))}
       </div>
     ))}
   </dl>
 );
 
-const describeReference = (field: FieldDescription): string =>
-  `${formatFieldTitle(field)} refers to ${camelCaseToTitle(field.relation?.many ?? '')}`;
+function describeReference(field: FieldDescription): string {
+  const { many = '', onRemove = 'restrict' } = field.relation ?? {};
+  const removal = onRemove === 'restrict' ? '' : ` (on remove: ${onRemove})`;
+  return `${formatFieldName(field)} refers to ${camelCaseToTitle(many)}${removal}`;
+}
 
-/** Returns the accessible name of a box: everything that the box and its arrows show, in words. */
+/** Returns the accessible name of a box: its title and its arrows, in words. */
 const describeBox = ({ space, references }: SpaceBoxLayout): string =>
   [camelCaseToTitle(space.many), ...references.map(describeReference)].join('. ');
-
-/** Draws the title of a space, and below it one line for each field that refers to a space. */
-function SpaceBox({ box }: { box: SpaceBoxLayout }) {
-  const rightPadding = 10;
-  const firstLineCenter = titleHeight + lineHeight / 2;
-  return (
-    <g transform={`translate(${getLeftEdge(box)} ${box.y})`}>
-      <rect width={boxWidth} height={box.height} rx="8" />
-      <text class="name" x="12" y={titleHeight / 2}>
-        {truncateMiddle(camelCaseToTitle(box.space.many), maxTitleLength)}
-      </text>
-      {box.references.map((field, line) => (
-        <text
-          key={field.name}
-          x={boxWidth - rightPadding}
-          y={firstLineCenter + line * lineHeight}
-          text-anchor="end"
-        >
-          {truncateMiddle(formatFieldTitle(field), maxFieldLength)}
-        </text>
-      ))}
-    </g>
-  );
-}

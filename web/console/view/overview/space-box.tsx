@@ -1,0 +1,67 @@
+import { camelCaseToTitle, type FieldDescription } from '../../../spaces.js';
+import { formatCountWithNoun } from '../../state/format.js';
+import { truncateMiddle } from '../../state/messages.js';
+import {
+  type SpaceBoxLayout,
+  boxWidth,
+  getLeftEdge,
+  lineHeight,
+  titleHeight,
+} from '../../state/relations-layout.js';
+import { formatFieldTitle } from '../../state/values.js';
+
+const padding = 10;
+/** The numbers of characters that fit into a box. The name and the type of a field share a line. */
+const maxTitleLength = 18;
+const maxLineLength = 25;
+
+/** Returns the title of a field without a note on its format, such as `(UTC)`. */
+export const formatFieldName = (field: FieldDescription): string =>
+  formatFieldTitle(field).replace(/ \(.*/, '');
+
+/** Returns the word beside a field: its type, or what a removal does to a reference. */
+function describeType({ type, values, relation, isNullable }: FieldDescription): string {
+  if (relation !== null && relation.onRemove !== 'restrict') return relation.onRemove;
+  // The name of an enum repeats the names of its space and its field.
+  const name = values === null ? type : 'Enum';
+  return isNullable ? `${name}?` : name;
+}
+
+const getLineCenter = (line: number): number => titleHeight + (line + 0.5) * lineHeight;
+
+/** Draws the title of a space, and below it one line for each field. */
+export function SpaceBox({ box }: { readonly box: SpaceBoxLayout }) {
+  const { space, fields } = box;
+  const omittedCount = space.fields.length - fields.length;
+  return (
+    <g transform={`translate(${getLeftEdge(box)} ${box.y})`}>
+      <rect width={boxWidth} height={box.height} rx="8" />
+      <text class="name" x={padding} y={titleHeight / 2}>
+        {truncateMiddle(camelCaseToTitle(space.many), maxTitleLength)}
+      </text>
+      <line x1="1" x2={boxWidth - 1} y1={titleHeight - 2} y2={titleHeight - 2} />
+      {fields.map((field, line) => (
+        <FieldLine key={field.name} field={field} y={getLineCenter(line)} />
+      ))}
+      {omittedCount > 0 && (
+        <text x={padding} y={getLineCenter(fields.length)}>
+          {formatCountWithNoun(omittedCount, 'more field')}
+        </text>
+      )}
+    </g>
+  );
+}
+
+function FieldLine({ field, y }: { readonly field: FieldDescription; readonly y: number }) {
+  const type = describeType(field);
+  return (
+    <>
+      <text class={field.isKey ? 'field-name key' : 'field-name'} x={padding} y={y}>
+        {truncateMiddle(formatFieldName(field), maxLineLength - type.length)}
+      </text>
+      <text class={field.relation?.onRemove} x={boxWidth - padding} y={y} text-anchor="end">
+        {type}
+      </text>
+    </>
+  );
+}
