@@ -131,6 +131,7 @@ describe('same', () => {
       form: { row: { id: '1', hotelId: '2' }, edits: {} },
       lists: findChildLists(bookings, described, 'update'),
       children: { comments: [{ text: typed('Late') }] },
+      changes: {},
     });
     expect(input).toMatchObject({ comments: { add: [{ hotelId: '2', text: 'Late' }] } });
   });
@@ -138,7 +139,13 @@ describe('same', () => {
   test('filters the references of a child by its parent, if the parent is the shared value', () => {
     const space = getSpace('hotels');
     const lists = findChildLists(space, described, 'update');
-    const family = { space, form: { row: { id: '2' }, edits: {} }, lists, children: { bookings: [{}] } };
+    const family = {
+      space,
+      form: { row: { id: '2' }, edits: {} },
+      lists,
+      children: { bookings: [{}] },
+      changes: {},
+    };
     const childForms = lists.flatMap((list) => listChildForms(family, list));
     const values = childForms.flatMap((childForm) => listSharedValues(childForm, roomId));
     expect(buildSharedFilters(rooms, values)).toEqual([{ hotelId: { eq: '2' } }]);

@@ -25,6 +25,10 @@ export interface ChildList {
   readonly space: SpaceDescription;
   /** The field by which a child refers to the parent. */
   readonly reference: FieldDescription;
+  /** What the mutation of the parent may do with the children. */
+  readonly can: Readonly<Record<'add' | 'update' | 'remove', boolean>>;
+  /** True if a child is a part of its parent, like the item of an order: it is removed with the parent, or its key begins with the parent. */
+  readonly isOwned: boolean;
 }
 
 export interface ChildRowsPage {
@@ -61,6 +65,27 @@ export function buildFamilyQuery(
 
   const name = `${space.type}Page`;
   return { name, text: `query ${name}($id: ID!, $read: ReadOptions) { ${row} ${children} }` };
+}
+
+interface ChildrenPage {
+  readonly nodes: readonly ApiRow[];
+  readonly pageInfo: { readonly hasNextPage: boolean; readonly endCursor: string | null };
+}
+
+/** Builds the query for one page of the children in one list. `parent` is null if the id does not exist. */
+export function buildChildrenQuery(
+  space: SpaceDescription,
+  list: ChildList,
+): TypedOperation<
+  { readonly parent: { readonly page: ChildrenPage } | null },
+  { readonly id: string; readonly first: number; readonly after: string | null }
+> {
+  const selection = `nodes { ${buildRowSelection(list.space)} } pageInfo { hasNextPage endCursor }`;
+  const page = `page: ${list.name}(first: $first, after: $after) { ${selection} }`;
+  return {
+    name: 'Children',
+    text: `query Children($id: ID!, $first: Int, $after: String) { parent: ${space.one}(id: $id) { ${page} } }`,
+  };
 }
 
 /** A recorded change of a row. An added row has no `before`, and a removed row has no `after`. */

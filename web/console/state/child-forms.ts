@@ -1,29 +1,34 @@
-import type { SpaceDescription } from '../../spaces.js';
+import { camelCaseToWords, type SpaceDescription } from '../../spaces.js';
+import type { ApiError } from '../graphql/response.js';
 import type { ChildList } from '../graphql/row-queries.js';
 import {
   type Edits,
   type RowFormState,
   type FormProblems,
-  listEditableFields,
+  type ProblemLocation,
+  assignErrorsToInputs,
+  listSavedFields,
+  buildRemovalInput,
   buildInvalidInput,
   parseForm,
 } from './record-form.js';
+import type { ChildChange, ChildChanges } from './child-changes.js';
 import { copySharedTexts } from './shared-values.js';
 
 /*
- * A family form is the form of a parent row together with the forms of its new children, which are rows that refer to the parent: an
- * order and its new lines, for example. One mutation saves the whole family.
+ * A family form is the form of a parent row together with the forms of its new and changed children, which are rows that refer to the
+ * parent: an order and its lines, for example. One mutation saves the whole family.
  */
 
 /** The edits of each new child, by the name of its list. */
 export type ChildEdits = Readonly<Record<string, readonly Edits[]>>;
 
-/** The largest number of children that one mutation can add to one list. */
-export const maxNewChildren = 100;
+/** The largest number of children that one mutation can add to one list. The same limit applies to updates and to removals. */
+export const maxWrittenChildren = 100;
 
 /**
  * Returns the lists of children that a row of `parentSpace` has in the spaces (tables) that the user may read. With `mutationKind`,
- * returns only the lists to which that mutation of the parent can add children.
+ * returns only the lists whose children that mutation of the parent can write.
  */
 export function findChildLists(
   parentSpace: SpaceDescription,
@@ -35,11 +40,20 @@ export function findChildLists(
     const childSpace = readableSpaces.find((space) => space.many === referrer.many);
     const reference = childSpace?.fields.find((field) => field.name === referrer.field);
     if (childSpace === undefined || reference === undefined) continue;
-    if (mutationKind !== undefined && !referrer.canAddIn[mutationKind]) continue;
+
+    const can = {
+      add: referrer.canAddIn[mutationKind ?? 'update'],
+      update: mutationKind !== 'add' && referrer.canUpdate && childSpace.can.update,
+      remove: mutationKind !== 'add' && referrer.canRemove,
+    };
+    if (mutationKind !== undefined && !Object.values(can).includes(true)) continue;
+
+    const [primaryKey = []] = childSpace.upsertKeys;
+    const isOwned = reference.relation?.onRemove === 'cascade' || primaryKey[0] === reference.name;
 
     // The reference to the parent is implied, so it needs neither a column nor an input.
     const fields = childSpace.fields.filter((field) => field !== reference);
-    lists.push({ name: referrer.name, reference, space: { ...childSpace, fields } });
+    lists.push({ name: referrer.name, reference, space: { ...childSpace, fields }, can, isOwned });
   }
   return lists;
 }
@@ -51,11 +65,12 @@ export interface FamilyForm {
   readonly form: RowFormState;
   readonly lists: readonly ChildList[];
   readonly children: ChildEdits;
+  readonly changes: ChildChanges;
 }
 
 /** The form of one row of a family. */
 export interface PrefixedForm {
-  /** The path of the row in the mutation input, as errors of the gateway write it: `lines[2].`. Empty for the parent. */
+  /** The beginning of the names of the row's inputs, such as `lines[2].`. Empty for the parent. */
   readonly prefix: string;
   readonly space: SpaceDescription;
   readonly form: RowFormState;
@@ -80,21 +95,79 @@ export function listChildForms(
   }));
 }
 
-/**
- * Returns the paths at which the form can show a problem. The paths of a child's inputs (`lines[2].price`) come before the path of the
- * whole child (`lines[2]`), because they are more specific.
- */
-export function listProblemLocations(family: FamilyForm): readonly { readonly name: string }[] {
-  const locations: { readonly name: string }[] = listEditableFields(family.space, family.form.row);
+/** Returns the form of a stored child. The prefix has the id of the child, because its position in the mutation changes with each edit. */
+export function buildStoredChildForm(
+  family: FamilyForm,
+  { name, space, reference }: ChildList,
+  { row, edits }: ChildChange,
+): PrefixedForm {
+  // `same` can compare the reference to the parent, which the query for the children omits.
+  const wholeRow = { ...row, [reference.name]: family.form.row?.id ?? null };
+  return {
+    prefix: `${name}[#${encodeURIComponent(row.id)}].`,
+    space,
+    form: { row: wholeRow, edits, parentReference: reference },
+  };
+}
 
-  const childForms = family.lists.flatMap((list) => listChildForms(family, list));
-  for (const { prefix, space, form } of childForms) {
-    for (const field of listEditableFields(space, form.row)) locations.push({ name: prefix + field.name });
+/** A child in the input of the mutation. */
+interface WrittenChild extends PrefixedForm {
+  readonly kind: 'add' | 'update' | 'remove';
+  /** The path of the child in the input, as errors of the gateway write it: `lines.update[2]`. */
+  readonly path: string;
+}
 
-    const prefixWithoutDot = prefix.slice(0, -1);
-    locations.push({ name: prefixWithoutDot });
+/** Returns the name under which a problem of a child as a whole is listed: the prefix without its final dot. */
+export const getChildName = ({ prefix }: PrefixedForm): string => prefix.slice(0, -1);
+
+/** Returns the children of one list that saving would remove, update or add. */
+export function listWrittenChildren(family: FamilyForm, list: ChildList): readonly WrittenChild[] {
+  const changes = family.changes[list.name] ?? [];
+  const listStored = (kind: 'update' | 'remove') =>
+    changes
+      .filter(({ isRemoved }) => isRemoved === (kind === 'remove'))
+      .map((change, index) => ({
+        ...buildStoredChildForm(family, list, change),
+        kind,
+        path: `${list.name}.${kind}[${index}]`,
+      }));
+
+  const added = listChildForms(family, list).map((child): WrittenChild => ({
+    ...child,
+    kind: 'add',
+    path: getChildName(child),
+  }));
+  return [...listStored('remove'), ...listStored('update'), ...added];
+}
+
+/** Returns the places at which the form can show a problem. The inputs of a child come before the whole child, because they are more specific. */
+function listProblemLocations(family: FamilyForm): readonly ProblemLocation[] {
+  const locations: ProblemLocation[] = listSavedFields(family.space, family.form);
+
+  for (const child of family.lists.flatMap((list) => listWrittenChildren(family, list))) {
+    const { prefix, path, space, form } = child;
+    const fields = child.kind === 'remove' ? [] : listSavedFields(space, form);
+    for (const { name } of fields) locations.push({ name: prefix + name, path: `${path}.${name}` });
+    locations.push({ name: getChildName(child), path, subject: `This ${camelCaseToWords(space.one)}` });
   }
   return locations;
+}
+
+/** Matches the end of the path at which the gateway reports that a stored child differs, or is missing. */
+const storedChildPath = /\.(update|remove)\[\d+\]\.(expected|id)$/;
+
+/** True if the mutation has failed because another user has changed or removed a stored child. */
+export function isChildConflict({ code, errors }: ApiError): boolean {
+  return /_(CHANGED|NOT_FOUND)$/.test(code) && errors.some(({ field }) => storedChildPath.test(field ?? ''));
+}
+
+/** Returns the messages of a gateway error, by the names of the inputs that they concern. `family` is the form as it was sent. */
+export function assignErrorToFamily(family: FamilyForm, error: ApiError | null): FormProblems {
+  if (error === null) return {};
+  const spaces = [family.space, ...family.lists.map(({ space }) => space)];
+  const problems = assignErrorsToInputs(listProblemLocations(family), error, spaces);
+  if (!isChildConflict(error)) return problems;
+  return { '': 'Nothing was saved, because a row was changed in the meantime.', ...problems };
 }
 
 /** Returns the edits without the children in which the user has typed nothing. */
@@ -132,9 +205,23 @@ export function parseFamily(family: FamilyForm): ParsedFamily {
   const isParentNew = family.form.row === null;
   const listInputs: Record<string, object> = {};
   for (const list of family.lists) {
-    const childInputs = listChildForms(family, list).map(parseAndRecordProblems);
-    if (childInputs.length === 0) continue;
-    listInputs[list.name] = isParentNew ? childInputs : { add: childInputs };
+    const children = listWrittenChildren(family, list);
+    if (children.length === 0) continue;
+
+    const inputsByKind: Partial<Record<WrittenChild['kind'], object[]>> = {};
+    for (const child of children) {
+      const { kind, space, form } = child;
+      const inputs = inputsByKind[kind] ?? [];
+      inputsByKind[kind] = inputs;
+      if (kind === 'remove' && form.row !== null) inputs.push(buildRemovalInput(space, form.row));
+      else inputs.push(parseAndRecordProblems(child));
+
+      if (inputs.length > maxWrittenChildren) {
+        problems[''] =
+          `One save can ${kind} at most ${maxWrittenChildren} ${camelCaseToWords(list.name)}. Leave the others for a second save.`;
+      }
+    }
+    listInputs[list.name] = isParentNew ? (inputsByKind.add ?? []) : inputsByKind;
   }
 
   const parentInput = parseAndRecordProblems({ prefix: '', space: family.space, form: family.form });

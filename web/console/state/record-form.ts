@@ -16,6 +16,8 @@ export interface Edit {
   readonly text: string;
   /** The value that the user saw before typing. */
   readonly seen: CellValue;
+  /** The exact value to save, if the text was not typed but shows a value that the row once had. */
+  readonly formerValue?: CellValue;
   /** Why the write has failed. Set only for edits in table cells. */
   readonly problem?: string;
   /** True if saving again would overwrite the change of another user. */
@@ -32,6 +34,12 @@ export type FormProblems = Readonly<Record<string, string>>;
 export function listEditableFields({ fields }: SpaceDescription, row: ApiRow | null): FieldDescription[] {
   if (row === null) return fields.filter((field) => field.can.add && !isSerialId(field));
   return fields.filter((field) => field.can.update);
+}
+
+/** Returns the fields that a form can save. A removed row that is put back also gets its generated id again. */
+export function listSavedFields(space: SpaceDescription, { row, edits }: RowFormState): FieldDescription[] {
+  const formerIds = space.fields.filter((field) => isSerialId(field) && Object.hasOwn(edits, field.name));
+  return [...formerIds, ...listEditableFields(space, row)];
 }
 
 export interface RowFormState {
@@ -120,23 +128,14 @@ export function parseForm(space: SpaceDescription, form: RowFormState): ParsedFo
   const expected: Record<string, unknown> = {};
   const problems: Record<string, string> = {};
 
-  for (const field of listEditableFields(space, row)) {
+  for (const field of listSavedFields(space, form)) {
     const { name } = field;
     if (row !== null && !Object.hasOwn(edits, name)) continue;
 
-    const text = getFormText(form, field);
-    const isEmpty = text.trim() === '';
-    // By omitting a field, a new row gets the default, and an existing row keeps a value that is hidden from the user.
-    const isOmittedIfEmpty = row === null ? !field.isRequired : !field.isReadable;
-    if (isEmpty && isOmittedIfEmpty) continue;
-
-    if (isEmpty && field.isNullable) {
-      values[name] = null;
-    } else {
-      values[name] = toVariable(parseInputText(text, field), field);
-      if (values[name] === null)
-        problems[name] = isEmpty ? 'Must have a value.' : explainInvalidText(field, text);
-    }
+    const parsed = parseField(form, field);
+    if (parsed === null) continue;
+    values[name] = toVariable(parsed.value, field);
+    if (parsed.problem !== undefined) problems[name] = parsed.problem;
 
     const seen = edits[name]?.seen ?? null;
     if (row !== null && canExpect(seen, { row, field })) expected[name] = toVariable(seen, field);
@@ -144,6 +143,42 @@ export function parseForm(space: SpaceDescription, form: RowFormState): ParsedFo
 
   const input = row === null ? values : { id: row.id, ...values, expected };
   return { input, problems };
+}
+
+/** Returns the value of a field for the input of a mutation. Null if the input omits the field. */
+function parseField(
+  form: RowFormState,
+  field: FieldDescription,
+): { readonly value: CellValue; readonly problem?: string } | null {
+  const formerValue = form.edits[field.name]?.formerValue;
+  if (formerValue !== undefined) {
+    // An explicit null can need a permission, and a new row has null anyway.
+    const isNullAnyway = formerValue === null && form.row === null;
+    return isNullAnyway ? null : { value: formerValue };
+  }
+
+  const text = getFormText(form, field);
+  const isEmpty = text.trim() === '';
+  // By omitting a field, a new row gets the default, and an existing row keeps a value that is hidden from the user.
+  const isOmittedIfEmpty = form.row === null ? !field.isRequired : !field.isReadable;
+  if (isEmpty && isOmittedIfEmpty) return null;
+  if (isEmpty && field.isNullable) return { value: null };
+
+  const value = parseInputText(text, field);
+  if (value !== null) return { value };
+  return { value, problem: isEmpty ? 'Must have a value.' : explainInvalidText(field, text) };
+}
+
+/** Returns the input that removes a row only if the row still has all values that the user saw. */
+export function buildRemovalInput({ fields }: SpaceDescription, row: ApiRow): object {
+  const expected: Record<string, unknown> = {};
+  // A row from a draft lacks the fields that a release has added since.
+  for (const field of fields.filter(({ name }) => Object.hasOwn(row, name))) {
+    const seen = getCellValue(row, field);
+    if (canExpect(seen, { row, field })) expected[field.name] = toVariable(seen, field);
+  }
+  // The removal has no `expected` if the space has only key fields.
+  return Object.keys(expected).length === 0 ? { id: row.id } : { id: row.id, expected };
 }
 
 /** True if `seen` can be sent in `expected`: the user has the permission, and `seen` is an exact copy of the stored value. */
@@ -172,6 +207,15 @@ export function buildInvalidInput(
   return invalidInput;
 }
 
+/** A place of a form that can show a problem: an input, or a child as a whole. */
+export interface ProblemLocation {
+  readonly name: string;
+  /** The path in the input of the mutation, if it differs from `name`. */
+  readonly path?: string;
+  /** Set for a child as a whole: the words that name the child in a message, such as `This line`. */
+  readonly subject?: string;
+}
+
 /**
  * Assigns each error of the gateway to an input of the form, by the path in the error: `input.title` belongs to the input `title`. If several
  * inputs match, the first wins. An error that matches no input becomes a problem of the whole form.
@@ -179,7 +223,7 @@ export function buildInvalidInput(
  * @param spaces the spaces of the written rows, whose titles explain a violated constraint
  */
 export function assignErrorsToInputs(
-  inputs: readonly Pick<FieldDescription, 'name'>[],
+  inputs: readonly ProblemLocation[],
   { errors }: ApiError,
   spaces: readonly SpaceDescription[] = [],
 ): FormProblems {
@@ -187,16 +231,24 @@ export function assignErrorsToInputs(
   // The order is reversed, so that the first error of an input overwrites its later errors.
   for (const error of errors.toReversed()) {
     // The trailing dots keep `title` from matching `input.titleColor`.
-    const input = inputs.find(({ name }) => `${error.field}.`.startsWith(`input.${name}.`));
-    const violation = explainViolation(error, spaces);
-    if (input === undefined) {
-      problems[''] = violation === null ? describeError(error) : `${violation.title}: ${violation.sentence}`;
-    } else if (violation !== null) {
-      problems[input.name] = violation.sentence;
-    } else {
-      problems[input.name] =
-        error.reason === null ? describeError(error) : formatReasonAsSentence(error.reason);
-    }
+    const input = inputs.find(({ name, path = name }) => `${error.field}.`.startsWith(`input.${path}.`));
+    problems[input?.name ?? ''] = describeProblem(error, input, spaces);
   }
   return problems;
+}
+
+function describeProblem(
+  error: ApiError,
+  location: ProblemLocation | undefined,
+  spaces: readonly SpaceDescription[],
+): string {
+  const violation = explainViolation(error, spaces);
+  if (violation !== null) {
+    const isAtInput = location !== undefined && location.subject === undefined;
+    return isAtInput ? violation.sentence : `${violation.title}: ${violation.sentence}`;
+  }
+
+  if (location === undefined || error.reason === null) return describeError(error);
+  if (location.subject === undefined) return formatReasonAsSentence(error.reason);
+  return error.code.endsWith('_FORBIDDEN') ? describeError(error) : `${location.subject} ${error.reason}.`;
 }

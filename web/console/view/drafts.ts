@@ -1,6 +1,7 @@
 import { clearEditorStorage } from '../../editor-storage.js';
 import { readStorage, writeStorage } from '../../tab-storage.js';
 import { clearToken } from '../../token-store.js';
+import type { ChildChanges } from '../state/child-changes.js';
 import type { ChildEdits } from '../state/child-forms.js';
 import type { Edits } from '../state/record-form.js';
 
@@ -12,6 +13,10 @@ export interface DialogDraft {
   readonly edits: Edits;
   /** The edits of child rows in the same dialog, such as the lines of an order. */
   readonly children?: ChildEdits;
+  /** The changes of stored child rows. */
+  readonly changes?: ChildChanges;
+  /** Says where the edits come from, if the user has not typed them. */
+  readonly origin?: string | null;
   /** The mutation whose outcome is unknown, with its input as JSON. Null if there is no such mutation. */
   readonly sent: { readonly input: string; readonly idempotencyKey: string } | null;
 }

@@ -52,6 +52,17 @@ const shop = {
       { name: 'quantity', type: 'unsigned', min: 1 },
     ],
   },
+  albums: {
+    fields: [id, text('title'), { name: 'price', type: 'decimal', is_nullable: true }],
+  },
+  album_tracks: {
+    key: ['album_id', 'track_id'],
+    fields: [
+      { name: 'album_id', type: 'unsigned', references: 'albums', on_remove: 'cascade' },
+      { name: 'track_id', type: 'unsigned', references: 'tracks' },
+      { name: 'position', type: 'unsigned', min: 1 },
+    ],
+  },
 };
 const cluster = useCluster({
   names: ['instance001'],
@@ -220,6 +231,107 @@ test('the page of a row follows its history, also beyond its removal', async () 
   await press(page, 'Show older changes');
   await history.getByText('Added by').waitFor();
   expect(await history.locator('ol > li').count()).toBe(22);
+});
+
+async function addAlbum(albumId: number): Promise<void> {
+  const tracks = '[{ trackId: 1, position: 1 }, { trackId: 2, position: 2 }]';
+  await gateway.ask(
+    `mutation { addAlbum(input: { id: ${albumId}, title: "Blue", albumTracks: ${tracks} }) { bookmark } }`,
+  );
+}
+
+const readAlbum = (albumId: number) =>
+  gateway.ask(`{ album(id: ${albumId}) { title albumTracks { nodes { trackId position } } } }`);
+
+async function save(page: Page): Promise<void> {
+  await press(page, 'Save');
+  await page.locator('dialog').waitFor({ state: 'detached' });
+}
+
+test('stored children are changed and removed with their parent, and a refusal loses nothing', async () => {
+  await addAlbum(1);
+  const page = await open('albums&row=1', { width: 390, forgives: badRequest });
+  await press(page, 'Change album tracks');
+  await page.locator('dialog [name=title]').fill('Red');
+  await press(page, 'Remove stored album track 1:1');
+  await child(page, 'Stored album track 1:2').getByLabel('Position').fill('0');
+  await press(page, 'Add album track');
+  await child(page, 'Album track 1').getByLabel('Position').fill('3');
+  await child(page, 'Album track 1').getByLabel('Track').fill('Rolling');
+  await page.keyboard.press('Enter');
+  await child(page, 'Stored album track 1:2').locator('[aria-invalid=true]:focus').waitFor();
+  expect(await readAlbum(1)).toMatchObject({ album: { title: 'Blue' } });
+
+  await page.reload();
+  await page.getByText('Not saved yet: Title, Album tracks.').waitFor();
+  await child(page, 'Stored album track 1:2').getByLabel('Position').fill('7');
+  await save(page);
+  const nodes = [
+    { trackId: '2', position: 7 },
+    { trackId: '21', position: 3 },
+  ];
+  expect(await readAlbum(1)).toEqual({ album: { title: 'Red', albumTracks: { nodes } } });
+});
+
+test('a child that another user has changed or removed is written only after the user has seen that', async () => {
+  await addAlbum(2);
+  const page = await open('albums&edit=2');
+  await press(page, 'Remove stored album track 2:1');
+  await child(page, 'Stored album track 2:2').getByLabel('Position').fill('8');
+  const changes = '{ update: [{ id: "2:1", position: 5 }], remove: [{ id: "2:2" }] }';
+  await gateway.ask(`mutation { updateAlbum(input: { id: 2, albumTracks: ${changes} }) { bookmark } }`);
+
+  await press(page, 'Save');
+  await child(page, 'Stored album track 2:1').getByText('has changed in the meantime').waitFor();
+  await savePicture(page, 'forms-child-conflict');
+  await press(page, 'Show current values');
+  await child(page, 'Stored album track 2:1').getByText('Changed in the meantime. Position: 5.').waitFor();
+  await child(page, 'Album track 1').getByText('Saving adds it again.').waitFor();
+  await savePicture(page, 'forms-child-rebased');
+  await save(page);
+  expect(await readAlbum(2)).toMatchObject({
+    album: { albumTracks: { nodes: [{ trackId: '2', position: 8 }] } },
+  });
+});
+
+test('the history marks what differs, and puts a version back, also of a removed row', async () => {
+  const update = (values: string) =>
+    gateway.ask(`mutation { updateAlbum(input: { id: 3, ${values} }) { bookmark } }`);
+  const read = () => gateway.ask('{ album(id: 3) { title price } }');
+  await gateway.ask(
+    'mutation { addAlbum(input: { id: 3, title: "Kind of Blue", price: "1.250" }) { bookmark } }',
+  );
+  await update('title: "Kind of Red", price: null');
+  const page = await open('albums&row=3', { timezoneId: 'Asia/Tokyo' });
+  const history = page.getByRole('region', { name: 'History' });
+  const putBackNewest = () =>
+    history
+      .getByRole('button', { name: /^Put back/ })
+      .first()
+      .click();
+  await eventually(() => history.locator('del, ins').allTextContents()).toEqual(['Blue', 'Red', '1.250']);
+  const time = history.locator('time').first();
+  const isoTime = (await time.getAttribute('datetime')) ?? '';
+  expect(await time.textContent()).toBe(`${isoTime.slice(0, 10)} ${isoTime.slice(11, 19)} UTC`);
+
+  await putBackNewest();
+  await page.getByText('Saving puts back the values from before').waitFor();
+  await update('title: "Green"');
+  await press(page, 'Save');
+  await press(page, 'Show current values');
+  await page.getByText('Saving replaces the current values. Title: Green.').waitFor();
+  await save(page);
+  expect(await read()).toEqual({ album: { title: 'Kind of Blue', price: '1.250' } });
+
+  await update('price: null');
+  await gateway.ask('mutation { removeAlbum(input: { id: 3 }) { bookmark } }');
+  await history.getByText('Removed by').waitFor();
+  await putBackNewest();
+  await page.getByText('The album tracks that were removed with it do not return.').waitFor();
+  await savePicture(page, 'forms-put-back');
+  await save(page);
+  await page.getByRole('heading', { name: 'Kind of Blue' }).waitFor();
+  expect(await read()).toEqual({ album: { title: 'Kind of Blue', price: null } });
 });
 
 test.each(looks)('a row with 15 fields shows whole texts within the page ($width px)', async (look) => {

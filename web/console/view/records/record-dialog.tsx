@@ -1,15 +1,16 @@
+import { Fragment } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
+import { camelCaseToWords } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { listChildForms } from '../../state/child-forms.js';
-import { type Edits, listEditableFields, rebaseEdits } from '../../state/record-form.js';
-import { formatFieldTitle, formatValue, formatRowName } from '../../state/values.js';
-import { Button } from '../button.js';
+import { type Edits, listEditableFields } from '../../state/record-form.js';
+import { formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
 import { closeDialog } from '../navigation.js';
-import { PendingNotice } from '../pending-notice.js';
 import { FormFields, NewChildren } from '../row/form-fields.js';
+import { FormFooter, listUnsavedTitles } from '../row/form-footer.js';
+import { isListOpen, StoredChildren } from '../row/stored-children.js';
 import { type RecordFormState, useRecordForm } from '../row/use-record-form.js';
 
 interface Props extends RowDialogProps {
@@ -24,12 +25,14 @@ interface Props extends RowDialogProps {
 const maxNarrowInputs = 6;
 
 /**
- * The dialog that adds or edits a row. It can also add children: new rows that refer to this row. The row and its
+ * The dialog that adds or edits a row. It can also write children: rows that refer to this row. The row and its
  * children are a family. Saving fails with a conflict if another user has changed one of the edited fields.
  */
 export function RecordDialog(props: Props) {
   const { space, address, row, onFinish } = props;
   const form = useRecordForm(space, row, address);
+  // Grows when the stored children must be read again.
+  const [revision, setRevision] = useState(0);
   const formElement = useRevealFirstProblem(form.lastFailure);
   const hasUnsavedInput = listUnsavedTitles(form).length > 0;
 
@@ -57,8 +60,11 @@ export function RecordDialog(props: Props) {
 
   const noun = camelCaseToWords(space.one);
   const title = row === null ? `Add ${noun}` : `Edit ${noun} ${row.id}`;
-  const hasNewChildren = form.family.lists.some((list) => listChildForms(form.family, list).length > 0);
-  const isWide = hasNewChildren || listEditableFields(space, row).length > maxNarrowInputs;
+  const { family } = form;
+  const showsChildren = family.lists.some(
+    (list) => isListOpen(family, list) || listChildForms(family, list).length > 0,
+  );
+  const isWide = showsChildren || listEditableFields(space, row).length > maxNarrowInputs;
 
   return (
     <Dialog title={title} isWide={isWide} onClose={close}>
@@ -70,8 +76,8 @@ export function RecordDialog(props: Props) {
           if (!form.isPending) void save();
         }}
       >
-        <FamilyInputs form={form} />
-        <FormFooter {...props} form={form} onClose={close} />
+        <FamilyInputs form={form} revision={revision} />
+        <FormFooter {...props} form={form} onRebase={() => setRevision(revision + 1)} onClose={close} />
       </form>
     </Dialog>
   );
@@ -90,8 +96,8 @@ function useRevealFirstProblem(lastFailure: object | null) {
   return formElement;
 }
 
-/** The inputs of the row, followed by the inputs of its new children. */
-function FamilyInputs({ form }: { readonly form: RecordFormState }) {
+/** The inputs of the row, followed by the inputs of its stored and new children. */
+function FamilyInputs({ form, revision }: { readonly form: RecordFormState; readonly revision: number }) {
   const { family, draft, problems } = form;
 
   function updateChildren(listName: string, childEdits: readonly Edits[]): void {
@@ -111,107 +117,25 @@ function FamilyInputs({ form }: { readonly form: RecordFormState }) {
         onEdit={(edits) => draft.update({ edits })}
       />
       {family.lists.map((list) => (
-        <NewChildren
-          key={list.name}
-          list={list}
-          childForms={listChildForms(family, list)}
-          problems={problems}
-          onEdit={(childEdits) => updateChildren(list.name, childEdits)}
-        />
+        <Fragment key={list.name}>
+          <StoredChildren
+            family={family}
+            list={list}
+            problems={problems}
+            revision={revision}
+            onChange={(changes) => draft.update({ changes: { ...family.changes, [list.name]: changes } })}
+          />
+          {list.can.add && (
+            <NewChildren
+              list={list}
+              childForms={listChildForms(family, list)}
+              problems={problems}
+              hasHeading={list.can.update || list.can.remove}
+              onEdit={(childEdits) => updateChildren(list.name, childEdits)}
+            />
+          )}
+        </Fragment>
       ))}
     </>
   );
-}
-
-/**
- * Why the footer points out unsaved input:
- * - `restored`: the dialog has opened with a draft from earlier.
- * - `conflict`: the row was reloaded after a conflict, and saving again would overwrite the other user's values.
- */
-type UnsavedNotice = 'restored' | 'conflict';
-
-interface FooterProps extends Props {
-  readonly form: RecordFormState;
-  readonly onClose: () => void;
-}
-
-/** The messages that concern the whole form, and the buttons. */
-function FormFooter({ space, row, live, reloadRow, form, onClose }: FooterProps) {
-  const { draft, error, isPending } = form;
-  // A problem that belongs to no input has the empty name.
-  const generalProblem = form.problems[''];
-  // The code of a conflict begins with the type of the row, as in `EMPLOYEE_CHANGED`.
-  const isConflict = error?.code.endsWith('_CHANGED') === true;
-
-  const hasUnsavedInput = listUnsavedTitles(form).length > 0;
-  const [notice, setNotice] = useState<UnsavedNotice | null>(hasUnsavedInput ? 'restored' : null);
-  // Once nothing is unsaved, the notice ends, and later typing does not bring it back.
-  if (notice !== null && !hasUnsavedInput) setNotice(null);
-
-  /** Keeps the typed texts, but bases them on the reloaded row, so that the next save does not conflict again. */
-  async function rebaseOnCurrentRow(): Promise<void> {
-    const currentRow = await reloadRow();
-    if (currentRow === null) return;
-
-    const edits = rebaseEdits(space, { edits: draft.readLatest().edits, row: currentRow });
-    draft.update({ edits });
-    form.clearProblems();
-    setNotice('conflict');
-  }
-
-  function discardEdits(): void {
-    // A conflict does not concern the new children, so they stay.
-    if (notice === 'conflict') draft.update({ edits: {} });
-    else draft.update({ edits: {}, children: {} });
-    setNotice(null);
-  }
-
-  return (
-    <footer>
-      {generalProblem !== undefined && (
-        <p class="problem" role="alert">
-          {generalProblem}{' '}
-          {isConflict && (
-            <Button kind="small" onPress={() => void rebaseOnCurrentRow()}>
-              Show current values
-            </Button>
-          )}
-        </p>
-      )}
-      {notice !== null && (
-        <p class="notice" role="status">
-          {describeNotice(notice, form, row)}{' '}
-          <Button kind="small" onPress={discardEdits}>
-            {row === null ? 'Clear form' : 'Use current values'}
-          </Button>
-        </p>
-      )}
-      {isPending && <PendingNotice live={live} action="Saving" />}
-      <div class="buttons">
-        <button type="button" onClick={onClose}>
-          {isPending ? 'Stop waiting' : 'Cancel'}
-        </button>
-        <button type="submit" class="primary" aria-disabled={isPending}>
-          {error?.retryable === true ? 'Try again' : 'Save'}
-        </button>
-      </div>
-    </footer>
-  );
-}
-
-function describeNotice(notice: UnsavedNotice, form: RecordFormState, row: ApiRow | null): string {
-  if (row === null || notice === 'restored') {
-    return `This is what you typed earlier. Not saved yet: ${listUnsavedTitles(form).join(', ')}.`;
-  }
-  const currentValues = form.editedFields.map(
-    (field) => `${formatFieldTitle(field)}: ${formatValue(row, field)}`,
-  );
-  return `Saving replaces the current values. ${currentValues.join('. ')}.`;
-}
-
-/** Returns the titles of the edited fields, and of the lists that have new children. */
-function listUnsavedTitles({ editedFields, editedLists }: RecordFormState): readonly string[] {
-  const fieldTitles = editedFields.map(formatFieldTitle);
-  const listTitles = editedLists.map(({ name }) => camelCaseToTitle(name));
-  return [...fieldTitles, ...listTitles];
 }

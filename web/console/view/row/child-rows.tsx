@@ -5,6 +5,8 @@ import { type ConsoleAddress, formatConsoleAddress, buildSpaceAddress } from '..
 import { formatCount } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { formatFieldTitle, hasNumberInput, formatRowName, formatReferenceText } from '../../state/values.js';
+import { Button } from '../button.js';
+import { openFormWithChildren } from './open-form.js';
 import { buildRelatedRowLink, RowValue } from './row-value.js';
 
 interface Props extends ConsoleListRequest {
@@ -17,7 +19,8 @@ interface Props extends ConsoleListRequest {
 
 /** Previews the children of a row, which are the rows that refer to it, with their count and links to their full list. */
 export function ChildRows(props: Props) {
-  const { address, list, preview } = props;
+  const { space, address, parent, list, preview } = props;
+  const canChange = space.can.update && (list.can.update || list.can.remove) && preview?.nodes.length !== 0;
   const listAddress = buildChildListAddress(props);
   const listLink = formatConsoleAddress(listAddress);
   const addLink = formatConsoleAddress({ ...listAddress, edit: 'new' });
@@ -30,6 +33,11 @@ export function ChildRows(props: Props) {
           {preview?.totalCount !== undefined && <span class="muted">{formatCount(preview.totalCount)}</span>}
         </h4>
         {list.space.can.add && <a href={addLink}>Add {camelCaseToWords(list.space.one)}</a>}
+        {canChange && (
+          <Button kind="small" onPress={() => openFormWithChildren(space, parent, list)}>
+            Change {camelCaseToWords(list.name)}
+          </Button>
+        )}
       </header>
       {preview !== null && preview.nodes.length > 0 && (
         <ChildTable list={list} rows={preview.nodes} address={address} />

@@ -1,9 +1,11 @@
 import { completeReference } from '../../api/find-rows.js';
 import { ApiError } from '../../graphql/response.js';
+import type { ChildChange, ChildChanges } from '../../state/child-changes.js';
 import {
   type ChildEdits,
   type FamilyForm,
   type PrefixedForm,
+  buildStoredChildForm,
   listChildForms,
 } from '../../state/child-forms.js';
 import { describeError } from '../../state/messages.js';
@@ -15,12 +17,13 @@ interface CompletedForm {
   readonly edits: Edits;
   /** The edits of the new child rows. */
   readonly children: ChildEdits;
+  readonly changes: ChildChanges;
   /** An error message for each reference whose text matches several rows, by input name. */
   readonly ambiguities: FormProblems;
 }
 
 /**
- * Looks up the references that the user has typed into the form of a row and of its new child rows. A text that
+ * Looks up the references that the user has typed into the form of a row and of its child rows. A text that
  * identifies one row, such as `Research`, becomes a reference with the id: `12 · Research`. All other texts stay.
  * Rejects if a lookup fails.
  */
@@ -32,7 +35,7 @@ export async function completeFormReferences(family: FamilyForm): Promise<Comple
     const completedEdits = { ...form.edits };
     for (const field of space.fields) {
       const edit = completedEdits[field.name];
-      if (edit === undefined) continue;
+      if (edit === undefined || edit.formerValue !== undefined) continue;
 
       try {
         const sharedValues = listSharedValues({ space, form }, field);
@@ -48,11 +51,20 @@ export async function completeFormReferences(family: FamilyForm): Promise<Comple
   }
 
   const children: Record<string, readonly Edits[]> = {};
+  const changes: Record<string, readonly ChildChange[]> = {};
   for (const list of family.lists) {
     const childForms = listChildForms(family, list);
     children[list.name] = await Promise.all(childForms.map(completeRow));
+
+    const listChanges = family.changes[list.name];
+    if (listChanges === undefined) continue;
+    const completeChange = async (change: ChildChange): Promise<ChildChange> => {
+      if (change.isRemoved) return change;
+      return { ...change, edits: await completeRow(buildStoredChildForm(family, list, change)) };
+    };
+    changes[list.name] = await Promise.all(listChanges.map(completeChange));
   }
 
   const edits = await completeRow({ prefix: '', space: family.space, form: family.form });
-  return { edits, children, ambiguities };
+  return { edits, children, changes, ambiguities };
 }

@@ -1,8 +1,9 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { camelCaseToTitle, camelCaseToWords, type FieldDescription } from '../../../spaces.js';
+import { camelCaseToTitle, camelCaseToWords, isSerialId, type FieldDescription } from '../../../spaces.js';
 import type { ChildList } from '../../graphql/row-queries.js';
 import { explainFixedValue, listAllowedValues } from '../../state/allowed-values.js';
-import { maxNewChildren, type PrefixedForm } from '../../state/child-forms.js';
+import { isReadded } from '../../state/child-changes.js';
+import { getChildName, maxWrittenChildren, type PrefixedForm } from '../../state/child-forms.js';
 import {
   type Edits,
   type FormProblems,
@@ -17,13 +18,15 @@ import { Button } from '../button.js';
 import { LabeledInput } from '../records/labeled-input.js';
 
 /*
- * The inputs of the dialog that adds or edits a row. The dialog can also add children: new rows that refer to that row,
+ * The inputs of the dialog that adds or edits a row. The dialog can also write children: rows that refer to that row,
  * such as the lines of an order. The names of a child's inputs begin with a prefix, such as `lines[2].`.
  */
 
 interface FormFieldsProps extends PrefixedForm {
   /** The error messages of the whole dialog, by input name. */
   readonly problems: FormProblems;
+  /** `all` also shows the stored values that the user cannot change, and `values` shows no inputs. */
+  readonly shows?: 'editable' | 'all' | 'values';
   readonly onEdit: (edits: Edits) => void;
 }
 
@@ -38,17 +41,28 @@ export function FormFields(props: FormFieldsProps) {
   );
 }
 
-/** The input of a field, or its stored value if a constraint has fixed that value. Nothing for other fields that the user cannot set. */
+/** The input of a field, or its stored value if a constraint has fixed that value. */
 function FormField(props: FormFieldsProps & { readonly field: FieldDescription }) {
-  const { prefix, space, form, field, problems, onEdit } = props;
+  const { prefix, space, form, field, problems, shows = 'editable', onEdit } = props;
   const { row } = form;
-  const isEditable = listEditableFields(space, row).includes(field);
+  const title = formatFieldTitle(field);
+  const problem = problems[prefix + field.name] ?? null;
+  const isEditable = shows !== 'values' && listEditableFields(space, row).includes(field);
+
+  if (row === null && isSerialId(field)) {
+    const formerId = form.edits[field.name]?.text;
+    if (formerId === undefined) return null;
+    return <FixedValue title={title} text={formerId} reason="The former id." problem={problem} />;
+  }
+  if (row !== null && shows !== 'editable' && !isEditable) {
+    return field.isReadable ? <FixedValue title={title} text={formatValue(row, field)} /> : null;
+  }
 
   const fixedReason = row === null ? null : explainFixedValue(field, row);
   // Another user can make a value final while this form has an edit of it. The input then stays, so that the edit can be undone.
   const hasEdit = isEditable && Object.hasOwn(form.edits, field.name);
   if (row !== null && fixedReason !== null && field.isReadable && !hasEdit) {
-    return <FixedValue title={formatFieldTitle(field)} text={formatValue(row, field)} reason={fixedReason} />;
+    return <FixedValue title={title} text={formatValue(row, field)} reason={fixedReason} />;
   }
   if (!isEditable) return null;
 
@@ -59,25 +73,39 @@ function FormField(props: FormFieldsProps & { readonly field: FieldDescription }
   }
 
   return (
-    <LabeledInput
-      field={field}
-      prefix={prefix}
-      value={getFormText(form, field)}
-      placeholder={describeEmptyInput(form, field)}
-      problem={problems[prefix + field.name] ?? null}
-      allowedValues={listAllowedValues(field, [row])}
-      sharedValues={listSharedValues({ space, form }, field)}
-      onInput={editText}
-    />
+    <div class={row !== null && hasEdit ? 'form-field edited' : 'form-field'}>
+      <LabeledInput
+        field={field}
+        prefix={prefix}
+        value={getFormText(form, field)}
+        placeholder={describeEmptyInput(form, field)}
+        problem={problem}
+        allowedValues={listAllowedValues(field, [row])}
+        sharedValues={listSharedValues({ space, form }, field)}
+        onInput={editText}
+      />
+    </div>
   );
 }
 
-function FixedValue({ title, text, reason }: Readonly<Record<'title' | 'text' | 'reason', string>>) {
+interface FixedValueProps {
+  readonly title: string;
+  readonly text: string;
+  readonly reason?: string;
+  readonly problem?: string | null;
+}
+
+function FixedValue({ title, text, reason, problem = null }: FixedValueProps) {
   return (
     <dl class="field fixed-value">
       <dt>{title}</dt>
       <dd>{text}</dd>
-      <dd class="field-note">{reason}</dd>
+      {reason !== undefined && <dd class="field-note">{reason}</dd>}
+      {problem !== null && (
+        <dd class="field-problem">
+          <p role="alert">{problem}</p>
+        </dd>
+      )}
     </dl>
   );
 }
@@ -86,6 +114,8 @@ interface NewChildrenProps {
   readonly list: ChildList;
   readonly childForms: readonly PrefixedForm[];
   readonly problems: FormProblems;
+  /** True if the stored children are shown above, under a heading that names the list. */
+  readonly hasHeading: boolean;
   /** Called with the edits of all children of the list. */
   readonly onEdit: (childEdits: readonly Edits[]) => void;
 }
@@ -94,7 +124,7 @@ const addButtonSelector = ':scope > button';
 const lastChildInputSelector = '.new-child:last-of-type :is(input, select, textarea)';
 
 /** The forms for the new children of one relation, with buttons that add and remove a child. */
-export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenProps) {
+export function NewChildren({ list, childForms, problems, hasHeading, onEdit }: NewChildrenProps) {
   const childEdits = childForms.map(({ form }) => form.edits);
   const fieldset = useRef<HTMLFieldSetElement>(null);
 
@@ -121,7 +151,9 @@ export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenP
 
   return (
     <fieldset ref={fieldset} class="new-children">
-      <legend>New {camelCaseToWords(list.name)}</legend>
+      <legend class={childForms.length === 0 && hasHeading ? 'visually-hidden' : undefined}>
+        New {camelCaseToWords(list.name)}
+      </legend>
       {childForms.map((childForm, index) => (
         <NewChild
           key={index}
@@ -132,7 +164,7 @@ export function NewChildren({ list, childForms, problems, onEdit }: NewChildrenP
           onRemove={() => removeChild(index)}
         />
       ))}
-      <Button kind="small" isDisabled={childEdits.length >= maxNewChildren} onPress={addEmptyChild}>
+      <Button kind="small" isDisabled={childEdits.length >= maxWrittenChildren} onPress={addEmptyChild}>
         Add {childEdits.length === 0 ? '' : 'another '}
         {camelCaseToWords(list.space.one)}
       </Button>
@@ -147,9 +179,9 @@ interface NewChildProps extends FormFieldsProps {
 }
 
 function NewChild({ number, onRemove, ...fieldsProps }: NewChildProps) {
-  const { prefix, space, problems } = fieldsProps;
-  // An error of the child as a whole is listed under the prefix without its final dot: `lines[2]`.
-  const childProblem = problems[prefix.slice(0, -1)];
+  const { space, form, problems } = fieldsProps;
+  const wasStored = isReadded(form.edits);
+  const childProblem = problems[getChildName(fieldsProps)];
 
   return (
     <div class="new-child" role="group" aria-label={`${camelCaseToTitle(space.one)} ${number}`}>
@@ -159,6 +191,11 @@ function NewChild({ number, onRemove, ...fieldsProps }: NewChildProps) {
           Remove {camelCaseToWords(space.one)} {number}
         </span>
       </Button>
+      {wasStored && (
+        <p class="child-warning">
+          This {camelCaseToWords(space.one)} was removed in the meantime. Saving adds it again.
+        </p>
+      )}
       {childProblem !== undefined && (
         <p class="field-problem" role="alert">
           {childProblem}

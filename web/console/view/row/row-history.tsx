@@ -1,19 +1,20 @@
 import { useEffect, useState } from 'preact/hooks';
 import { queryGateway } from '../../api/query.js';
-import { getCellValue } from '../../graphql/records.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
 import { type RowHistoryPage, buildHistoryQuery, type RowHistoryEntry } from '../../graphql/row-queries.js';
 import { unescapeRowId } from '../../state/address.js';
-import { formatTime } from '../../state/format.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import { describeError } from '../../state/messages.js';
 import { formatFieldTitle } from '../../state/values.js';
+import { formatChangeTime, listDifferingFields, planPutBack } from '../../state/versions.js';
 import { Button } from '../button.js';
-import { RowValue } from './row-value.js';
+import { ChangedValue } from './changed-value.js';
+import { openFormWithVersion } from './open-form.js';
 
 interface Props extends ConsoleListRequest {
-  /** A string that changes whenever the row changes. A new value reloads the history from its first page. */
-  readonly rowVersion: string;
+  /** The row as it is now; null if it does not exist. A change of the row reloads the history from its first page. */
+  readonly row: ApiRow | null;
 }
 
 const verbsByKind = { ADDED: 'Added', UPDATED: 'Changed', REMOVED: 'Removed' };
@@ -43,16 +44,17 @@ export function RowHistory(props: Props) {
   );
 }
 
+interface EntryProps extends Props {
+  readonly change: RowHistoryEntry;
+}
+
 /** Shows the time and the author of a change, and the old and new value of each changed field. */
-function ChangeEntry({ space, address, change }: ConsoleListRequest & { readonly change: RowHistoryEntry }) {
+function ChangeEntry(props: EntryProps) {
+  const { space, address, change } = props;
   // `before` is null if the row was added, and `after` is null if it was removed.
   // `subject` is the user who made the change, or null for a direct write to Tarantool that bypassed the gateway.
   const { kind, at, subject, operation, transaction, before, after } = change;
-  const changedFields = space.fields.filter((field) => {
-    const oldValue = before === null ? null : getCellValue(before, field);
-    const newValue = after === null ? null : getCellValue(after, field);
-    return field.name !== 'id' && oldValue !== newValue;
-  });
+  const changedFields = listDifferingFields(space, [before, after]).filter(({ name }) => name !== 'id');
 
   return (
     <li>
@@ -66,24 +68,41 @@ function ChangeEntry({ space, address, change }: ConsoleListRequest & { readonly
         {changedFields.map((field) => (
           <li key={field.name}>
             <span class="muted">{formatFieldTitle(field)}</span>{' '}
-            {before && <RowValue row={before} field={field} address={address} length="whole" />}
+            {before && (
+              <ChangedValue row={before} otherRow={after} mark="del" field={field} address={address} />
+            )}
             {before && after && ' → '}
-            {after && <RowValue row={after} field={field} address={address} length="whole" />}
+            {after && (
+              <ChangedValue row={after} otherRow={before} mark="ins" field={field} address={address} />
+            )}
           </li>
         ))}
       </ul>
+      <PutBackButton {...props} />
     </li>
   );
 }
 
-function Time({ at }: { readonly at: string }) {
-  const now = new Date().toISOString();
+/** Opens the form of the row with the values from before a change. Not shown if the user could not put back any value. */
+function PutBackButton({ space, row, change: { before, at } }: EntryProps) {
+  const canWrite = row === null ? space.can.add : space.can.update;
+  if (before === null || !canWrite) return null;
+
+  const plan = planPutBack(space, { version: before, current: row });
+  if (Object.keys(plan.edits).length === 0) return null;
   return (
-    <time dateTime={at} title={at}>
-      {formatTime(at, now)}
-    </time>
+    <Button kind="small" onPress={() => openFormWithVersion(space, row, { ...plan, at })}>
+      Put back the earlier version
+      <span class="visually-hidden">, from before {formatChangeTime(at)}</span>
+    </Button>
   );
 }
+
+const Time = ({ at }: { readonly at: string }) => (
+  <time dateTime={at} title={at}>
+    {formatChangeTime(at)}
+  </time>
+);
 
 /** The user's request to append the next page to the history that is loaded so far. */
 interface NextPageRequest {
@@ -92,7 +111,8 @@ interface NextPageRequest {
 }
 
 /** Loads the history page by page. Both `history` and `error` are null until the first response arrives. */
-function useHistory({ space, address, rowVersion }: Props) {
+function useHistory({ space, address, row }: Props) {
+  const rowVersion = JSON.stringify(row);
   const [result, setResult] = useState<RowHistoryPage | ApiError | null>(null);
   const history = result instanceof ApiError ? null : result;
   const error = result instanceof ApiError ? result : null;

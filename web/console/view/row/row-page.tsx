@@ -66,9 +66,7 @@ function RowPageContent({ live, ...request }: Props) {
           ))}
         </>
       )}
-      {family !== null && space.history !== undefined && (
-        <RowHistory {...request} rowVersion={JSON.stringify(row)} />
-      )}
+      {family !== null && space.history !== undefined && <RowHistory {...request} row={row} />}
     </article>
   );
 }

@@ -3,8 +3,10 @@ import type { SpaceDescription } from '../../../spaces.js';
 import { getKnownSpaces } from '../../api/known-spaces.js';
 import { fetchInputError } from '../../api/mutate.js';
 import { type ApiRow, buildRowMutation } from '../../graphql/records.js';
-import { type ConsoleAddress, escapeRowId } from '../../state/address.js';
+import type { ConsoleAddress } from '../../state/address.js';
+import type { ChildChanges } from '../../state/child-changes.js';
 import {
+  assignErrorToFamily,
   type ChildEdits,
   findChildLists,
   type FamilyForm,
@@ -15,7 +17,8 @@ import { type Edits, listEditableFields } from '../../state/record-form.js';
 import { readDraft, writeDraft } from '../drafts.js';
 import { useMutation } from '../use-mutation.js';
 import { completeFormReferences } from './complete-references.js';
-import { assignErrorToInputs, useFormProblems } from './use-form-problems.js';
+import { useFormProblems } from './use-form-problems.js';
+import { nameFormDraft } from './open-form.js';
 import { usePrefilledTexts } from './use-prefilled-texts.js';
 
 /** What the user has typed into the form. */
@@ -24,28 +27,31 @@ interface FormContent {
   readonly edits: Edits;
   /** The edits of its new children. */
   readonly children: ChildEdits;
+  /** The changes of its stored children. */
+  readonly changes: ChildChanges;
 }
 
 export type RecordFormState = ReturnType<typeof useRecordForm>;
 
 /**
- * Holds the state of the form that edits a row, or adds a row if `row` is null. The form can also add children: new
+ * Holds the state of the form that edits a row, or adds a row if `row` is null. The form can also write children:
  * rows that refer to the main row. The main row and its children are a family, which one mutation saves.
  */
 export function useRecordForm(space: SpaceDescription, row: ApiRow | null, address: ConsoleAddress) {
   const kind = row === null ? 'add' : 'update';
-  const draftName = `${space.many} edit ${row === null ? 'new' : escapeRowId(row.id)}`;
+  const draftName = nameFormDraft(space, row);
   const draft = useFormDraft(draftName);
   const operation = buildRowMutation(kind, space);
   const { isPending, error, submit } = useMutation(operation, draftName);
 
   const childLists = findChildLists(space, getKnownSpaces(), kind);
   const prefilledTexts = usePrefilledTexts(space, row, address);
-  const buildFamily = ({ edits, children }: FormContent): FamilyForm => ({
+  const buildFamily = ({ edits, children, changes }: FormContent): FamilyForm => ({
     space,
     form: { row, edits, prefilledTexts },
     lists: childLists,
     children,
+    changes,
   });
   const family = buildFamily(draft.content);
   const feedback = useFormProblems(family, error);
@@ -63,7 +69,7 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
     if (!hasTypedMeanwhile) draft.update(completedContent);
 
     const submittedFamily = buildFamily(completedContent);
-    feedback.rememberSubmittedTexts(submittedFamily);
+    feedback.rememberSubmitted(submittedFamily);
     const parsed = parseFamily(submittedFamily);
     const localProblems = { ...parsed.problems, ...ambiguities };
     if (Object.keys(localProblems).length === 0) return parsed.input;
@@ -71,7 +77,7 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
     // The form is invalid, but the gateway may find further problems in other fields. To learn them, the input is sent anyway,
     // provided that the gateway is certain to refuse it (`isRefused`).
     const refusal = parsed.isRefused ? await fetchInputError(operation, parsed.input) : null;
-    const gatewayProblems = assignErrorToInputs(submittedFamily, refusal);
+    const gatewayProblems = assignErrorToFamily(submittedFamily, refusal);
     feedback.setValidationProblems({ ...gatewayProblems, ...localProblems });
     return null;
   }
@@ -89,7 +95,9 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
     editedFields: listEditableFields(space, row).filter(({ name }) =>
       Object.hasOwn(draft.content.edits, name),
     ),
-    editedLists: childLists.filter(({ name }) => (nonBlankChildren[name] ?? []).length > 0),
+    editedLists: childLists.filter(({ name }) =>
+      [nonBlankChildren[name], draft.content.changes[name]].some((items = []) => items.length > 0),
+    ),
     problems: feedback.visibleProblems,
     lastFailure: feedback.lastFailure,
     clearProblems: feedback.hideAll,
@@ -103,8 +111,8 @@ export function useRecordForm(space: SpaceDescription, row: ApiRow | null, addre
 function useFormDraft(draftName: string) {
   /** Returns the stored content. After an `await` or an update, it can be newer than the `content` of this render. */
   function readLatest(): FormContent {
-    const { edits, children } = readDraft(draftName);
-    return { edits, children: children ?? {} };
+    const { edits, children, changes } = readDraft(draftName);
+    return { edits, children: children ?? {}, changes: changes ?? {} };
   }
 
   const [content, setContent] = useState(readLatest);
@@ -114,5 +122,12 @@ function useFormDraft(draftName: string) {
     setContent(readLatest());
   }
 
-  return { content, readLatest, update, discard: () => writeDraft(draftName, null) };
+  return {
+    content,
+    readLatest,
+    update,
+    origin: readDraft(draftName).origin ?? null,
+    forgetOrigin: () => writeDraft(draftName, { origin: null }),
+    discard: () => writeDraft(draftName, null),
+  };
 }

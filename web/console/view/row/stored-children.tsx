@@ -1,0 +1,189 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
+import { readChildren } from '../../api/read-children.js';
+import { ApiError } from '../../graphql/response.js';
+import type { ChildList } from '../../graphql/row-queries.js';
+import {
+  type ChildChange,
+  type LoadedChildren,
+  selectShownChildren,
+  withChildChange,
+} from '../../state/child-changes.js';
+import { buildStoredChildForm, type FamilyForm, getChildName } from '../../state/child-forms.js';
+import { formatCount } from '../../state/format.js';
+import { describeError } from '../../state/messages.js';
+import type { FormProblems } from '../../state/record-form.js';
+import { Button } from '../button.js';
+import { FormFields } from './form-fields.js';
+
+interface Props {
+  readonly family: FamilyForm;
+  readonly list: ChildList;
+  readonly problems: FormProblems;
+  /** A counter whose change reads the children again. */
+  readonly revision: number;
+  /** Called with all changes of the list. */
+  readonly onChange: (changes: readonly ChildChange[]) => void;
+}
+
+/** The number of children that are shown at first, and that "Show more" adds. Each keystroke renders all of their inputs. */
+const childrenPerStep = 20;
+
+const canChangeChildren = ({ can }: ChildList): boolean => can.update || can.remove;
+
+/** True if the form shows the stored children of a list. The parts of a row are always shown, and other children on request. */
+export const isListOpen = ({ changes }: FamilyForm, list: ChildList): boolean =>
+  canChangeChildren(list) && (list.isOwned || Object.hasOwn(changes, list.name));
+
+/** The stored children of one relation in the form of their parent, where the user can change and remove them. */
+export function StoredChildren(props: Props) {
+  const { family, list, onChange } = props;
+  const isOpen = isListOpen(family, list);
+  const fieldset = useRef<HTMLFieldSetElement>(null);
+
+  // The button that asks for the list is gone once the list is open, so the list takes the focus. An effect runs after the dialog has opened.
+  useEffect(() => {
+    const wasRequested = family.changes[list.name]?.length === 0;
+    if (wasRequested) fieldset.current?.focus();
+  }, [isOpen]);
+
+  function revealIfFocused(): void {
+    if (document.activeElement === fieldset.current) fieldset.current?.scrollIntoView();
+  }
+
+  if (!canChangeChildren(list)) return null;
+  return (
+    <fieldset ref={fieldset} class="stored-children" tabIndex={-1}>
+      <legend>{camelCaseToTitle(list.name)}</legend>
+      {isOpen ? (
+        <OpenList {...props} onLoad={revealIfFocused} />
+      ) : (
+        <Button kind="small" onPress={() => onChange([])}>
+          Show {camelCaseToWords(list.name)}
+        </Button>
+      )}
+    </fieldset>
+  );
+}
+
+function OpenList(props: Props & { readonly onLoad: () => void }) {
+  const { family, list, onChange, onLoad } = props;
+  const { loaded, error, retry } = useLoadedChildren(props);
+  useEffect(onLoad, [loaded]);
+  const [search, setSearch] = useState('');
+  const [limit, setLimit] = useState(childrenPerStep);
+
+  const rows = loaded?.rows ?? [];
+  const changes = family.changes[list.name] ?? [];
+  const { shown, hiddenCount } = selectShownChildren(list.space, { rows, changes, search, limit });
+  const noun = camelCaseToWords(list.name);
+
+  return (
+    <>
+      {rows.length > childrenPerStep && (
+        <input
+          type="search"
+          aria-label={`Find ${noun}`}
+          placeholder={`Find among ${formatCount(rows.length)} ${noun}`}
+          value={search}
+          onInput={({ currentTarget }) => setSearch(currentTarget.value)}
+          // Enter would save the form.
+          onKeyDown={(event) => event.key === 'Enter' && event.preventDefault()}
+        />
+      )}
+      {shown.map((change) => (
+        <StoredChild
+          key={change.row.id}
+          {...props}
+          change={change}
+          onEdit={(next) => onChange(withChildChange(changes, next))}
+        />
+      ))}
+      {error !== null && (
+        <p class="problem">
+          {describeError(error)}{' '}
+          <Button kind="small" onPress={retry}>
+            Load again
+          </Button>
+        </p>
+      )}
+      {loaded === null && error === null && <p class="field-note">Loading…</p>}
+      {loaded !== null && shown.length === 0 && <p class="field-note">No {noun}.</p>}
+      {hiddenCount > 0 && (
+        <Button kind="small" onPress={() => setLimit(limit + childrenPerStep)}>
+          Show more ({formatCount(hiddenCount)} left)
+        </Button>
+      )}
+      {loaded?.isComplete === false && (
+        <p class="field-note">
+          The form has the first {formatCount(rows.length)} {noun}. Change the others in their table.
+        </p>
+      )}
+    </>
+  );
+}
+
+interface StoredChildProps extends Props {
+  readonly change: ChildChange;
+  readonly onEdit: (change: ChildChange) => void;
+}
+
+function StoredChild({ family, list, problems, change, onEdit }: StoredChildProps) {
+  const { row, isRemoved, conflict } = change;
+  const child = buildStoredChildForm(family, list, change);
+  const problem = problems[getChildName(child)];
+  const name = `${camelCaseToWords(list.space.one)} ${row.id}`;
+  const removedDependents = list.space.dependents.removed.map(camelCaseToWords).join(', ');
+
+  return (
+    <div
+      class={isRemoved ? 'stored-child removed' : 'stored-child'}
+      role="group"
+      aria-label={`Stored ${name}`}
+    >
+      <FormFields
+        {...child}
+        problems={problems}
+        shows={list.can.update && !isRemoved ? 'all' : 'values'}
+        onEdit={(edits) => onEdit({ ...change, edits })}
+      />
+      {list.can.remove && (
+        <Button kind="small" onPress={() => onEdit({ ...change, isRemoved: !isRemoved })}>
+          {isRemoved ? 'Keep' : 'Remove'}
+          <span class="visually-hidden"> stored {name}</span>
+        </Button>
+      )}
+      {isRemoved && removedDependents !== '' && (
+        <p class="child-warning">Saving also deletes the related {removedDependents}.</p>
+      )}
+      {conflict !== undefined && <p class="child-warning">{conflict}</p>}
+      {problem !== undefined && (
+        <p class="field-problem" role="alert">
+          {problem}
+        </p>
+      )}
+    </div>
+  );
+}
+
+/** Reads the children once. They do not follow live changes, because `expected` must have the values that the user has seen. */
+function useLoadedChildren({ family: { space, form }, list, revision }: Props) {
+  const [result, setResult] = useState<LoadedChildren | ApiError | null>(null);
+  const [attempt, setAttempt] = useState(0);
+  const parentId = form.row?.id ?? '';
+
+  useEffect(() => {
+    const controller = new AbortController();
+    readChildren({ space, parentId, list }, controller.signal).then(setResult, (reason: unknown) => {
+      // An aborted request rejects with another kind of error, which is ignored.
+      if (reason instanceof ApiError) setResult(reason);
+    });
+    return () => controller.abort();
+  }, [space, revision, attempt]);
+
+  return {
+    loaded: result instanceof ApiError ? null : result,
+    error: result instanceof ApiError ? result : null,
+    retry: () => setAttempt(attempt + 1),
+  };
+}
