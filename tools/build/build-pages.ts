@@ -104,13 +104,15 @@ async function isFresh(page: string, directories: PageDirectories): Promise<bool
   return built !== null && built === (await currentHash(page, directories));
 }
 
-/** A page can import its own directory, the files in `web/`, the gateway's reader of numbers, and installed packages. */
+const readerFiles = ['localized-numbers.ts', 'localized-dates.ts', 'month-names.ts', 'calendar.ts'];
+
+/** A page can import its own directory, the files in `web/`, the gateway's readers of numbers and dates, and installed packages. */
 async function currentHash(page: string, { packageRoot }: PageDirectories): Promise<string> {
   const web = join(packageRoot, 'web');
   const entries = await readdir(web, { withFileTypes: true });
   const shared = entries.filter((entry) => entry.isFile()).map(({ name }) => join(web, name));
-  const numberReader = join(packageRoot, 'src/base/localized-numbers.ts');
-  const sources = [join(web, page), ...shared, numberReader, join(packageRoot, 'package-lock.json')];
+  const readers = readerFiles.map((name) => join(packageRoot, 'src/base', name));
+  const sources = [join(web, page), ...shared, ...readers, join(packageRoot, 'package-lock.json')];
   return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }
 

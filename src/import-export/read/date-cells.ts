@@ -1,26 +1,24 @@
+import {
+  addCentury,
+  isIsoDateTime,
+  maxDateLength,
+  readDay,
+  splitDateTime,
+  unknownCentury,
+} from '../../base/localized-dates.js';
 import { dateTimeScalar } from '../../records/values/date-time.js';
 import { fieldTypes } from '../../records/values/field-types.js';
 import { isAcceptedBy } from '../../records/values/scalars.js';
 import type { CellParser, CellSettings } from './cell-settings.js';
 import { ColumnConvention } from './convention.js';
-import {
-  addCentury,
-  findUtcOffsets,
-  isIsoDateTime,
-  readDay,
-  splitDateTime,
-  unknownCentury,
-} from './dates.js';
 import { CellMistake, readChoices } from './row-file.js';
+import { findUtcOffsets } from './utc-offsets.js';
 
 /*
  * Parsers that turn the dates and times of an imported file into ISO 8601. Each column gets its own parser, which learns the order of
  * day, month and year from the cells. A parser returns a CellMistake for an invalid cell. If an option would help, the mistake has
  * a `question` that names the option.
  */
-
-/** A longer cell is not a date, and could make the regular expressions slow. */
-const maxDateLength = 100;
 
 /** Matches `45740` or `45740.5`: the count of days that a spreadsheet saves for a date without a date format. */
 const spreadsheetDayCount = /^\d{5}([.,]\d+)?$/;

@@ -1,9 +1,10 @@
 import { GraphQLBoolean } from 'graphql';
 import { GraphQLUUID } from 'graphql-scalars';
+import { isDate } from '../../base/calendar.js';
 import { parseJson } from '../../base/json.js';
 import { bytesType } from './bytes-type.js';
 import { compareTimes, dateTimeScalar, isNodeTime } from './date-time.js';
-import { dateScalar, isDate } from './date.js';
+import { dateScalar } from './date.js';
 import { getEnumFieldType, type EnumField } from './enum-type.js';
 import { compareUnordered, type DeclarableType, type FieldType, type NonNullValue } from './field-type.js';
 import { jsonScalar } from './json.js';

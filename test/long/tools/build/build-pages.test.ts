@@ -14,7 +14,8 @@ beforeEach(async () => {
   packageRoot = await mkdtemp(join(tmpdir(), 'package-'));
   pagesDirectory = join(packageRoot, 'dist/pages');
   await write('package-lock.json', '{}');
-  await write('src/base/localized-numbers.ts', '');
+  for (const name of ['localized-numbers', 'localized-dates', 'month-names', 'calendar'])
+    await write(`src/base/${name}.ts`, '');
   await write('web/one/index.html', '<!doctype html><script type="module" src="./main.ts"></script>');
   await write('web/one/main.ts', 'import { value } from "../shared.js"; console.log(value);');
   await write('web/two/index.html', '<!doctype html>');

@@ -1,10 +1,17 @@
-import { binarySearch } from '../../base/binary-search.js';
-import { isDate } from '../../records/values/date.js';
-import type { TimeZoneOffsets } from '../../records/values/periods.js';
+import { isDate } from './calendar.js';
 import { findNamedMonth } from './month-names.js';
-import type { ReadChoice } from './row-file.js';
 
-/* Reads dates and times in the spellings of people and spreadsheets, such as `24.3.2025 13:05` or `March 24th, 2025 at 1 PM`. */
+/*
+ * Reads dates and times in the spellings of people and spreadsheets, such as `24.3.2025 13:05` or `March 24th, 2025 at 1 PM`. The import
+ * and the inputs of the console both use this file, so it must also run in a browser.
+ */
+
+/** The orders in which a date can have its day, month and year. */
+export const dateOrders = ['dmy', 'mdy', 'ymd'] as const;
+type DateOrder = (typeof dateOrders)[number];
+
+/** A longer text is not a date, and could make the regular expressions slow. */
+export const maxDateLength = 100;
 
 interface DateTimeParts {
   /** The text before the time, not yet parsed. */
@@ -74,7 +81,7 @@ export const unknownCentury = '??';
  * Returns a date in the form `2026-01-31`, or `??26-01-31` if its year has two digits. Returns null if there is no such day.
  * The `order` of day, month and year applies only where the spelling leaves it open.
  */
-export function readDay(text: string, order: ReadChoice<'dates'>): string | null {
+export function readDay(text: string, order: DateOrder): string | null {
   const parts = splitNumericDay(text, order) ?? splitDayWithMonthName(text);
   if (parts === null) return null;
 
@@ -94,7 +101,7 @@ const separatedDay = /^(\d+)([-/. ]) ?(\d+)\2 ?(\d+)\.?$/;
 /** Matches `20250324`. An empty group stands for the separator, so that the groups are numbered as in `separatedDay`. */
 const compactDay = /^(\d{4})()(\d\d)(\d\d)$/;
 
-function splitNumericDay(text: string, order: ReadChoice<'dates'>): DayParts | null {
+function splitNumericDay(text: string, order: DateOrder): DayParts | null {
   const match = separatedDay.exec(text) ?? compactDay.exec(text);
   if (match === null) return null;
 
@@ -129,28 +136,4 @@ export function addCentury(date: string, firstYear: number): string {
   let year = centuryStart + twoDigitYear;
   if (year < firstYear) year += 100;
   return `${year}${monthAndDay}`;
-}
-
-const secondsPerDay = 86_400;
-
-/**
- * Returns the UTC offsets that a local time can have in a zone. Normally there is one offset. The list is empty if a clock change skips
- * that time, and has two offsets if a clock change repeats that time. `zone` is the list `[offset, time of change, offset, …, offset]`.
- * All numbers are seconds.
- */
-export function findUtcOffsets(localSeconds: number, zone: TimeZoneOffsets): readonly number[] {
-  const changeCount = (zone.length - 1) / 2;
-  const getChangeTime = (change: number) => zone[2 * change + 1] ?? Infinity;
-
-  // An offset is less than a day, so only the first change since the day before can matter.
-  const dayBefore = localSeconds - secondsPerDay;
-  const nextChange = binarySearch(0, changeCount, (change) => getChangeTime(change) >= dayBefore);
-  const changeTime = getChangeTime(nextChange);
-  const offsetBefore = zone[2 * nextChange] ?? 0;
-  const offsetAfter = zone[2 * nextChange + 2] ?? 0;
-
-  const offsets: number[] = [];
-  if (localSeconds - offsetBefore < changeTime) offsets.push(offsetBefore);
-  if (localSeconds - offsetAfter >= changeTime) offsets.push(offsetAfter);
-  return offsets;
 }
