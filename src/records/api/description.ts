@@ -25,6 +25,7 @@ import {
   type MutationAccess,
 } from './client-view.js';
 import { describeConstraints, type ConstraintDescription } from './constraint-description.js';
+import { describeFormerNames, type FormerNamesDescription } from './former-name-description.js';
 import { describeGroups, type GroupsDescription } from './group-description.js';
 
 /*
@@ -113,6 +114,8 @@ export interface FieldDescription extends Pick<SpaceField, CopiedProperty> {
   readonly relation: RelationDescription | null;
   /** The constraints that read the field. Absent if there are none. */
   readonly constraints?: readonly ConstraintDescription[];
+  /** Absent if the field has no `renamed_from`. */
+  readonly former?: FormerNamesDescription;
 }
 
 /**
@@ -268,6 +271,7 @@ function describeField(
     description,
     relation: describeRelation(space, field, view),
     ...(constraints.length > 0 && { constraints }),
+    ...(field.renamedFrom !== null && { former: describeFormerNames(field) }),
   };
 }
 
