@@ -49,6 +49,7 @@ test.each([
 
 test('5e3 is 5000', () => {
   expect(parseInputText('5e3', { input: 'integer' })).toBe(5000);
+  expect(parseInputText('5e3', { input: 'bigInteger' })).toBe('5000');
   expect(parseInputText('5e3', { input: 'decimal' })).toBe('5e3');
 });
 
@@ -95,15 +96,60 @@ describe('a time', () => {
     ['2026-01-31T12:00', '2026-01-31T12:00:00.000Z'],
     ['2026-01-31 12:00:05', '2026-01-31T12:00:05.000Z'],
     ['2026-01-31T12:00:05.123456', '2026-01-31T12:00:05.123456Z'],
+    ['2026-01-31', '2026-01-31T00:00:00.000Z'],
+    ['31.1.2026 0:30:00,5 +01:00', '2026-01-30T23:30:00.500Z'],
+    ['March 24th, 2025 at 1 PM', '2025-03-24T13:00:00.000Z'],
   ])('%s', (typed, value) => {
     expect(parseInputText(typed, { input: 'time' })).toBe(value);
   });
 
-  test.each(['', '01.02.2026 12:00', '2/1/2026', '2026-02-30T12:00', '2026-01-31', '12:00'])(
+  test.each(['', '2026-02-30T12:00', '2026-01-31 24:00', '2026-01-31 12:00+25', '12:00'])(
     'is not %j',
     (typed) => {
       expect(parseInputText(typed, { input: 'time' })).toBeNull();
       expect(explainInvalidText({ input: 'time' }, typed)).toMatch(/^Must be a date with a time/);
     },
   );
+});
+
+describe('a date', () => {
+  test.each([
+    '2025-03-24',
+    '20250324',
+    ' 24.3.2025 ',
+    '3/24/2025',
+    '24 Mar 2025',
+    'March 24th, 2025',
+    '24. März 2025',
+    '２０２５/３/２４',
+    '2025-03-24T00:00:00Z',
+  ])('%j', (typed) => {
+    expect(parseInputText(typed, { input: 'day' })).toBe('2025-03-24');
+  });
+
+  test.each([
+    ['03/04/2025', 'Can have two meanings: enter 3 Apr 2025 or 4 Mar 2025.'],
+    ['24.3.25', 'Enter the year with four digits.'],
+    ['2025-03-24 13:05', 'Must be a date without a time of day.'],
+    ['29.2.2025', 'Must be a date, such as 2026-01-31.'],
+    ['45740', 'Must be a date, such as 2026-01-31.'],
+  ])('is not %j', (typed, message) => {
+    expect(parseInputText(typed, { input: 'day' })).toBeNull();
+    expect(explainInvalidText({ input: 'day' }, typed)).toBe(message);
+  });
+
+  test('in the notation of any country is that date, or the message offers a text for that date', () => {
+    const days = fc.date({ min: new Date('1900-01-01'), max: new Date('2100-01-01'), noInvalidDate: true });
+    const locales = fc.constantFrom('en-US', 'en-GB', 'de', 'fr', 'nl', 'sv', 'ja');
+    fc.assert(
+      fc.property(days, locales, (day, locale) => {
+        const typed = day.toLocaleDateString(locale, { timeZone: 'UTC' });
+        const offer = /enter (.+) or (.+)\.$/.exec(explainInvalidText({ input: 'day' }, typed));
+        const texts = offer?.slice(1) ?? [typed];
+        const values = texts.map((text) => parseInputText(text, { input: 'day' }));
+        expect(values).toContain(day.toISOString().slice(0, 10));
+      }),
+      { numRuns: 500, seed: 59 },
+    );
+  });
 });

@@ -57,6 +57,9 @@ export function formatTime(at: string, now: string): string {
   return date === today ? time : `${date}, ${time}`;
 }
 
+/** Turns `2025-04-03` into `3 Apr 2025`. A time without an offset is local, like the format, so the day does not shift. */
+export const formatDay = (day: string): string => dateFormat.format(new Date(`${day}T12:00`));
+
 const countFormat = new Intl.NumberFormat('en-GB');
 
 /** Formats a count with separators: `23,000`. Not for the values of rows: they are shown as a user would type them. */

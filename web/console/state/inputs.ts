@@ -1,5 +1,6 @@
 import type { FieldDescription } from '../../spaces.js';
 import type { CellValue } from '../graphql/records.js';
+import { type DateText, readDate, readTime } from './date-text.js';
 import { readNumber } from './number-text.js';
 
 /*
@@ -52,38 +53,18 @@ const toSafeInteger = (text: string): CellValue => (Number.isSafeInteger(Number(
 
 const toFiniteNumber = (text: string): CellValue => (Number.isFinite(Number(text)) ? Number(text) : null);
 
-/** Returns an integer of any size as a string. Accepts a fraction of zeros, as in `12.00`. */
+/** Returns an integer of any size as a string. Accepts a fraction of zeros, as in `12.00`, or an exponent, as in `5e3`. */
 function toBigInteger(text: string): CellValue {
-  const integerPart = /^(-?\d+)(?:\.0+)?$/.exec(text)?.[1];
-  return integerPart === undefined ? null : String(BigInt(integerPart));
+  const [, digits, exponent = '0'] = /^(-?\d+)(?:\.0+|e\+?(\d\d?))?$/i.exec(text) ?? [];
+  return digits === undefined ? null : String(BigInt(digits) * 10n ** BigInt(exponent));
 }
 
-/** Matches `2026-01-31T12:00`, with optional seconds of up to nine decimal places. */
-const timePattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
-const dateLength = 'YYYY-MM-DD'.length;
-const millisecondTimeLength = 'YYYY-MM-DDThh:mm:ss.sss'.length;
-
-/** Converts the value of a `datetime-local` input, or a typed `2026-01-31 12:00`, to an ISO timestamp. The time is taken as UTC. */
-function parseTime(typedText: string): string | null {
-  const text = typedText.trim().replace(' ', 'T');
-  if (!timePattern.test(text)) return null;
-
-  const time = new Date(`${text.slice(0, millisecondTimeLength)}Z`);
-  if (Number.isNaN(time.getTime())) return null;
-
-  // `Date` silently turns February 30 into March 2.
-  const timestamp = time.toISOString();
-  if (!timestamp.startsWith(text.slice(0, dateLength))) return null;
-
-  // `Date` has only milliseconds, so finer digits are copied from the text.
-  const finerDigits = text.slice(millisecondTimeLength);
-  return timestamp.replace('Z', `${finerDigits}Z`);
-}
-
-function parseDay(text: string): string | null {
-  const midnight = parseTime(`${text.trim()}T00:00`);
-  return midnight?.slice(0, dateLength) ?? null;
-}
+const createDateInput = (control: 'day' | 'time', read: (text: string) => DateText): InputKind => ({
+  control,
+  operator: 'gte',
+  parse: (text) => read(text).value ?? null,
+  problem: (text) => read(text).problem ?? '',
+});
 
 /** Extracts the id from `12`, or from `12 · Research`, which is the text of a picked suggestion. */
 function parseGeneratedId(text: string): string | null {
@@ -122,18 +103,8 @@ const inputKinds: Readonly<Record<FieldDescription['input'], InputKind>> = {
   float: createNumberInput(toFiniteNumber, explainFraction),
   // A decimal stays a string, because a JavaScript number could lose digits.
   decimal: createNumberInput((text) => text, explainFraction),
-  day: {
-    control: 'day',
-    operator: 'gte',
-    parse: parseDay,
-    problem: () => 'Must be a date, such as 2026-01-31.',
-  },
-  time: {
-    control: 'time',
-    operator: 'gte',
-    parse: parseTime,
-    problem: () => 'Must be a date with a time, such as 2026-01-31 12:00.',
-  },
+  day: createDateInput('day', readDate),
+  time: createDateInput('time', readTime),
   // A generated integer id, or a reference to such an id.
   id: {
     control: 'text',
