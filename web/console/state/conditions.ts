@@ -115,9 +115,11 @@ export function listRelatedLabelFields(
 }
 
 /** Creates a condition with the default operator for the type of the field, and no value yet. */
-export function newCondition({ path, field }: FilterField): AddressCondition {
-  const { operator } = getInputKind(field);
-  return { path, operator: field.operators.includes(operator) ? operator : 'eq', text: '' };
+export function newCondition({ path, field, operators: offered }: FilterField): AddressCondition {
+  const findOffered = (wanted: string) => offered.find(({ name }) => name === wanted);
+  // A JSON field can only be tested for null.
+  const operator = findOffered(getInputKind(field).operator) ?? findOffered('eq') ?? offered[0];
+  return { path, operator: operator?.name ?? 'eq', text: '' };
 }
 
 /** Looks up the field and the operator that a condition names. Null if either is not available to the user. */
