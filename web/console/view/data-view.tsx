@@ -47,7 +47,8 @@ export function DataView({ spaces, address: requestedAddress, live }: Props) {
     if (requestedSpace === undefined && requestedName !== '') {
       setStatus(`The space ${requestedName} does not exist, or needs a permission.`);
     }
-    navigate(address, 'same');
+    // For a renamed space only the name is replaced, because the panel corrects the other choices.
+    navigate(requestedSpace === undefined ? address : { space: space.many }, 'same');
   }, [requestedName, space.many]);
 
   return (

@@ -53,15 +53,30 @@ test('a filter that cannot be applied is marked, and lists no rows', async () =>
 });
 
 test.each([
-  ['employees&bonus-gte=5', 'The filter bonus-gte does not exist'],
   ['rooms&remove=10', 'The space rooms does not exist'],
   ['employees&edit=77', 'This employee does not exist'],
-  ['employees&after=cut', 'Reset list'],
 ])('the outdated address %s gets a message', async (address, message) => {
   const page = await open(address);
   await see(page, message);
   expect(await page.locator('dialog .primary').count()).toBe(0);
 });
+
+test.each([
+  ['order=BONUS&direction=DESC', 'The sort order BONUS does not exist'],
+  ['bonus-gte=5', 'The filter bonus-gte does not exist'],
+  ['after=cut', 'The page of this link no longer exists'],
+])(
+  'a link with %s opens the list with a notice, which stays until the next list',
+  async (choices, message) => {
+    const page = await open(`employees&${choices}`);
+    await see(page, message);
+    await untilLoaded(page);
+    expect(page.url()).toMatch(/#space=employees$/);
+    await see(page, message);
+    await page.getByRole('button', { name: 'Salary' }).click();
+    await page.getByText(message).waitFor({ state: 'detached' });
+  },
+);
 
 test('a reference leads to exactly its row', async () => {
   const page = await open('employees');

@@ -11,6 +11,7 @@ import {
 } from '../../state/address.js';
 import { formatCount } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
+import { updateAddress } from '../../state/outdated-address.js';
 import { Button } from '../button.js';
 import { FileActions } from '../import-export/file-actions.js';
 import { lazy } from '../lazy.js';
@@ -18,6 +19,7 @@ import { closeDialog, navigate } from '../navigation.js';
 import { Tabs } from '../tabs.js';
 import { FeedStatus } from './feed-status.js';
 import { RecordList } from './record-list.js';
+import { useLinkNotice } from './use-link-notice.js';
 import { type RecordsState, useRecords } from './use-records.js';
 import { useRestartCount } from './use-restart-count.js';
 import { useSelection } from './use-selection.js';
@@ -41,7 +43,9 @@ interface Props {
 
 /** Shows the data of one space (a Tarantool table) as a list, as groups or as a single row, and the dialogs that change rows. */
 export function RecordsPanel(props: Props) {
-  const { spaces, space, address, live, setStatus } = props;
+  const { spaces, space, live, setStatus } = props;
+  const updated = updateAddress(props);
+  const { address } = updated;
   const [reloadCount, setReloadCount] = useState(0);
   const reload = () => setReloadCount((count) => count + 1);
   // Grows when the live updates must restart, such as after an election.
@@ -49,6 +53,7 @@ export function RecordsPanel(props: Props) {
   // The list is also loaded behind the groups, which take their filter from it. A new `revision` reloads the list.
   const listRequest = { spaces, space, address: removeGrouping(address), revision: reloadCount };
   const records = useRecords(listRequest, restartCount);
+  const linkNotice = useLinkNotice(props.address, updated, records.error);
   const selection = useSelection(address, records.page?.nodes ?? []);
 
   // The dialog for one row is part of the URL. The dialog that removes the checked rows is local state.
@@ -89,7 +94,12 @@ export function RecordsPanel(props: Props) {
 
   return (
     <>
-      <TitleRow {...props} records={records} onReload={reload} />
+      <TitleRow {...props} address={address} records={records} onReload={reload} />
+      {linkNotice !== null && (
+        <p class="notice outdated-link" role="alert">
+          {linkNotice}
+        </p>
+      )}
       {renderView()}
       {isRemovingSelection && (
         <RemoveDialog

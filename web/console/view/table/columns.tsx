@@ -1,6 +1,7 @@
 import { useRef } from 'preact/hooks';
 import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
 import type { ConsoleAddress } from '../../state/address.js';
+import { findFieldByName } from '../../state/outdated-address.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
@@ -42,8 +43,8 @@ export function getVisibleColumns(
   address: ConsoleAddress,
 ): readonly FieldDescription[] {
   const choice = address.columns || readStoredChoice(space);
-  const chosenNames = choice.split(',');
-  const isChosen = (field: FieldDescription) => chosenNames.includes(field.name);
+  const chosenFields = choice.split(',').map((name) => findFieldByName(space, name));
+  const isChosen = (field: FieldDescription) => chosenFields.includes(field);
 
   if (!space.fields.some(isChosen)) return [...space.fields];
   return space.fields.filter((field) => field.isKey || isChosen(field));
