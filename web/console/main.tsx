@@ -4,6 +4,7 @@ import { render } from 'preact';
 import { App } from './view/app.js';
 import { keepFocus } from './view/keep-focus.js';
 import { pasteValues } from './view/paste-values.js';
+import { forgetUndoStepsWithToken } from './view/table/undo-steps.js';
 
 const root = document.getElementById('console');
 if (root !== null) {
@@ -11,5 +12,6 @@ if (root !== null) {
   root.replaceChildren();
   keepFocus(root);
   document.addEventListener('paste', pasteValues);
+  forgetUndoStepsWithToken();
   render(<App />, root);
 }

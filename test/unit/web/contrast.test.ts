@@ -29,6 +29,8 @@ const pairs: readonly (readonly [string, string, number])[] = [
   ['accent', 'good-soft', 4.5],
   ['good', 'good-soft', 4.5],
   ['good', 'surface', 3],
+  ['ink', 'good-soft', 4.5],
+  ...[0, 1, 2, 3, 4, 5].map((tint) => ['ink', `tint-${tint}`, 4.5] as const),
 ];
 
 const css = await readFile(join(packageRoot, 'web/console/style/base.css'), 'utf8');

@@ -115,13 +115,15 @@ test('the list follows 10,000 changes and an expired cursor', async () => {
   await untilFeed(page, 'Live');
 });
 
-test('cells that are typed during a failover are all saved', async () => {
+test('cells that are typed or undone during a failover are all saved', async () => {
   const page = await open();
   await page.locator('[data-id="11"] [data-field=salary]').click();
   await page.keyboard.type('101\n102\n10');
   const leader = await cluster().waitForLeader();
   await cluster().kill(leader);
-  await page.keyboard.type('3\n104\n');
+  await page.keyboard.type('3\n104\n105\n');
+  await page.keyboard.press('Control+z');
+  await page.getByText('Undone: Salary of P15').waitFor();
   await page.locator('[data-state]').first().waitFor({ state: 'detached' });
   expect(await gateway.ask('{ employees(first: 5) { nodes { salary } } }')).toEqual({
     employees: { nodes: [101, 102, 103, 104, 15].map((salary) => ({ salary })) },

@@ -107,6 +107,17 @@ test('a cell offers the next values, completes a room of its hotel, and explains
   ]);
 });
 
+test('Ctrl-Z cannot go back against the transitions', async () => {
+  const page = await open('bookings&id=4');
+  await cell(page, 4, 'status').press('Enter');
+  await page.keyboard.type('conf\n');
+  await page.keyboard.press('Control+z');
+  await texts(page.getByTestId('undo')).toEqual([
+    expect.stringMatching(/^Status of Dee was not undone\. .*confirmed/),
+  ]);
+  await texts(cell(page, 4, 'status').locator('.value-badge')).toEqual(['confirmed']);
+});
+
 test('a selection is offered what all its rows can get, and a violation names its row', async () => {
   const page = await open('bookings', { width: 390 });
   await page.getByLabel('Select Ann').check();

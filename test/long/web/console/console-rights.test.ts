@@ -46,6 +46,12 @@ test('without salaries:read, salaries are hidden and employees can be edited', a
     (await employeeRows(page)).includes('1 | John Doe | Director | hidden'),
   );
 
+  await page.locator('[data-id="2"] [data-field=salary]').click();
+  await page.keyboard.type('4100\n');
+  await page.keyboard.press('Control+z');
+  await page.getByText('Salary of Jane Smith was not undone. Its previous value was hidden').waitFor();
+  expect(gateway.replicaSet.employees.rows.get(2)?.[3]).toBe(4100);
+
   await page.getByRole('button', { name: 'Add employee' }).click();
   for (const [field, text] of [
     ['name', 'Ada Lovelace'],

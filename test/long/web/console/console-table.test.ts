@@ -80,6 +80,14 @@ const press = async (page: Page, ...keys: readonly string[]) => {
   for (const key of keys) await page.keyboard.press(key);
 };
 
+/** True if both ends of the element are on the screen, and below no other element. */
+const isUncovered = (page: Page, selector: string) =>
+  page.evaluate<boolean>(`{
+    const element = document.querySelector('${selector}');
+    const { left, right, top } = element.getBoundingClientRect();
+    [left + 2, right - 2].every((x) => element.contains(document.elementFromPoint(x, top + 9)));
+  }`);
+
 /** Holds the requests back until the returned function is called. */
 async function holdRequests(page: Page): Promise<() => void> {
   const hold = new AbortController();
@@ -111,15 +119,28 @@ describe('the layout', () => {
     expect(await cell(page, 2, 'note').getAttribute('title')).toBe(note);
   });
 
-  test('at 390 px has cards with their ids', async () => {
-    const page = await open('&columns=title,price,note', { width: 390 });
-    await cell(page, 2, 'id').getByRole('link', { name: '2' }).hover();
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
-    await page.getByLabel('Select Part 1', { exact: true }).check();
-    await cell(page, 2, 'price').dblclick();
-    await savePicture(page, 'table-cards');
+  test.each([
+    [390, 844],
+    [360, 640],
+  ])('of a phone with %s x %s px has five rows on the first screen', async (width, height) => {
+    const page = await open('&order=PRICE', { width, height });
+    const fifth = await cell(page, 5, 'title').boundingBox();
+    expect((fifth?.y ?? NaN) + (fifth?.height ?? NaN)).toBeLessThan(height);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
     await cell(page, 2, 'id').getByRole('link').click();
     expect(page.url()).toContain('row=2');
+  });
+
+  test.each([1280, 390])('at %s px keeps the label in view, and never over the focus', async (width) => {
+    const page = await open('', { width });
+    await cell(page, 2, 'title').click();
+    for (const key of ['End', ...range(1, 14).map(() => 'ArrowLeft')]) {
+      await press(page, key);
+      expect([await isUncovered(page, ':focus'), await isUncovered(page, '[data-id="2"] th')]).toEqual([
+        true,
+        true,
+      ]);
+    }
   });
 });
 
@@ -232,6 +253,10 @@ describe('cells', () => {
     await poll(() => stored('price', 3)).toEqual([1, 2, 33]);
     await page.locator('[data-state=saving]').waitFor({ state: 'detached' });
     await savePicture(page, 'table-errors');
+    expect((await cell(page, 2, 'price').boundingBox())?.height).toBeLessThan(40);
+    expect(await page.locator('.list-message.failed').innerText()).toMatch(/^Price of Part 2: .* to 9000/);
+    await cell(page, 1, 'price').click();
+    expect(await isUncovered(page, ':focus .cell-problem')).toBe(true);
     await button(page, 'Next').click();
     await page.getByText('Price of part 1, “abc”: Must be an integer.').waitFor();
     await chooseSpace(page, 'Makers');
@@ -285,6 +310,88 @@ describe('cells', () => {
     await savePicture(page, 'table-conflict');
     await press(page, 'ArrowUp', 'Enter', 'Enter');
     await poll(() => stored('price', 1)).toEqual([42]);
+  });
+});
+
+test('a double click edits a reference, and its arrow or Alt-Enter follows it', async () => {
+  const page = await open('&columns=title,makerId');
+  await cell(page, 1, 'makerId')
+    .getByText('Acme')
+    .dblclick({ position: { x: 35, y: 8 } });
+  await page.keyboard.type('Bolt');
+  await press(page, 'Tab');
+  await poll(() => stored('makerId', 2)).toEqual(['2', '1']);
+  await page.getByRole('link', { name: 'Go to Bolt' }).click();
+  await page.waitForURL(/space=makers&row=2$/);
+  await page.goBack();
+  await cell(page, 2, 'makerId').press('Alt+Enter');
+  await page.waitForURL(/space=makers&row=1$/);
+});
+
+test('a date is typed into a cell, or pasted into a form, as in an imported file', async () => {
+  const page = await open('&columns=title,due');
+  await cell(page, 1, 'due').click();
+  await page.keyboard.type('24.3.2025\n03/04/2025\n');
+  await cell(page, 2, 'due').getByText('enter 3 Apr 2025 or 4 Mar 2025').waitFor();
+
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await button(page, 'Edit Part 3').click();
+  const input = page.locator('dialog [name=due]');
+  for (const text of ['March 25th, 2025', '03/04/2025']) {
+    await page.evaluate(`navigator.clipboard.writeText('${text}')`);
+    await input.press('Control+v');
+  }
+  expect(await page.evaluate('document.activeElement.validationMessage')).toContain('two meanings');
+  expect(await input.inputValue()).toBe('2025-03-25');
+  await button(page, 'Save').click();
+  await poll(() => stored('due', 3)).toEqual(['2025-03-24', null, '2025-03-25']);
+});
+
+describe('Ctrl-Z', () => {
+  const untilUndoSays = (page: Page, text: string) => page.getByTestId('undo').getByText(text).waitFor();
+
+  test('takes back one cell after the other, also cells that are still being saved or were refused', async () => {
+    const page = await open('&columns=title,price', { intercepts: true });
+    const release = await holdRequests(page);
+    await cell(page, 1, 'price').click();
+    await page.keyboard.type('11\n12\nabc\n');
+    await press(page, 'Control+z', 'Meta+z');
+    release();
+    await untilUndoSays(page, 'Undone: Price of Part 2, from “12” back to “2”.');
+    expect(await stored('price', 3)).toEqual([11, 2, 3]);
+    expect(await page.locator('[data-state]').count()).toBe(0);
+
+    await press(page, 'Enter', '7', 'Control+z');
+    expect(await page.locator('.editor input').inputValue()).toBe('4');
+    await press(page, 'Escape');
+    await button(page, 'Undo').click();
+    await untilUndoSays(page, 'from “11” back to “1”');
+    await cell(page, 1, 'price').and(page.locator(':focus')).getByText('1', { exact: true }).waitFor();
+    await press(page, 'Control+z');
+    await untilUndoSays(page, 'Nothing to undo.');
+  });
+
+  test('stops at a dialog, at a removed row, and at a cell that another user has changed', async () => {
+    const page = await open('&columns=title,price');
+    await cell(page, 1, 'price').click();
+    await page.keyboard.type('11\n12\n13\n');
+    await poll(() => stored('price', 3)).toEqual([11, 12, 13]);
+    await button(page, 'Edit Part 4').click();
+    await page.locator('dialog [name=price]').fill('14');
+    await press(page, 'Enter');
+    await page.locator('dialog').waitFor({ state: 'detached' });
+    await write(`parts:update(1, {{'=', 2, 'Theirs'}}) parts:update(2, {{'=', 3, 77}}) parts:delete(3)`);
+
+    for (const message of [
+      'A change by a form, a paste or an import cannot be undone.',
+      'Price of Part 3 was not undone. This part no longer exists.',
+      'Price of Part 2 was not undone. It was changed again after you saved it.',
+      'Undone: Price of Theirs',
+    ]) {
+      await press(page, 'Control+z');
+      await untilUndoSays(page, message);
+    }
+    expect(await stored('price', 3)).toEqual([1, 77, 14]);
   });
 });
 

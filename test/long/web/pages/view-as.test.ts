@@ -94,6 +94,9 @@ describe('in the pages', () => {
     const { page } = await open(place.url);
     expect(await firstRow(page)).toMatch(/\d$/);
     await seeInCluster(page, /^Kill/);
+    await page.locator('[data-id="2"] [data-field=position]').click();
+    await page.keyboard.type('Intern\n');
+    await button(page, 'Undo').waitFor();
 
     await viewAs(page, 'Zoë', ['employees:read', 'cluster:read']);
     expect(await firstRow(page)).toMatch(/hidden$/);
@@ -111,6 +114,7 @@ describe('in the pages', () => {
     await seeText(page, 'main', /no space that you can read/);
     await viewAs(page, 'unrestricted');
     await button(page, 'Add employee').waitFor();
+    expect(await button(page, 'Undo').count()).toBe(0);
     await seeInCluster(page, /^Make leader/);
   });
 

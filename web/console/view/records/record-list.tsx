@@ -7,6 +7,7 @@ import { useCellEdits } from '../table/cell-edits.js';
 import { ColumnChooser, getVisibleColumns } from '../table/columns.js';
 import { Pager, PageSizeSelect } from '../table/pager.js';
 import { SelectionActions } from '../table/selection-actions.js';
+import { UndoControl } from '../table/undo-control.js';
 import { UnsavedCount, UnsavedElsewhere } from '../table/unsaved-cells.js';
 import { type HeldRows, useHeldRows } from '../table/use-held-rows.js';
 import { FallbackSearchNotice, ListErrorNotice, SearchScopeNotice, ShortListNotice } from './list-notices.js';
@@ -103,12 +104,13 @@ function ListFooter({
           live={live}
           onReload={onReload}
         />
-        <UnsavedCount space={space} rows={isLoading ? [] : held.rows} live={live} />
         {held.isOutdated && (
           <Button kind="small" onPress={onReload}>
             Sort rows again
           </Button>
         )}
+        {space.can.update && <UndoControl key={`undo ${space.many}`} space={space} live={live} />}
+        <UnsavedCount space={space} rows={isLoading ? [] : held.rows} live={live} />
       </div>
       <ReadSourceSelect
         address={address}

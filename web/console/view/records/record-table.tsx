@@ -3,6 +3,7 @@ import { camelCaseToTitle } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { copyCells } from '../table/copy-cells.js';
 import type { Grid, GridCursor } from '../table/grid.js';
+import { choosePinnedColumns, measurePinnedColumns, revealColumn } from '../table/pinned-columns.js';
 import { TableHead } from '../table/table-head.js';
 import { TableRow } from '../table/table-row.js';
 import type { HeldRows } from '../table/use-held-rows.js';
@@ -22,6 +23,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
     space,
     address,
     columns,
+    pinnedColumns: choosePinnedColumns({ space, columns }),
     selection,
     selectableRows: records.page?.nodes ?? [],
     cursor: resolveCursor(chosenCursor, rows, columns),
@@ -43,6 +45,15 @@ export function RecordTable({ space, address, columns, selection, records, held 
     return () => document.removeEventListener('copy', onCopy);
   });
 
+  // The widths of the columns change with the window, and with the values of the cells.
+  useLayoutEffect(() => {
+    const element = scroller.current;
+    if (element === null) return undefined;
+    const observer = new ResizeObserver(() => measurePinnedColumns(element));
+    for (const header of element.querySelectorAll('thead th')) observer.observe(header);
+    return () => observer.disconnect();
+  }, [columns.map(({ name }) => name).join()]);
+
   // Scrolls to the first row when the user chooses another page or another order.
   useLayoutEffect(
     () => scroller.current?.scrollTo({ top: 0 }),
@@ -51,7 +62,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
 
   return (
     // The container is no tab stop: keyboard users scroll it by moving between cells.
-    <div ref={scroller} class="scroll rows" tabIndex={-1}>
+    <div ref={scroller} class="scroll rows" tabIndex={-1} onFocusIn={revealKeyboardFocus}>
       <table
         class="records"
         role="grid"
@@ -69,6 +80,11 @@ export function RecordTable({ space, address, columns, selection, records, held 
       </table>
     </div>
   );
+}
+
+/** A click must not scroll the table: the second click of a double click would hit another cell. */
+function revealKeyboardFocus({ target }: FocusEvent): void {
+  if (target instanceof Element && target.matches(':focus-visible')) revealColumn(target);
 }
 
 /**

@@ -16,6 +16,7 @@ import { Button } from '../button.js';
 import { FileActions } from '../import-export/file-actions.js';
 import { lazy } from '../lazy.js';
 import { closeDialog, navigate } from '../navigation.js';
+import { recordDialogWrite } from '../table/undo-steps.js';
 import { Tabs } from '../tabs.js';
 import { FeedStatus } from './feed-status.js';
 import { RecordList } from './record-list.js';
@@ -63,6 +64,7 @@ export function RecordsPanel(props: Props) {
 
   function finishDialog(message: string, written?: WritePayload): void {
     setStatus(linkMessageToAddedRow(message, address, written));
+    recordDialogWrite(space);
     selection.select([]);
     reload();
     if (isRemovingSelection) closeSelectionDialog();

@@ -1,11 +1,11 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { listAllowedValues } from '../../state/allowed-values.js';
 import { listSharedValues } from '../../state/shared-values.js';
-import { formatFieldTitle, formatInputText, formatRowName } from '../../state/values.js';
+import { formatInputText } from '../../state/values.js';
 import { ValueInput } from '../records/value-input.js';
 import { readCellState, saveCell, updateCellDraft } from './cell-edits.js';
 import { type FocusMove, moveCellFocus } from './grid-focus.js';
-import type { GridCell } from './grid.js';
+import { formatCellName, type GridCell } from './grid.js';
 
 interface Props {
   readonly cell: GridCell;
@@ -20,7 +20,7 @@ interface Props {
 /** The input inside a table cell. Its text is saved when the focus leaves it, unless the user presses Escape. */
 export function CellEditor(props: Props) {
   const { cell, onClose, onReachEdge } = props;
-  const { space, row, field } = cell;
+  const { space, field } = cell;
   const { text, setText, hadProblem, finish } = useEditorText(props);
   const newestRow = readCellState(cell).row;
   const container = useRef<HTMLDivElement>(null);
@@ -77,7 +77,7 @@ export function CellEditor(props: Props) {
         field={isDate ? { ...field, input: 'code' } : field}
         value={text}
         placeholder={isDate ? (field.example ?? undefined) : undefined}
-        aria-label={`${formatFieldTitle(field)} of ${formatRowName(space, row)}`}
+        aria-label={formatCellName(cell)}
         aria-invalid={hadProblem}
         allowedValues={listAllowedValues(field, [newestRow])}
         sharedValues={listSharedValues({ space, form: { row: newestRow, edits: {} } }, field)}

@@ -11,6 +11,7 @@ import {
 } from './cell-drafts.js';
 import { CellWriteQueue } from './cell-write-queue.js';
 import type { GridCell } from './grid.js';
+import { recordCellWrite } from './undo-steps.js';
 import { type CellWriteOutcome, writeCell } from './write-cell.js';
 import { WrittenRowCache } from './written-row-cache.js';
 
@@ -32,8 +33,8 @@ export interface CellState {
 }
 
 // The queue and the cache belong to no component, because writes go on after the user has left the table.
-const writeQueue = new CellWriteQueue(notifyCellListeners);
-const writtenRows = new WrittenRowCache();
+export const writeQueue = new CellWriteQueue(notifyCellListeners);
+export const writtenRows = new WrittenRowCache();
 
 /** Returns what a cell should show now. */
 export function readCellState(cell: GridCell): CellState {
@@ -113,6 +114,7 @@ async function sendDraft(cell: GridCell, signal: AbortSignal): Promise<void> {
   if (outcome.kind !== 'failed') {
     writtenRows.remember(cell, { storedRow: outcome.storedRow, expectedValue: edit.seen });
   }
+  recordCellWrite(cell, edit, outcome);
   applyOutcomeToDraft(cell, edit.text, outcome);
 }
 

@@ -12,6 +12,11 @@ export class CellWriteQueue {
     this.#onWriteEnded = onWriteEnded;
   }
 
+  /** True if no write is queued or in flight. */
+  get isIdle(): boolean {
+    return this.#lastWriteByCell.size === 0;
+  }
+
   /** True if a write of the cell is queued or in flight. */
   isPending(cellKey: string): boolean {
     return this.#lastWriteByCell.has(cellKey);

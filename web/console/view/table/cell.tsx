@@ -1,14 +1,17 @@
-import { isSerialId, type FieldDescription } from '../../../spaces.js';
-import { getCellValue, type ApiRow } from '../../graphql/records.js';
-import { formatConsoleAddress, buildSpaceAddress, escapeRowId } from '../../state/address.js';
+import { useLayoutEffect } from 'preact/hooks';
+import type { FieldDescription } from '../../../spaces.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js';
 import { formatUntruncatedValue } from '../../state/copied-text.js';
-import { formatFieldTitle, formatValue, hasNumberInput } from '../../state/values.js';
+import { formatValue } from '../../state/values.js';
 import { CellEditor } from './cell-editor.js';
 import { type CellState, discardCellEdit, readCellState, saveCell } from './cell-edits.js';
-import { moveCellFocus } from './grid-focus.js';
+import { placeCellPopup } from './cell-popup.js';
+import { CellValue } from './cell-value.js';
+import { findCurrentCell, moveCellFocus } from './grid-focus.js';
 import { beginCellEdit } from './grid-keys.js';
 import type { Grid } from './grid.js';
+import { getColumnClass } from './pinned-columns.js';
 
 interface Props {
   readonly grid: Grid;
@@ -18,14 +21,6 @@ interface Props {
 
 /** The maximum number of characters in a tooltip. The editor and the page of the row show the whole text. */
 const maxTooltipLength = 1_000;
-
-/** Returns the CSS class that aligns a column of numbers. A reference shows a label, even if it stores a number. */
-export const getColumnClass = (field: FieldDescription): string =>
-  hasNumberInput(field) && field.relation === null ? 'number' : '';
-
-/** Returns the link to the page that shows one row of the table. */
-export const buildRowPageLink = ({ address }: Grid, { id }: ApiRow): string =>
-  formatConsoleAddress({ ...address, row: escapeRowId(id) });
 
 /** A cell of the editable table. It shows the stored value or the user's unsaved edit, and holds the editor while that is open. */
 export function Cell({ grid, row: listedRow, field }: Props) {
@@ -45,10 +40,6 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   const tabIndex = hasCursor ? 0 : -1;
 
   const text = edit?.text ?? formatValue(row, field);
-  const link = edit === null ? buildCellLink({ grid, row, field }) : null;
-  // The link of a primary key needs no tab stop: the row's "Open" link leads to the same page.
-  const linkTabIndex = field.relation === null ? -1 : tabIndex;
-  const isMuted = isSerialId(field) || getCellValue(row, field) === null;
   // `space.label` is the field that names a row, such as `title`.
   const isRowHeader = field.name === space.label;
   const Tag = isRowHeader ? 'th' : 'td';
@@ -56,43 +47,47 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   /** Makes this cell the current cell of the table (the cursor). Also closes the editor, and unlocks the cell. */
   const moveCursorHere = () => grid.moveCursor(row.id, field.name);
 
-  /** Only a truncated cell has a tooltip. The style sheet shows it while the cell has the focus, too. */
-  function updateTooltip({ currentTarget: element }: { currentTarget: HTMLElement }): void {
+  /** Only a refused or truncated cell has a tooltip. The style sheet shows its text while the cell has the focus, too. */
+  function updateTooltip(element: HTMLElement): void {
     const isTruncated = isValueOverflowing(element) || text.endsWith('…');
-    if (isTruncated) element.title = shortenForTooltip(edit?.text ?? formatUntruncatedValue(row, field));
+    if (problem !== null) element.title = problem;
+    else if (isTruncated) element.title = shortenForTooltip(edit?.text ?? formatUntruncatedValue(row, field));
     else element.removeAttribute('title');
+    placeCellPopup(element);
   }
+
+  // The value or the problem of a cell can change while the cell has the focus.
+  useLayoutEffect(() => {
+    const element = hasCursor ? findCurrentCell() : null;
+    if (element?.matches(':focus-within') === true) updateTooltip(element);
+  }, [text, problem]);
 
   return (
     <Tag
       scope={isRowHeader ? 'row' : undefined}
-      class={getColumnClass(field)}
+      class={getColumnClass(grid, field)}
       tabIndex={tabIndex}
       aria-readonly={!canChangeValue(field, row)}
+      aria-invalid={problem === null ? undefined : true}
       data-field={field.name}
-      data-label={formatFieldTitle(field)}
       data-state={getSaveStatus(state)}
       onFocus={(event) => {
-        updateTooltip(event);
+        updateTooltip(event.currentTarget);
         moveCursorHere();
       }}
       onClick={() => {
         if (isLocked) moveCursorHere();
       }}
-      onPointerEnter={updateTooltip}
+      onPointerEnter={(event) => updateTooltip(event.currentTarget)}
       onDblClick={() => {
         if (!isEditing) beginCellEdit(grid, cell, 'amend');
       }}
     >
-      <span class={isMuted ? 'value muted' : 'value'}>
-        {link === null ? (
-          text
-        ) : (
-          <a href={link} tabIndex={linkTabIndex}>
-            {text}
-          </a>
-        )}
-      </span>
+      {edit === null ? (
+        <CellValue grid={grid} row={row} field={field} tabIndex={tabIndex} />
+      ) : (
+        <span class="value">{text}</span>
+      )}
       {isEditing && (
         <CellEditor
           cell={cell}
@@ -147,16 +142,6 @@ function CellButton({ label, tabIndex, onPress }: CellButtonProps) {
       {label}
     </button>
   );
-}
-
-/** Links a reference to the row that it refers to, and a primary key to its own row. Returns null for other cells. */
-function buildCellLink({ grid, row, field }: Props): string | null {
-  const value = getCellValue(row, field);
-  if (field.relation !== null && value !== null) {
-    const relatedList = buildSpaceAddress(grid.address, field.relation.many);
-    return formatConsoleAddress({ ...relatedList, row: escapeRowId(String(value)) });
-  }
-  return field.isKey ? buildRowPageLink(grid, row) : null;
 }
 
 /** Returns undefined if the cell has no unsaved edit. */

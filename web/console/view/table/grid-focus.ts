@@ -1,3 +1,5 @@
+import { revealColumn } from './pinned-columns.js';
+
 /*
  * Finds and moves the keyboard focus in the editable table. These functions work on the DOM, not on component state:
  * the focus moves without waiting for a render, so the next key already reaches the new cell.
@@ -61,11 +63,20 @@ export function moveCellFocus(origin: Element, move: FocusMove): boolean {
   const targetColumn = cell === null ? 0 : listCells(row).indexOf(cell) + columnOffset;
   const targetCell = getAtClampedIndex(listCells(targetRow), targetColumn);
 
-  // `scrollIntoView` does the scrolling, because `focus` would leave a partly hidden cell as it is, and center a cell that is out of sight.
-  targetCell?.focus({ preventScroll: true });
-  targetCell?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  if (targetCell !== undefined) focusCell(targetCell);
   return targetCell !== cell;
 }
+
+/** Scrolls a cell into view and focuses it. `focus` alone would leave a partly hidden cell as it is, and center a cell that is out of sight. */
+export function focusCell(cell: HTMLElement): void {
+  cell.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+  revealColumn(cell);
+  cell.focus({ preventScroll: true });
+}
+
+/** Returns null if the table does not show this cell. */
+export const findCell = (rowId: string, fieldName: string) =>
+  document.querySelector<HTMLElement>(`[data-id="${CSS.escape(rowId)}"] > [data-field="${fieldName}"]`);
 
 function getAtClampedIndex<Item>(items: readonly Item[], index: number): Item | undefined {
   const clampedIndex = Math.max(0, Math.min(index, items.length - 1));

@@ -4,6 +4,7 @@ import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js
 import { navigate } from '../navigation.js';
 import { toggleRows } from '../records/use-selection.js';
 import { discardCellEdit, readCellState } from './cell-edits.js';
+import { buildReferenceLink, buildRowPageLink } from './cell-value.js';
 import { type FocusMove, moveCellFocus } from './grid-focus.js';
 import type { Grid, GridCell } from './grid.js';
 
@@ -79,7 +80,7 @@ export function beginCellEdit(grid: Grid, cell: GridCell, mode: 'amend' | 'repla
 }
 
 /** Runs the command of a key. Returns false if the key has no command in this cell. */
-function runShortcut({ key, ctrlKey, metaKey }: KeyboardEvent, grid: Grid, cell: GridCell): boolean {
+function runShortcut({ key, ctrlKey, metaKey, altKey }: KeyboardEvent, grid: Grid, cell: GridCell): boolean {
   if (key === ' ') {
     toggleRows(grid.selection, [cell.row]);
     return true;
@@ -92,6 +93,11 @@ function runShortcut({ key, ctrlKey, metaKey }: KeyboardEvent, grid: Grid, cell:
     const hasFailedEdit = readCellState(cell).problem !== null;
     if (hasFailedEdit) discardCellEdit(cell);
     else grid.selection.select([]);
+    return true;
+  }
+  if (key === 'Enter' && altKey) {
+    location.hash =
+      buildReferenceLink(grid, readCellState(cell).row, cell.field) ?? buildRowPageLink(grid, cell.row);
     return true;
   }
   if (key === 'Enter' || key === 'F2') {

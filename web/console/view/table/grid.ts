@@ -1,6 +1,7 @@
 import type { FieldDescription, SpaceDescription } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
+import { formatFieldTitle, formatRowName } from '../../state/values.js';
 import type { RowSelection } from '../records/use-selection.js';
 
 /** One field of one row of a space (a Tarantool table). */
@@ -9,6 +10,10 @@ export interface GridCell {
   readonly row: ApiRow;
   readonly field: FieldDescription;
 }
+
+/** Returns a name such as `Price of Desk lamp`. */
+export const formatCellName = ({ space, row, field }: GridCell): string =>
+  `${formatFieldTitle(field)} of ${formatRowName(space, row)}`;
 
 /**
  * - `amend`: the editor of the cell is open, and began with the current text.
@@ -33,6 +38,8 @@ export interface Grid {
   /** The parsed URL fragment, with the filter, order and page of the list. */
   readonly address: ConsoleAddress;
   readonly columns: readonly FieldDescription[];
+  /** The columns that stay in view while the table scrolls sideways. */
+  readonly pinnedColumns: readonly FieldDescription[];
   /** The rows of the current page. The table may also show rows that have left the page; they cannot be selected. */
   readonly selectableRows: readonly ApiRow[];
   readonly selection: RowSelection;

@@ -3,6 +3,7 @@ import type { LiveState } from '../../state/live-state.js';
 import { Button } from '../button.js';
 import { lazy } from '../lazy.js';
 import type { Grid } from './grid.js';
+import { recordDialogWrite } from './undo-steps.js';
 
 const SetFieldDialog = lazy(async () => (await import('./set-field-dialog.js')).SetFieldDialog);
 
@@ -28,6 +29,7 @@ export function SelectionActions({ space, selection, live, onReload }: Props) {
 
   function finishDialog(message: string): void {
     setIsDialogOpen(false);
+    recordDialogWrite(space);
     setStatus(message);
     onReload();
   }

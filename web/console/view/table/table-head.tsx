@@ -2,8 +2,8 @@ import type { FieldDescription } from '../../../spaces.js';
 import { type ConsoleAddress, firstPage } from '../../state/address.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { navigate } from '../navigation.js';
-import { getColumnClass } from './cell.js';
 import type { Grid } from './grid.js';
+import { getColumnClass } from './pinned-columns.js';
 import { SelectionCheckbox } from './table-row.js';
 
 type SortState = 'none' | 'ascending' | 'descending';
@@ -12,7 +12,7 @@ const sortArrows: Record<SortState, string> = { none: '', ascending: '↑', desc
 
 /** The header row of the editable table. A click on a title sorts the list by changing the address (the URL fragment). */
 export function TableHead({ grid }: { readonly grid: Grid }) {
-  const { address, columns, selectableRows, selection } = grid;
+  const { columns, selectableRows, selection } = grid;
   return (
     <thead>
       <tr>
@@ -20,7 +20,7 @@ export function TableHead({ grid }: { readonly grid: Grid }) {
           <SelectionCheckbox label="Select all on this page" rows={selectableRows} selection={selection} />
         </th>
         {columns.map((field) => (
-          <ColumnHeader key={field.name} field={field} address={address} />
+          <ColumnHeader key={field.name} field={field} grid={grid} />
         ))}
         <th scope="col" class="actions">
           <span class="visually-hidden">Actions</span>
@@ -30,12 +30,13 @@ export function TableHead({ grid }: { readonly grid: Grid }) {
   );
 }
 
-function ColumnHeader({ field, address }: { field: FieldDescription; address: ConsoleAddress }) {
+function ColumnHeader({ field, grid }: { field: FieldDescription; grid: Grid }) {
+  const { address } = grid;
   // `order` is the API's name for sorting by this field, or null if the list cannot be sorted by it.
   const { order } = field;
   const sortState = getSortState(field, address);
   return (
-    <th scope="col" class={getColumnClass(field)} aria-sort={sortState}>
+    <th scope="col" class={getColumnClass(grid, field)} aria-sort={sortState}>
       {order === null ? (
         formatFieldTitle(field)
       ) : (

@@ -6,7 +6,8 @@ import { formatRowName } from '../../state/values.js';
 import { navigate } from '../navigation.js';
 import { includesRow, type RowSelection, toggleRows } from '../records/use-selection.js';
 import { readCellState } from './cell-edits.js';
-import { buildRowPageLink, Cell } from './cell.js';
+import { buildRowPageLink } from './cell-value.js';
+import { Cell } from './cell.js';
 import { handleRowKey } from './grid-keys.js';
 import type { Grid } from './grid.js';
 

@@ -1,5 +1,6 @@
 import { useLayoutEffect } from 'preact/hooks';
 import { camelCaseToWords, camelCaseToTitle, type SpaceDescription } from '../../../spaces.js';
+import type { ApiRow } from '../../graphql/records.js';
 import { formatConsoleAddress, buildSpaceAddress, escapeRowId } from '../../state/address.js';
 import { formatCountWithNoun } from '../../state/format.js';
 import type { LiveState } from '../../state/live-state.js';
@@ -8,7 +9,8 @@ import { truncateEnd } from '../../state/messages.js';
 import { Button } from '../button.js';
 import { PendingNotice } from '../pending-notice.js';
 import { discardCellEdit, retryCellEdit, useCellEdits } from './cell-edits.js';
-import type { Grid } from './grid.js';
+import { focusCell } from './grid-focus.js';
+import { formatCellName, type Grid } from './grid.js';
 import { listRetryableEdits, listStalledEdits, listUnsavedEdits, type UnsavedEdit } from './unsaved-edits.js';
 
 /*
@@ -27,7 +29,8 @@ interface Props extends Pick<Grid, 'space' | 'address' | 'columns'> {
 export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows' | 'live'>) {
   const visibleRows = rows.map(({ row }) => row);
   const retryableEdits = listRetryableEdits(space, visibleRows);
-  const stalledCount = listStalledEdits(space).length;
+  const stalledEdits = listStalledEdits(space);
+  const stalledCount = stalledEdits.length;
   const savingCount = listUnsavedEdits(space).length - stalledCount;
 
   // If the response to a write was lost, the edit is left behind although the row already has its value. Such edits are discarded.
@@ -55,6 +58,7 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
           Save all
         </Button>
       )}
+      <NewestProblem space={space} edits={stalledEdits} rows={visibleRows} />
       {savingCount > 0 && (
         <PendingNotice live={live} action={`Saving ${formatCountWithNoun(savingCount, 'cell')}`} />
       )}
@@ -62,11 +66,30 @@ export function UnsavedCount({ space, rows, live }: Pick<Props, 'space' | 'rows'
   );
 }
 
+interface NewestProblemProps extends Pick<Props, 'space'> {
+  readonly edits: readonly UnsavedEdit[];
+  readonly rows: readonly ApiRow[];
+}
+
+/** Says why the last refused cell of this page was refused. The cell shows its message only while it has the focus, which has moved on. */
+function NewestProblem({ space, edits, rows }: NewestProblemProps) {
+  const edit = edits.findLast(({ rowId }) => rows.some(({ id }) => id === rowId));
+  const row = rows.find(({ id }) => id === edit?.rowId);
+  const field = space.fields.find(({ name }) => name === edit?.fieldName);
+  if (edit === undefined || row === undefined || field === undefined) return null;
+
+  return (
+    <span class="list-message failed">
+      {formatCellName({ space, row, field })}: {edit.problem}
+    </span>
+  );
+}
+
 /** Focuses the first failed cell of the table, or else the first link of `UnsavedElsewhere`. */
 function focusFirstStalledEdit(): void {
   const failedCell = document.querySelector<HTMLElement>('[data-state=failed]');
-  const target = failedCell ?? document.querySelector<HTMLElement>('.unsaved a');
-  target?.focus();
+  if (failedCell === null) document.querySelector<HTMLElement>('.unsaved a')?.focus();
+  else focusCell(failedCell);
 }
 
 /** Lists the stalled edits whose cells the table does not show: they are on another page, or in a hidden column. */
