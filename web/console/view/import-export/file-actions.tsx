@@ -4,6 +4,7 @@ import type { ConsoleListRequest } from '../../state/list-request.js';
 import { Button } from '../button.js';
 import { lazy } from '../lazy.js';
 import { type PasteCorner, findPasteCorner } from '../table/grid-focus.js';
+import { recordDialogWrite } from '../table/undo-steps.js';
 
 const ExportDialog = lazy(async () => (await import('./export-dialog.js')).ExportDialog);
 const ImportDialog = lazy(async () => (await import('./import-dialog.js')).ImportDialog);
@@ -67,6 +68,7 @@ function ButtonsAndDialogs({ onFinish, ...list }: Props) {
 
   function closeDialog(message?: string): void {
     setDialog(null);
+    if (message !== undefined && dialog?.kind === 'import') recordDialogWrite(list.space);
     if (message !== undefined) onFinish(message);
   }
 
