@@ -347,9 +347,9 @@ test('a date is typed into a cell, or pasted into a form, as in an imported file
   await poll(() => stored('due', 3)).toEqual(['2025-03-24', null, '2025-03-25']);
 });
 
-describe('Ctrl-Z', () => {
-  const untilUndoSays = (page: Page, text: string) => page.getByTestId('undo').getByText(text).waitFor();
+const untilUndoSays = (page: Page, text: string) => page.getByTestId('undo').getByText(text).waitFor();
 
+describe('Ctrl-Z', () => {
   test('takes back one cell after the other, also cells that are still being saved or were refused', async () => {
     const page = await open('&columns=title,price', { intercepts: true });
     const release = await holdRequests(page);

@@ -11,8 +11,9 @@ export function placeCellPopup(cell: HTMLElement): void {
   const tableBox = scroller.getBoundingClientRect();
 
   const roomBelow = tableBox.bottom - cellBox.bottom;
-  const roomAbove = cellBox.top - tableBox.top;
-  cell.toggleAttribute('data-popup-above', roomBelow < usualPopupHeight && roomAbove > usualPopupHeight);
+  const headerHeight = scroller.querySelector('thead')?.offsetHeight ?? 0;
+  const roomAbove = cellBox.top - tableBox.top - headerHeight;
+  cell.toggleAttribute('data-popup-above', roomBelow < usualPopupHeight && roomAbove > roomBelow);
 
   const width = Math.min(popupWidth, scroller.clientWidth);
   const rightmostStart = tableBox.left + scroller.clientWidth - width;
