@@ -1,5 +1,5 @@
 import type { CellSettings } from '../../../import-export/read/cell-settings.js';
-import { splitDateTime } from '../../../import-export/read/dates.js';
+import { splitDateTime } from '../../../base/localized-dates.js';
 import { cellsForNull } from '../../../import-export/read/null-markers.js';
 import type { CellKind } from '../../../import-export/read/table.js';
 import { normalizeText, normalizeWithoutTrimming } from '../../../records/values/texts.js';
