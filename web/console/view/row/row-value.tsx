@@ -7,6 +7,7 @@ import {
   escapeRowId,
 } from '../../state/address.js';
 import { formatValue, formatInputText } from '../../state/values.js';
+import { hasBadge, ValueBadge } from '../value-badge.js';
 
 interface Props {
   readonly row: ApiRow;
@@ -27,6 +28,7 @@ export function RowValue({ row, field, address, length }: Props) {
   if (field.relation !== null) {
     return <a href={buildRelatedRowLink(address, field.relation.many, String(value))}>{shortText}</a>;
   }
+  if (hasBadge(row, field)) return <ValueBadge row={row} field={field} />;
 
   const isTruncated = shortText.endsWith('…');
   return <>{length === 'whole' && isTruncated ? formatInputText(row, field) : shortText}</>;
