@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readRowId, type Row } from '../../records/model/row.js';
+import type { NonEmptyFields } from '../../records/model/space.js';
 import type { Write } from '../../records/query/write.js';
 import type { FileRow, FileProblem } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
@@ -7,7 +8,7 @@ import { batchTimeoutMs } from './batches.js';
 import { sendInParts, type RowStep, type RowRefusal } from './parts.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportBatch, ImportRun } from './run.js';
-import { StoredRows } from './stored-rows.js';
+import { StoredRows, type KeyParts } from './stored-rows.js';
 
 interface BatchWriterOptions {
   readonly job: FileJob;
@@ -79,7 +80,7 @@ export class BatchWriter {
   async #decideRows(rows: readonly FileRow[]): Promise<readonly RowDecision[]> {
     const plan = this.#plan;
     const key = plan.upsertKey ?? plan.space.key;
-    const lookups = rows.map((row) => (this.#needsStoredRow(row) ? plan.getKeyParts(row, key) : null));
+    const lookups = rows.map((row) => (this.#needsStoredRow(row) ? this.#getLookup(row, key) : null));
 
     let storedRows: readonly (Row | null)[] = [];
     if (lookups.some((lookup) => lookup !== null)) {
@@ -88,9 +89,16 @@ export class BatchWriter {
     }
 
     return rows.map((row, index) => {
-      if (lookups[index] === null) return { row, step: plan.buildAddOrUpsert(row) };
+      if (lookups[index] === null && !this.#isReferencePass) return { row, step: plan.buildAddOrUpsert(row) };
       return this.#decideAfterLookup(row, storedRows[index] ?? null);
     });
+  }
+
+  /** Only a row with pending references can lack its key here. Its id was generated in an earlier pass. */
+  #getLookup(row: FileRow, key: NonEmptyFields): KeyParts {
+    const parts = this.#plan.getKeyParts(row, key);
+    const canUseStoredId = this.#isReferencePass && key === this.#plan.space.key;
+    return parts ?? (canUseStoredId && row.storedId !== undefined ? [row.storedId] : null);
   }
 
   #needsStoredRow(row: FileRow): boolean {
@@ -113,6 +121,14 @@ export class BatchWriter {
 
     if (!this.#canOnlyUpdate(row)) return { row, step: plan.buildAddOrUpsert(row) };
     if (stored === null) return { problem: plan.createNotFoundProblem(row) };
+
+    const unresolvedFields =
+      row.pendingReferences?.filter(({ index }) => row.values[index] === undefined) ?? [];
+    if (this.#isReferencePass && unresolvedFields.length > 0) {
+      const reason =
+        'refers to a line that was skipped: the row was written without its references to other lines';
+      return { problem: plan.createProblem(row, unresolvedFields, reason) };
+    }
 
     const changes = this.#isReferencePass
       ? plan.collectChanges(row, plan.listDeferredReferences(row))

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { openFile } from '../read/open-file.js';
 import { UnreadableFileError, type FileProblem, type ByteSource } from '../read/row-file.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { ImportCheck, type BatchReport, type CheckDepth } from './check.js';
 import { preserveStoredValues } from './kept-values.js';
+import { openFileWithLabels } from './labels/labels.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
@@ -143,10 +143,11 @@ export class Importer {
     const readOptions = {
       ...options.read,
       format: this.#format,
+      skipsInvalid: options.skipsInvalid,
       // Only the command line may import the automatic update times (`on_update`), which no client can set.
       readsUpdateTimes: this.#commandHooks !== undefined,
     };
-    const wholeFile = await openFile(job.space, source, readOptions);
+    const wholeFile = await openFileWithLabels(job, source, readOptions);
     this.#reportWarnings(wholeFile.warnings);
 
     const plan = new ImportPlan(job, wholeFile, options.upsertKey);

@@ -116,6 +116,11 @@ export class ImportPlan {
 
   /** Returns the "deferred" references: they are set only after all rows are written, because the referenced row may not exist earlier. */
   listDeferredReferences(row: FileRow): readonly SpaceField[] {
+    const fields = this.#listDeferredIds(row);
+    return row.pendingReferences === undefined ? fields : [...fields, ...row.pendingReferences];
+  }
+
+  #listDeferredIds(row: FileRow): readonly SpaceField[] {
     // A row without an id needs no deferral: it is written after all rows with an id, and can refer only to such rows.
     if (this.selfReferences.length === 0 || !this.hasId(row)) return [];
     return this.selfReferences.filter((field) => this.#isDeferred(row, field));

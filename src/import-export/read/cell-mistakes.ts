@@ -2,7 +2,7 @@ import { hasDefault, type SpaceField } from '../../records/model/space.js';
 import { idLimits } from '../../records/values/number-types.js';
 import { askUnlessSkipped, type CellSettings } from './cell-settings.js';
 import { doubtfulMarkers, formatNullFlag, listNamedMarkers } from './null-markers.js';
-import { CellMistake, idAdvice } from './row-file.js';
+import { CellMistake, idAdvice, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /* Finds the most helpful explanation for a cell that its field has refused. */
 
@@ -81,14 +81,22 @@ function reconsiderMarker(marker: string, { field, settings }: CellColumn): Cell
 }
 
 /** Explains a cell such as `Sales` in a column of ids, and offers the unique fields of the referenced space. */
-export function explainLabel({ field, header, settings }: CellColumn): CellMistake {
-  const fact = `is no id of ${field.references}`;
+function explainLabel({ field, header, settings }: CellColumn): CellMistake {
   const labels = (settings.labels ?? []).filter(({ reference }) => reference === field);
-  if (labels.length === 0) return new CellMistake(`${fact}: ${idAdvice}`);
+  if (labels.length === 0) return new CellMistake(`is no id of ${field.references}: ${idAdvice}`);
 
+  const { reason, question } = askAboutLabel(field, header, labels);
+  return settings.isMapped ? new CellMistake(reason) : askUnlessSkipped(reason, question, settings);
+}
+
+/** Offers to read a column of ids as one of the labels. `reason` completes a sentence that begins with the cell. */
+export function askAboutLabel(
+  reference: SpaceField,
+  header: string,
+  labels: readonly LabelTarget[],
+): { readonly reason: string; readonly question: OptionQuestion } {
   const choices = labels.map(({ name }) => `${header}=${name}`);
   const flags = choices.map((choice) => `--columns ${JSON.stringify(choice)}`);
-  const reason = `${fact}: to find the row by a unique field, use ${flags.join(' or ')}`;
-  if (settings.isMapped) return new CellMistake(reason);
-  return askUnlessSkipped(reason, { option: 'columns', choices }, settings);
+  const reason = `is no id of ${reference.references}: to find the row by a unique field, use ${flags.join(' or ')}`;
+  return { reason, question: { option: 'columns', choices } };
 }

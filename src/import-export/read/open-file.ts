@@ -25,7 +25,7 @@ import {
   type RowFile,
 } from './row-file.js';
 
-interface OpenOptions extends ContentOptions {
+export interface OpenOptions extends ContentOptions {
   /** True to also read the automatic update times (fields with `on_update`), which no client can set. */
   readonly readsUpdateTimes?: boolean;
   /** True if the import skips invalid rows. */
@@ -69,6 +69,7 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
     labelTargets: columns.labelTargets,
     headerLine: file.headerLine,
     warnings: columns.warnings,
+    describeLayout: () => file.describeLayout(),
     rows: () => attachLayoutToRows(readRows(), file),
   };
 }

@@ -62,6 +62,8 @@ export interface FileProblem {
   readonly question?: OptionQuestion;
   /** The unique key with which an upsert would avoid the problem. Unlike a question, this needs no answer: the row can be skipped. */
   readonly upsertBy?: string;
+  /** The space that lacks the row to which the line refers. */
+  readonly missingIn?: string;
   /** The columns of the file. Only the first problem that the option `columns` can settle has them. */
   readonly layout?: FileLayout;
 }
@@ -150,6 +152,10 @@ export interface FileRow {
   readonly problems: readonly FileProblem[];
   /** The references that the file gives by labels. Their values are undefined until the labels are resolved. */
   readonly labels?: readonly RowLabel[] | undefined;
+  /** The references whose labels name a row of the same file that has no id. Their values are undefined until that row is stored. */
+  readonly pendingReferences?: readonly SpaceField[];
+  /** For a row with pending references, the id under which the row itself is stored. Undefined until it is stored. */
+  readonly storedId?: StoredValue | undefined;
 }
 
 /**
@@ -170,6 +176,8 @@ export interface RowFile {
   readonly labelTargets: ReadonlySet<LabelTarget>;
   /** Messages about what was skipped or guessed. The set grows while rows are read. */
   readonly warnings: ReadonlySet<string>;
+  /** Describes the columns, for a problem that the option `columns` can settle. */
+  describeLayout(): Promise<FileLayout> | FileLayout;
   /** Reads all rows from the beginning, in chunks that are never empty. @throws UnreadableFileError */
   rows(): AsyncIterable<readonly FileRow[]>;
 }

@@ -10,6 +10,11 @@ const cluster = useShardedCluster({
       sharding_key: ['id'],
       fields: fieldsOf('id:unsigned parent_id:unsigned?', { parent_id: { references: 'folders' } }),
     },
+    shops: { fields: fieldsOf('id:unsigned code:string', { code: { unique: true } }) },
+    visits: {
+      sharding_key: ['id'],
+      fields: fieldsOf('id:unsigned shop_id:unsigned', { shop_id: { references: 'shops' } }),
+    },
     notes: {
       sharding_key: ['tenant'],
       key: ['tenant', 'id'],
@@ -37,4 +42,16 @@ test('the check finds keys on all shards', async () => {
   const file = csvOf('tenant,id,text', 40, (at) => `t${at},${crypto.randomUUID()},note`);
   expect(await upload(caller, 'notes.csv', file)).toMatchObject({ added: 40, problems: [] });
   expect(await upload(caller, 'notes.csv', file)).toMatchObject({ outcome: 'refused', problemCount: 40 });
+});
+
+test('a label finds its row on any shard', async () => {
+  const caller = callerOf(gateway().url);
+  await upload(
+    caller,
+    'shops.csv',
+    csvOf('id,code', 20, (id) => `${id},s${id}`),
+  );
+  const visits = csvOf('id,shop.code', 20, (id) => `${id},s${21 - id}`);
+  expect(await upload(caller, 'visits.csv', visits)).toMatchObject({ added: 20, problems: [] });
+  expect(linesOf(await download(caller, 'visits.csv'))[0]).toBe('1,20');
 });

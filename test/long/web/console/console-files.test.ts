@@ -29,6 +29,11 @@ const spaces = {
     ],
   },
   notes,
+  orders: {
+    fields: fieldsOf('id:unsigned part_id:unsigned amount:unsigned? discount:decimal', {
+      part_id: { references: 'parts' },
+    }),
+  },
   towns: {
     fields: fieldsOf('id:unsigned name:string zip:string note:string?'),
     rows: [[1, 'Wegry', '01581', null]],
@@ -91,9 +96,9 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   const text =
     'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\nDesk;200;;\n';
   await dialog(page)
-    .getByLabel('A CSV or JSON Lines file')
+    .getByLabel('A CSV, JSON or .xlsx file')
     .setInputFiles({ name: 'tools.csv', mimeType: 'text/csv', buffer: Buffer.from(text, 'latin1') });
-  await dialog(page).getByLabel('Skip the column Remark').press('Space');
+  await dialog(page).getByLabel('Field for Remark').selectOption({ label: 'Skip' });
   await dialog(page).getByLabel('Order in dates').waitFor();
   await savePicture(page, 'question');
   await dialog(page).getByLabel('Order in dates').selectOption('dmy');
@@ -117,12 +122,48 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   );
 });
 
+test.each([
+  { width: 1440, colorScheme: 'light' },
+  { width: 390, colorScheme: 'dark' },
+] as const)(
+  'a file without a header is mapped once, and the next needs no question ($width px)',
+  async (look) => {
+    const page = await visit('#space=orders', look);
+    async function choose(text: string): Promise<void> {
+      await begin(page, 'Import');
+      await dialog(page)
+        .getByLabel('A CSV, JSON or .xlsx file')
+        .setInputFiles({ name: 'delivery.txt', mimeType: 'text/plain', buffer: Buffer.from(text) });
+    }
+    await choose('Lamp;internal;3;12.5%\nDesk;internal;-;5%\nLamp;internal;#N/A;0%\n');
+    await dialog(page).getByLabel('Field for column 1').selectOption({ label: 'Part, by title' });
+    await savePicture(page, `mapping-${look.width}`);
+    await dialog(page).getByLabel('Field for column 2').selectOption({ label: 'Skip' });
+    await dialog(page).getByLabel('Field for column 3').selectOption('amount');
+    await dialog(page).getByLabel('Field for column 4').selectOption('discount');
+    await dialog(page).getByLabel('Percentages').selectOption('fraction');
+    await dialog(page).getByLabel('Cells without a value').selectOption({ label: '- and #N/A' });
+    await untilText(page, '3 rows: 3 to add');
+    await savePicture(page, `mapped-${look.width}`);
+    await press(page, 'Import 3 rows');
+    await untilText(page, 'Imported 3 rows');
+
+    await choose('Desk;internal;7;0.5\n');
+    await untilText(page, 'as in your last import');
+    await press(page, 'Import 1 row');
+    await untilText(page, 'Imported 1 row');
+    expect(await stored('orders.csv?columns=partId,amount,discount')).toMatch(
+      /\n1,3,0.125\r\n3,,0.05\r\n1,,0.00\r\n3,7,0.5\r\n$/,
+    );
+  },
+);
+
 test('a guessed encoding can be corrected, and NULL and a lost zero are questions', async () => {
   const page = await visit('#space=towns');
   await begin(page, 'Import');
   const buffer = Buffer.from('id,name,zip,note\n1,W\xEAgry,1581,NULL\n', 'latin1');
   await dialog(page)
-    .getByLabel('A CSV or JSON Lines file')
+    .getByLabel('A CSV, JSON or .xlsx file')
     .setInputFiles({ name: 'towns.csv', mimeType: 'text/csv', buffer });
   await untilText(
     page,

@@ -77,7 +77,7 @@ test.each<[string | object, string, unknown, Options?]>([
 test.each<[string | object, string, string, Options?]>([
   ['decimal', '1.234', 'is ambiguous: use --decimal point for 1.234, or --decimal comma for 1234'],
   ['integer', '1,000', 'is ambiguous: use --decimal point for 1000, or --decimal comma for 1.000'],
-  ['decimal', '12%', 'must be a number, without words or units'],
+  ['decimal', '12 kg', 'must be a number, without words or units'],
   ['decimal', '1,23,4', 'must be a number'],
   ['decimal', '1.5', 'must be a number with a decimal comma', { decimal: 'comma' }],
   ['double', 'NA', 'stands for no value, but the field requires one'],

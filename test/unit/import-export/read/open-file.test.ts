@@ -62,7 +62,7 @@ describe.each([1, 65_536])('in chunks of %i bytes', (chunkSize) => {
 });
 
 test.each<[string | Buffer, string]>([
-  ['PK\x03\x04\x14\0', 'null null: The file is a workbook (.xlsx'],
+  ['PK\x03\x04\x14\0', 'null null: The workbook is damaged'],
   [gzipSync(plain), 'null null: The file is compressed with gzip'],
   [Buffer.alloc(100, 1), 'null null: The file is not a text file'],
   ['\n', 'null null: The file is empty'],

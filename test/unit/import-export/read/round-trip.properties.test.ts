@@ -1,7 +1,9 @@
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { encoderFactories } from '../../../../src/import-export/export/encoders.js';
-import type { FileFormat } from '../../../../src/import-export/file-job.js';
+import { encodeWorkbook } from '../../../../src/import-export/export/workbook.js';
 import type { SpaceField } from '../../../../src/records/model/space.js';
 import { parseValueToStore } from '../../../../src/records/model/values.js';
 import { getFieldType } from '../../../../src/records/values/field-types.js';
@@ -32,6 +34,8 @@ const pieces = [
   'é',
   '😀',
   '1.234',
+  '_x000D_',
+  '<&amp;',
 ];
 const text = fc
   .string({ unit: fc.constantFrom(...pieces), maxLength: 4 })
@@ -101,7 +105,7 @@ const toOutput = (input: unknown, field: SpaceField): unknown =>
 const toStored = (input: unknown, field: SpaceField): unknown =>
   input == null ? input : parseValueToStore(input, field, '');
 
-test.each<[FileFormat, Record<string, string>, Options]>([
+test.each<['csv' | 'jsonl', Record<string, string>, Options]>([
   ['csv', {}, {}],
   ['csv', { delimiter: 'semicolon', decimal: 'comma' }, { decimal: 'comma' }],
   ['csv', { delimiter: 'tab' }, { decimal: 'point' }],
@@ -123,6 +127,32 @@ test.each<[FileFormat, Record<string, string>, Options]>([
           ),
         ),
       );
+    }),
+    { numRuns: 100 },
+  );
+});
+
+test('what an export wrote as a workbook comes back equal', async () => {
+  // A sheet has no quotes that would tell the string NULL from a marker, and no row that is all empty.
+  const tablesWithIds = tables.filter(({ columns }) => columns.includes(space.key[0]));
+  await fc.assert(
+    fc.asyncProperty(tablesWithIds, async ({ columns, rows }) => {
+      const titled = columns.map((field) => ({ field, title: field.graphqlName }));
+      const page = rows.map((row) => columns.map((field) => toOutput(row[field.index], field)));
+      const content = await buffer(
+        encodeWorkbook(Readable.from([page]), { name: 'things', columns: titled }),
+      );
+      const { values, messages } = await read(space, content, { null: '' });
+      expect(messages).toEqual([]);
+
+      // An import spells a time of whole seconds without the fraction.
+      const unify = (value: unknown) => (typeof value === 'string' ? value.replace(/\.000Z$/, 'Z') : value);
+      const expected = rows.map((row) =>
+        space.fields.map((field) =>
+          columns.includes(field) ? toStored(row[field.index], field) : undefined,
+        ),
+      );
+      expect(values.map((row) => row.map(unify))).toEqual(expected.map((row) => row.map(unify)));
     }),
     { numRuns: 100 },
   );

@@ -17,6 +17,7 @@ const formats = [
     extension: 'csv',
     parameters: { delimiter: 'semicolon', decimal: 'comma' },
   },
+  { label: 'Excel workbook (.xlsx)', extension: 'xlsx', parameters: {} },
   { label: 'JSON Lines', extension: 'jsonl', parameters: {} },
 ] as const;
 

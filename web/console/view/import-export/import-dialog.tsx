@@ -6,12 +6,14 @@ import { Dialog } from '../dialog.js';
 import { Select } from '../select.js';
 import { getVisibleColumns } from '../table/columns.js';
 import type { PasteCorner } from '../table/grid-focus.js';
+import { ColumnMappingForm } from './column-mapping.js';
 import { buildUploadParameters, type ImportAnswers, overwriteCellsMode } from './import-answers.js';
 import { describeImportOutcome, ImportFooter } from './import-footer.js';
 import { ImportFindings } from './import-report.js';
 import { beginsWithHeader, findOverwrittenFields } from './pasted-rows.js';
 import { PastedText } from './pasted-text.js';
 import { ImportQuestions } from './questions.js';
+import { useColumnMapping } from './use-column-mapping.js';
 import { type ImportSession, type UploadSource, useImport } from './use-import.js';
 
 interface Props extends ConsoleListRequest {
@@ -40,6 +42,9 @@ export function ImportDialog(props: Props) {
 
   const session = useImport(space.many, source, buildUploadParameters(source, answers));
   const { mayHaveWritten, problems, summary } = session;
+  // Pasted text has its own controls for the columns.
+  const file = pastedText === null ? source : null;
+  const mapping = useColumnMapping(space.many, { file, session, answers, onAnswer: setAnswers });
 
   // The mode says whether rows are only added, or also update stored rows. If no mode is chosen yet and some rows already exist,
   // the dialog offers to update them by `proposedKey`, instead of listing them as problems.
@@ -81,9 +86,11 @@ export function ImportDialog(props: Props) {
               problems={problems}
               warnings={summary?.warnings ?? []}
               answers={answers}
+              hasMappingForm={pastedText === null}
               onAnswer={setAnswers}
             />
           </div>
+          {mapping !== null && <ColumnMappingForm space={space} mapping={mapping} />}
         </fieldset>
         <ImportFindings
           space={space}
@@ -197,10 +204,10 @@ function ModeSelect({ space, canOverwriteCells, value, onInput }: ModeSelectProp
 function FileInput({ onSource }: { readonly onSource: (source: UploadSource | null) => void }) {
   return (
     <label>
-      <span class="caption">A CSV or JSON Lines file</span>
+      <span class="caption">A CSV, JSON or .xlsx file</span>
       <input
         type="file"
-        accept=".csv,.tsv,.txt,.jsonl,.ndjson"
+        accept=".csv,.tsv,.txt,.json,.jsonl,.ndjson,.xlsx"
         // Without this reset, choosing a corrected file with the same name would fire no change event.
         onClick={({ currentTarget }) => {
           currentTarget.value = '';
@@ -215,6 +222,7 @@ function FileInput({ onSource }: { readonly onSource: (source: UploadSource | nu
   );
 }
 
+/** The gateway recognizes a workbook and a JSON array by their content, whatever the extension says. */
 function buildFileSource(file: File): UploadSource {
   const isJsonLines = /\.(jsonl|ndjson)$/i.test(file.name);
   return { body: file, extension: isJsonLines ? 'jsonl' : 'csv', addedLines: 0, parameters: {} };

@@ -63,7 +63,9 @@ function rewordProblem({ message, question }: ImportProblem): string {
     // "… the parameter by=email" becomes "… the choice "Rows" above".
     return message.replace(/the parameter (upsert|by)(=\S+)?$/, 'the choice "Rows" above');
   }
-  if (question.option === 'ignore') {
+  if (question.option === 'controls') return message.replace(/\. Use the parameter .*$/s, ': choose above');
+  // "<problem>: map it to … the parameter columns=…" is answered in the form for the columns.
+  if (question.option === 'ignore' && !message.includes('the parameter columns')) {
     // "… with the parameter ignore=notes" becomes "… above".
     return message.replace(/ with the parameter ignore=.*$/s, ' above');
   }

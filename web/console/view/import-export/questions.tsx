@@ -21,6 +21,11 @@ const optionTitles: Readonly<Record<string, string>> = {
   dates: 'Order in dates',
   century: 'Years with two digits',
   timezone: 'Time zone',
+  sheet: 'Sheet',
+  percent: 'Percentages',
+  controls: 'Control characters',
+  columns: 'References',
+  header: 'First line',
 };
 
 /** The labels of choices, by `<option> <choice>`. */
@@ -36,6 +41,12 @@ const choiceLabels: Readonly<Record<string, string>> = {
   'dates dmy': 'Day, month, year',
   'dates mdy': 'Month, day, year',
   'dates ymd': 'Year, month, day',
+  'percent fraction': 'As fractions: 52% is 0.52',
+  'percent number': 'As numbers: 52% is 52',
+  'controls remove': 'Remove them',
+  'controls space': 'Replace them with spaces',
+  'header yes': 'Is a header',
+  'header no': 'Is a row',
 };
 
 /** The choices of the options that the gateway can guess. It reports a guess in a warning, which lists no choices. */
@@ -49,15 +60,20 @@ interface Props {
   readonly problems: readonly ImportProblem[];
   readonly warnings: readonly string[];
   readonly answers: ImportAnswers;
+  /** True if the dialog has a form for the columns, which answers the questions about columns. */
+  readonly hasMappingForm: boolean;
   readonly onAnswer: (answers: ImportAnswers) => void;
 }
 
 /** Shows a control for each question of the dry run, and for each option that the gateway has guessed. */
-export function ImportQuestions({ problems, warnings, answers, onAnswer }: Props) {
+export function ImportQuestions({ problems, warnings, answers, hasMappingForm, onAnswer }: Props) {
   const guessedOptions = findGuessedOptions(warnings);
-  const choicesByOption = useAccumulatedChoices(problems, guessedOptions);
+  const choicesByOption = useAccumulatedChoices(problems, guessedOptions, { warnings, hasMappingForm });
+  const isInMappingForm = (option: string) => hasMappingForm && (option === 'columns' || option === 'header');
   // The option `ignore` takes several column names, so it gets checkboxes and not a drop-down.
-  const dropDowns = [...choicesByOption].filter(([option]) => option !== 'ignore');
+  const dropDowns = [...choicesByOption].filter(
+    ([option]) => option !== 'ignore' && !isInMappingForm(option),
+  );
 
   return (
     <>
@@ -97,11 +113,15 @@ function findGuessedOptions(warnings: readonly string[]): readonly string[] {
 function useAccumulatedChoices(
   problems: readonly ImportProblem[],
   guessedOptions: readonly string[],
+  { warnings, hasMappingForm }: Pick<Props, 'warnings' | 'hasMappingForm'>,
 ): ReadonlyMap<string, readonly string[]> {
   const choicesByOption = useRef(new Map<string, readonly string[]>()).current;
 
-  for (const { question } of problems) {
-    if (question === undefined) continue;
+  // The form for the columns answers the questions that come with a layout, also those of the other columns.
+  const asksForMapping = problems.some(({ layout }) => layout !== undefined);
+  const questions = problems.flatMap(({ question }) => question ?? []);
+  for (const question of [...questions, ...warnings.flatMap(findNullQuestion)]) {
+    if (question.option === 'ignore' && asksForMapping && hasMappingForm) continue;
     const choices = new Set(choicesByOption.get(question.option));
     // In a drop-down, '' means "not answered", so an empty choice needs a placeholder.
     for (const choice of question.choices) choices.add(choice === '' ? emptyAnswer : choice);
@@ -112,6 +132,27 @@ function useAccumulatedChoices(
     if (!choicesByOption.has(option)) choicesByOption.set(option, choicesByGuessableOption[option] ?? []);
   }
   return choicesByOption;
+}
+
+/** Matches a warning such as `"#N/A" in the column "Note" is read as a string`, and captures the cell. */
+const markerWarning = /^"(#[^"]+)" in the column .* is read as a string/;
+
+function findNullQuestion(warning: string): readonly NonNullable<ImportProblem['question']>[] {
+  const marker = markerWarning.exec(warning)?.[1];
+  return marker === undefined ? [] : [{ option: 'null', choices: [marker, ''] }];
+}
+
+/** A file can have several markers for null. Adds a choice for all of them, which has one marker on each line. */
+function listNullChoices(choices: readonly string[]): readonly string[] {
+  const markers = choices.filter((choice) => choice !== emptyAnswer);
+  const isSuggestionsOnly = choices === choicesByGuessableOption['null'];
+  return markers.length < 2 || isSuggestionsOnly ? choices : [markers.join('\n'), ...choices];
+}
+
+function listOfferedChoices(option: string, choices: readonly string[]): readonly string[] {
+  // The gateway's question lists only UTC, but the option accepts any time zone.
+  if (option === 'timezone') return listTimeZones();
+  return option === 'null' ? listNullChoices(choices) : choices;
 }
 
 interface QuestionProps {
@@ -128,8 +169,7 @@ interface OptionSelectProps extends QuestionProps {
 }
 
 function OptionSelect({ option, choices, isGuessed, answer, onAnswer }: OptionSelectProps) {
-  // The gateway's question lists only UTC, but the option accepts any time zone.
-  const offeredChoices = option === 'timezone' ? listTimeZones() : choices;
+  const offeredChoices = listOfferedChoices(option, choices);
   const labeledChoices: DropDownOptions = offeredChoices.map((choice) => [
     choice,
     formatChoice(option, choice),
@@ -159,7 +199,7 @@ function listTimeZones(): readonly string[] {
 function formatChoice(option: string, choice: string): string {
   // A choice for `century` is the first of the hundred years that two digits can stand for.
   if (option === 'century') return `${choice} to ${Number(choice) + 99}`;
-  return choiceLabels[`${option} ${choice}`] ?? choice;
+  return choiceLabels[`${option} ${choice}`] ?? choice.replaceAll('\n', ' and ');
 }
 
 /** Offers to skip columns that cannot be imported. Each choice, and the answer, is a comma-separated list of column names. */

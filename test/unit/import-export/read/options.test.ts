@@ -1,0 +1,85 @@
+import { expect, test } from 'vitest';
+import { parseReadOptions } from '../../../../src/import-export/read/options.js';
+import { spaceWith } from '../../spaces/declared.js';
+import { read, type Options } from './reading.js';
+
+const space = spaceWith(
+  { name: 'name', type: 'string', is_nullable: true, max: 10 },
+  { name: 'price', type: 'decimal', is_nullable: true, renamed_from: 'cost' },
+);
+const mapped = (columns: string, options: Options = {}): Options => ({
+  ...options,
+  columns: columns.split(','),
+});
+
+test.each<[string, Options]>([
+  ['1,Lamp,x,2.5', mapped('id,name,-,price')],
+  ['Nr,Title,Note,EUR\n1,Lamp,x,2.5', mapped('id,name,-,cost')],
+  ['List\nid;Title;Price, net\n1;Lamp;2,5', mapped('title=name,Price, net=price')],
+  ['id,,2019\n1,Lamp,2.5', mapped('#2=name,#3=price')],
+  ['id,price,name\n1,Lamp,2.5', mapped('price=name,name=price')],
+  ['7,8,9\n1,Lamp,2.5', mapped('id,name,price', { header: 'yes' })],
+  ['[{"id":1,"Title":"Lamp","EUR":2.5,"x":[]}]', mapped('Title=name,eur=price,x=-')],
+  ['id,name,price\n1,Lamp,250 %', { percent: 'fraction' }],
+  ['id;name;price\n1;Lamp;2,5%', { percent: 'number' }],
+  ['id,name,price\n1,La\0mp,2.5\x1A', { controls: 'remove' }],
+])('%j with %j is one lamp', async (content, options) => {
+  expect(await read(space, content, options)).toMatchObject({
+    values: [[1, 'Lamp', expect.stringMatching(/^2\.50?$/)]],
+    messages: [],
+  });
+});
+
+test.each<[string, Options, string, string]>([
+  ['Lamp\nDesk', mapped('name'), 'header', '"Lamp" can be a header or a row'],
+  ['a,b,c\n1,x,2', mapped('id,name'), 'columns', 'The file has 3 columns, but the list has 2'],
+  ['1,x', mapped('id,title'), 'columns', '"title" is not a field of things'],
+  ['id\n1', mapped('Title=name'), 'columns', 'The file has no column "Title"'],
+  ['{"a":1}', mapped('id'), 'columns', 'The keys of JSON have no positions'],
+  ['1,x\n2,y', mapped('#1=id,#2=id'), 'ignore', '"#2" is the same field as "#1"'],
+  ['price\n52.88%', {}, 'percent', '--percent fraction for 0.5288, or --percent number for 52.88'],
+  ['price\n#N/A', {}, 'null', "use --null '#N/A'"],
+  ['price\n-', { null: '#N/A' }, 'null', 'use --null -'],
+  ['name\nLa\x07mp', {}, 'controls', 'U+0007. Use --controls remove'],
+])('%j with %j asks for --%s', async (content, options, option, message) => {
+  expect((await read(space, content, options)).problems).toMatchObject([
+    { message: expect.stringContaining(message), question: { option } },
+  ]);
+});
+
+test('the question about columns has what a form needs', async () => {
+  expect((await read(space, 'id;Title\n1;Lamp\n2;\n3;Desk')).problems[0]?.layout).toEqual({
+    names: 'header',
+    columns: [
+      { header: 'id', samples: ['1', '2', '3'], target: 'id' },
+      { header: 'Title', samples: ['Lamp', 'Desk'], target: null },
+    ],
+    targets: ['id', 'name', 'price'],
+  });
+});
+
+test('several markers can stand for null', async () => {
+  const { values, warnings } = await read(space, 'name,price\n-, - \n#REF!,#N/A', { null: '-\n#N/A' });
+  expect(values).toEqual([
+    [undefined, null, null],
+    [undefined, '#REF!', null],
+  ]);
+  expect(warnings).toEqual([expect.stringContaining('"#REF!" in the column "name" is read as a string')]);
+});
+
+test('an import that skips invalid rows skips such cells without a question', async () => {
+  const options = { skipsInvalid: true, format: 'csv' } as const;
+  const { problems } = await read(space, 'name,price\na\x07,5%\nb,-', options);
+  expect(problems.map(({ question }) => question)).toEqual([undefined, undefined, undefined]);
+});
+
+test('a string that is too long names max', async () => {
+  expect((await read(space, 'name\nTable lamps')).messages).toEqual([
+    expect.stringContaining('and has 11: shorten it, or raise max of the field name in config.yaml'),
+  ]);
+});
+
+test('options that are not given leave the digest as version 0.5 computes it', () => {
+  const options = parseReadOptions((name) => (name === 'null' ? 'NULL' : undefined));
+  expect(JSON.stringify(options)).toBe('{"null":"NULL","ignore":[]}');
+});

@@ -1,0 +1,97 @@
+import { expect, test, vi } from 'vitest';
+import { assertRowsFitSheet } from '../../../../src/import-export/export/workbook.js';
+import { listSheetNames } from '../../../../src/import-export/read/table.js';
+import { spaceWith } from '../../spaces/declared.js';
+import { read, readTable, toSource } from './reading.js';
+import { textCells, workbookParts, zipOf } from './workbooks.js';
+
+// The first test loads the libraries.
+vi.setConfig({ testTimeout: 60_000 });
+
+const space = spaceWith(
+  { name: 'name', type: 'string', is_nullable: true },
+  { name: 'price', type: 'decimal', is_nullable: true },
+);
+const header = textCells('name', 'price');
+
+async function readCell(cell: string, options: Parameters<typeof workbookParts>[1]) {
+  const { cells } = await readTable(zipOf(workbookParts({ A: [cell] }, options)), { header: 'no' });
+  return cells[0]?.[0];
+}
+
+test.each([
+  ['1.1000000000000001', 'General', '1.1'],
+  ['1234', '00000', '01234'],
+  ['12.5', '#,##0.00\\ [$€-407];[Red]-#,##0.00', '12.50'],
+  ['12.345', '0.00', '12.345'],
+  ['7', '0" days"', '7'],
+  ['0.5288', '0.00%', '52.88%'],
+  ['1.23456789012346E+018', '0', '1.23456789012346e+18'],
+  ['45740', 'dd/mm/yy', '2025-03-24'],
+  ['45740.5451388889', 'yyyy-mm-dd hh:mm', '2025-03-24 13:05:00'],
+  ['0.5451388889', 'h:mm', '13:05:00'],
+  ['1', 'yyyy-mm-dd', '1900-01-01'],
+  ['1e20', 'yyyy-mm-dd', '1e+20'],
+])('the number %s with the format %s is read as %s', async (stored, format, text) => {
+  expect(await readCell(`<c s="1"><v>${stored}</v></c>`, { formats: [format] })).toBe(text);
+});
+
+test('a workbook can count its days from 1904', async () => {
+  expect(await readCell('<c s="1"><v>44278</v></c>', { formats: ['d.m.yyyy'], is1904: true })).toBe(
+    '2025-03-24',
+  );
+});
+
+test('a string has all its runs and escapes, but not its pronunciation', async () => {
+  const strings = ['<r><t>a&amp;&#x1F600;</t></r> <r><t>_x000D__x005F_x0041_</t></r><rPh><t>no</t></rPh>'];
+  expect(await readCell('<c t="s"><v>0</v></c>', { strings })).toBe('a&😀\r_x0041_');
+});
+
+test('formulas give their saved results, numbers ignore --decimal, and missing cells are empty', async () => {
+  const rows = [
+    header,
+    '<c t="str"><f>A1</f><v>Lamp</v></c><c><f>1+1</f><v>1.234</v></c>',
+    '',
+    textCells("'=1"),
+  ];
+  expect(await read(space, zipOf(workbookParts({ A: rows })), { decimal: 'comma' })).toMatchObject({
+    lines: [2, 4],
+    values: [
+      [undefined, 'Lamp', '1.234'],
+      [undefined, "'=1", null],
+    ],
+    messages: [],
+  });
+});
+
+test('several sheets with cells are a question', async () => {
+  const sheets = { Empty: [], Old: [header], New: [header, textCells('Lamp')], Lists: [header] };
+  const content = zipOf(workbookParts(sheets, { hidden: 'Lists' }));
+  expect(await listSheetNames(toSource(content))).toEqual(['Old', 'New']);
+  expect((await read(space, content)).problems).toMatchObject([
+    { question: { option: 'sheet', choices: ['Old', 'New'] } },
+  ]);
+  expect((await read(space, content, { sheet: 'new' })).lines).toEqual([2]);
+});
+
+const parts = workbookParts({ A: [header] });
+const withRow = (row: string) => zipOf(workbookParts({ A: [header, row] }));
+
+test.each([
+  ['OpenDocument file (.ods)', zipOf({ 'content.xml': '' })],
+  ['an old Excel workbook (.xls)', Buffer.from('\xD0\xCF\x11\xE0', 'latin1')],
+  ['a ZIP archive, and no workbook', zipOf({ 'a.csv': 'id' })],
+  ['damaged or incomplete', zipOf(parts).subarray(0, -30)],
+  ['more than 256 MiB when it is unpacked', zipOf(parts, 2 ** 30)],
+  ['too many bytes', zipOf(parts, 10)],
+  ['The formula in B2 has no saved result', withRow('<c r="B2"><f>1+1</f></c>')],
+  ['beyond the first 1024 columns', withRow('<c r="XFD2"><v>1</v></c>')],
+  ["use --null '#DIV/0!'", withRow('<c r="B2" t="e"><f>1/0</f><v>#DIV/0!</v></c>')],
+])('a file is refused with "%s"', async (message, content) => {
+  expect((await read(space, content)).messages).toEqual([expect.stringContaining(message)]);
+});
+
+test('an export with more rows than a sheet holds is refused', () => {
+  expect(() => assertRowsFitSheet(2 ** 20 - 1)).not.toThrow();
+  expect(() => assertRowsFitSheet(2 ** 20)).toThrow('A sheet has room for 1048575 rows');
+});

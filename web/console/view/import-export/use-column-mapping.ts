@@ -1,0 +1,108 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { ImportLayout } from '../../../../src/import-export/import/report.js';
+import type { ImportAnswers } from './import-answers.js';
+import { findSavedMapping, saveMapping, type ColumnTargets } from './saved-mappings.js';
+import type { ImportSession, UploadSource } from './use-import.js';
+
+/** The state of the form that maps the columns of a file to fields. */
+export interface ColumnMapping {
+  readonly layout: ImportLayout;
+  readonly targets: ColumnTargets;
+  /** True if the targets are those of an earlier import, unchanged. */
+  readonly isRemembered: boolean;
+  /** True if the first line is read as a header. */
+  readonly hasHeader: boolean;
+  readonly onTarget: (index: number, target: string) => void;
+  readonly onHeader: (hasHeader: boolean) => void;
+}
+
+interface FormState {
+  /** The file and its sheet. The form belongs to them, and is dropped when the user chooses others. */
+  readonly file: UploadSource;
+  readonly sheet: string;
+  readonly layout: ImportLayout;
+  readonly targets: ColumnTargets;
+  readonly isRemembered: boolean;
+}
+
+interface MappingOptions {
+  readonly file: UploadSource | null;
+  readonly session: ImportSession;
+  readonly answers: ImportAnswers;
+  readonly onAnswer: (answers: ImportAnswers) => void;
+}
+
+/** Returns the option `columns` for the columns that have a target. Keys of JSON have no positions. */
+function formatColumnsOption({ names, columns }: ImportLayout, targets: ColumnTargets): string {
+  const pairs = columns.flatMap(({ header }, index) => {
+    const source = names === 'keys' ? header.replaceAll('=', ' ') : `#${index + 1}`;
+    return targets[index] ? `${source}=${targets[index]}` : [];
+  });
+  return pairs.join(',');
+}
+
+/**
+ * Returns null until a dry run has asked about the columns of the file. The form then stays, so that the user can change an answer.
+ * It begins with the saved mapping for such a file, if there is one, and is saved when the import starts to write.
+ */
+export function useColumnMapping(
+  spaceName: string,
+  { file, session, answers, onAnswer }: MappingOptions,
+): ColumnMapping | null {
+  const [latestForm, setForm] = useState<FormState | null>(null);
+  const sheet = answers['sheet'] ?? '';
+  const form = latestForm?.file === file && latestForm.sheet === sheet ? latestForm : null;
+  const askedLayout = session.problems.find(({ layout }) => layout !== undefined)?.layout;
+
+  function apply(nextForm: FormState, header: string): void {
+    setForm(nextForm);
+    onAnswer({ ...answers, header, columns: formatColumnsOption(nextForm.layout, nextForm.targets) });
+  }
+
+  useEffect(() => {
+    if (askedLayout === undefined || file === null) return;
+    if (form !== null) {
+      // Later objects of JSON can bring further keys. These come last, so the targets keep their positions.
+      if (askedLayout.columns.length > form.layout.columns.length) setForm({ ...form, layout: askedLayout });
+      return;
+    }
+
+    const saved = findSavedMapping(spaceName, askedLayout);
+    const targets = saved?.targets ?? askedLayout.columns.map(({ target }) => target ?? '');
+    const newForm = { file, sheet, layout: askedLayout, targets, isRemembered: saved !== undefined };
+    if (saved === undefined) setForm(newForm);
+    else apply(newForm, saved.header);
+  }, [askedLayout]);
+
+  useEffect(() => {
+    // The columns of another sheet must not be read with the mapping of the previous sheet.
+    const isOtherSheet = latestForm?.file === file && form === null;
+    if (!isOtherSheet) return;
+    setForm(null);
+    onAnswer({ ...answers, header: '', columns: '' });
+  }, [sheet]);
+
+  useEffect(() => {
+    if (session.mayHaveWritten && form !== null)
+      saveMapping(spaceName, form.layout, { targets: form.targets, header: answers['header'] ?? '' });
+  }, [session.mayHaveWritten]);
+
+  if (form === null) return null;
+  const { layout, targets, isRemembered } = form;
+  // The form shows whether the first line is a header, so each choice in the form also answers that question.
+  const detectedHeader = { header: 'yes', none: 'no', keys: '' }[layout.names];
+  const header = answers['header'] || detectedHeader;
+  return {
+    layout,
+    targets,
+    isRemembered,
+    hasHeader: header === 'yes',
+    onTarget(index, target) {
+      const nextTargets = layout.columns.map((_, other) =>
+        other === index ? target : (targets[other] ?? ''),
+      );
+      apply({ ...form, targets: nextTargets, isRemembered: false }, header);
+    },
+    onHeader: (hasHeader) => apply({ ...form, isRemembered: false }, hasHeader ? 'yes' : 'no'),
+  };
+}
