@@ -9,6 +9,7 @@ import { findHeader, listTitleWarnings, type HeaderChoice } from './csv-header.j
 import { createGridPass } from './csv.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { HeaderMatcher } from './headers.js';
+import { formatPositionName } from './ignored-columns.js';
 import { assertMappingFitsJson, createJsonRowReader } from './json-lines.js';
 import type { JsonRecords } from './json-records.js';
 import { attachLayout, concernsLayout, describeGridLayout, describeJsonLayout } from './layout.js';
@@ -93,11 +94,14 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
   const choice = findHeader(starts, context);
   const { header } = choice;
   const match = matchColumns(header, context);
+  const describeLayout = () => describeGridLayout(header, { starts, match, context });
 
   async function preparePass(): Promise<FilePass> {
     assertColumnsAreNamed(choice, context);
     // Mistakes in the columns are reported before the whole file is searched for the signs of a dump.
     if (match.problems.length > 0) throw new UnreadableFileError(match.problems);
+
+    if (header.isMissing) assertFilledColumnsAreMapped(describeLayout(), header.line, context);
 
     const body = await grid.openBody(header);
     const { columns } = context;
@@ -108,7 +112,6 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
     return createGridPass(body, boundColumns, context);
   }
 
-  const describeLayout = () => describeGridLayout(header, { starts, match, context });
   return { headerLine: header.line, describeLayout, preparePass };
 }
 
@@ -128,6 +131,21 @@ function assertColumnsAreNamed(
     const message = `${firstLine} can be a header or a row: use --header yes to skip it, or --header no to import it`;
     throw createUnreadableError(header.line, message, { option: 'header', choices: readChoices.header });
   }
+}
+
+/** For a file without a header. @throws UnreadableFileError that asks the user about the columns that have cells, but no target */
+function assertFilledColumnsAreMapped(
+  { columns }: FileLayout,
+  line: number,
+  { headers }: FileReadContext,
+): void {
+  const positions = columns.flatMap(({ target, samples }, index) =>
+    target === null && samples.length > 0 ? [formatPositionName(index)] : [],
+  );
+  if (positions.length === 0) return;
+
+  const message = `No field is named for ${positions.join(', ')}: name each column in --columns, with - to skip one`;
+  throw createUnreadableError(line, message, headers.askForColumns());
 }
 
 /** Adds the layout of the file to the first problem that another mapping of the columns can settle. */

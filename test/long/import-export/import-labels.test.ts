@@ -72,12 +72,11 @@ test('a label tells nothing about rows and values that the caller may not read',
     '2 brand.name: "Hidden" is the name of no row in brands',
     '3 brand.name: "Missing" is the name of no row in brands',
   ]);
-  expect(placesOf(await upload(ann, 'goods.csv', 'brand.pin\np1\np2'))).toEqual([
-    '3 brand.pin: "p2" is the pin of no row in brands',
-  ]);
-  expect(placesOf(await upload(ann, 'goods.csv', 'id,brand.secret\n9,s1'))).toEqual([
-    expect.stringContaining('"brand.secret" is not a field of goods'),
-  ]);
+  for (const header of ['brand.pin', 'brand.secret']) {
+    expect(placesOf(await upload(ann, 'goods.csv', `id,${header}\n9,p1`))).toEqual([
+      expect.stringContaining(`"${header}" is not a field of goods`),
+    ]);
+  }
 });
 
 test('a label in a column of ids is a question, which the option columns answers', async () => {
@@ -85,7 +84,6 @@ test('a label in a column of ids is a question, which the option columns answers
   const { problems } = await upload(ann, 'goods.csv', file);
   expect(problems.flatMap(({ question }) => question?.choices ?? [])).toEqual([
     'Brand=brand.name',
-    'Brand=brand.pin',
     'Country=country.name',
   ]);
   const answered = await upload(ann, 'goods.csv?columns=Brand=brand.name&columns=Country=country.name', file);

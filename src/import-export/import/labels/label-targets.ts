@@ -1,3 +1,4 @@
+import { getNamedType } from 'graphql';
 import { getRelationName, lookUpSpace, type Space, type SpaceField } from '../../../records/model/space.js';
 import type { FileJob } from '../../file-job.js';
 import type { LabelTarget } from '../../read/row-file.js';
@@ -21,8 +22,17 @@ export function listLabelTargets(job: FileJob): readonly LabelTarget[] {
 
 /** A label tells whether a row has a value, and its id. So it needs the permissions of a list query that filters by the field. */
 function mayFindRowsBy(job: FileJob, { names, key }: Space, field: SpaceField): boolean {
-  const fieldCoordinates = [key[0], field].map(({ graphqlName }) => `${names.type}.${graphqlName}`);
-  return [`Query.${names.many}`, ...fieldCoordinates].every((coordinate) => job.allows(coordinate));
+  const listQuery = job.schema.getQueryType()?.getFields()[names.many];
+  const filterType = getNamedType(listQuery?.args.find(({ name }) => name === 'filter')?.type);
+  if (filterType === undefined) return false;
+
+  const coordinates = [
+    `Query.${names.many}`,
+    `${names.type}.${key[0].graphqlName}`,
+    `${names.type}.${field.graphqlName}`,
+    `${filterType.name}.${field.graphqlName}`,
+  ];
+  return coordinates.every((coordinate) => job.allows(coordinate));
 }
 
 /** True if the label refers to rows of the imported space, which can be rows of the same file. */

@@ -33,6 +33,7 @@ test.each<[string, Options]>([
 test.each<[string, Options, string, string]>([
   ['Lamp\nDesk', mapped('name'), 'header', '"Lamp" can be a header or a row'],
   ['a,b,c\n1,x,2', mapped('id,name'), 'columns', 'The file has 3 columns, but the list has 2'],
+  ['1,x', mapped('#1=id'), 'columns', 'No field is named for #2'],
   ['1,x', mapped('id,title'), 'columns', '"title" is not a field of things'],
   ['id\n1', mapped('Title=name'), 'columns', 'The file has no column "Title"'],
   ['{"a":1}', mapped('id'), 'columns', 'The keys of JSON have no positions'],
