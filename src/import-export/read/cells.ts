@@ -23,6 +23,8 @@ import { CellMistake, readChoices } from './row-file.js';
  */
 
 type CellReader = (cell: string) => StoredValue | CellMistake;
+/** Gets each invalid cell, and returns its final value or mistake. */
+type Recover = (cell: string, mistake: CellMistake) => StoredValue | CellMistake;
 type CreateParser = (settings: CellSettings, field: SpaceField) => CellParser;
 
 const parserFactories: Readonly<Record<Exclude<TypeName, 'string'>, CreateParser>> = {
@@ -45,14 +47,12 @@ const parserFactories: Readonly<Record<Exclude<TypeName, 'string'>, CreateParser
 /** Returns the function that parses and validates the cells of one column. */
 export function createCellReader(field: SpaceField, header: string, settings: CellSettings): CellReader {
   const column = { field, header, settings };
-  const read =
+  const recover: Recover = (cell, mistake) => retryWithoutControls(cell, mistake, { ...column, read });
+  const read: CellReader =
     field.type === 'string'
-      ? createStringReader(column)
-      : createParsingReader(column, parserFactories[field.type]);
-  return (cell) => {
-    const value = read(cell);
-    return value instanceof CellMistake ? retryWithoutControls(cell, value, { ...column, read }) : value;
-  };
+      ? createStringReader(column, recover)
+      : createParsingReader(column, parserFactories[field.type], recover);
+  return read;
 }
 
 /** Reads an invalid cell again without its control characters, if the user has chosen so. Otherwise asks, if that would help. */
@@ -72,7 +72,7 @@ function retryWithoutControls(
   return askUnlessSkipped(reason, { option: 'controls', choices: readChoices.controls }, settings);
 }
 
-function createParsingReader(column: CellColumn, createParser: CreateParser): CellReader {
+function createParsingReader(column: CellColumn, createParser: CreateParser, recover: Recover): CellReader {
   const { field, header, settings } = column;
   // A header such as `Hired at (UTC)`, which the web console writes, sets the time zone of its column.
   const columnSettings = /\(UTC\)/i.test(header) ? { ...settings, zone: utcOffsets } : settings;
@@ -92,11 +92,14 @@ function createParsingReader(column: CellColumn, createParser: CreateParser): Ce
     if (isDateTime && typeof input === 'string') return input;
 
     const value = validateCellInput(input, field);
-    return value instanceof CellMistake ? reconsiderInvalidCell(text, value, column) : value;
+    if (!(value instanceof CellMistake)) return value;
+
+    const mistake = reconsiderInvalidCell(text, value, column);
+    return mistake === null ? null : recover(cell, mistake);
   };
 }
 
-function createStringReader(column: CellColumn): CellReader {
+function createStringReader(column: CellColumn, recover: Recover): CellReader {
   const { field } = column;
   const emptyValue = chooseEmptyValue(field);
   const matchEnumValue = field.values === null ? null : createEnumMatcher(field.values);
@@ -108,7 +111,8 @@ function createStringReader(column: CellColumn): CellReader {
     const value = validateCellInput(input, field);
     if (!(value instanceof CellMistake)) return value;
     // A cell of only white space counts as empty, unless the field accepts that string.
-    return cell.trim() === '' ? null : reconsiderInvalidString(cell, value, column);
+    const mistake = cell.trim() === '' ? null : reconsiderInvalidString(cell, value, column);
+    return mistake === null ? null : recover(cell, mistake);
   };
 }
 

@@ -122,7 +122,7 @@ function assertColumnsAreNamed(
 ): void {
   const isMapped = mapping.columns.length > 0;
   if (header.isMissing && !isMapped) {
-    const advice = `name the field of each column with --columns ${headers.formatFieldNames().replaceAll(' ', '')} in the order of the file, and - to skip a column`;
+    const advice = `name the field of each column in --columns, with - to skip one. The fields are ${headers.listTargetNames().join(', ')}`;
     throw createUnreadableError(header.line, `The file has no header: ${advice}`, headers.askForColumns());
   }
 

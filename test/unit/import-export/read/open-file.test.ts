@@ -66,10 +66,7 @@ test.each<[string | Buffer, string]>([
   [gzipSync(plain), 'null null: The file is compressed with gzip'],
   [Buffer.alloc(100, 1), 'null null: The file is not a text file'],
   ['\n', 'null null: The file is empty'],
-  [
-    '1,Ada,2',
-    '1 null: The file has no header: name the field of each column with --columns id,fullName,price',
-  ],
+  ['1,Ada,2', '1 null: The file has no header: name the field of each column in --columns'],
   ['1,Ada,2\nid,fullName,price', '1 null: This row is above the header in line 2'],
   [
     'id,nme\n1,a',
