@@ -5,7 +5,7 @@ import { ColumnRegistry, type FileReadContext } from './columns.js';
 import { openContent, type ContentOptions } from './content.js';
 import type { Ambiguities } from './convention.js';
 import { bindColumns, matchColumns } from './csv-columns.js';
-import { findHeader, listTitleWarnings, type HeaderChoice } from './csv-header.js';
+import { findHeader, listTitleWarnings, type CsvHeader, type HeaderChoice } from './csv-header.js';
 import { createGridPass } from './csv.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { HeaderMatcher } from './headers.js';
@@ -109,6 +109,7 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
     const boundColumns = bindColumns(match, context);
     if (body.warning !== undefined) columns.warnings.add(body.warning);
     for (const warning of listTitleWarnings(header)) columns.warnings.add(warning);
+    warnOfGuessedHeader(header, context);
     return createGridPass(body, boundColumns, context);
   }
 
@@ -131,6 +132,18 @@ function assertColumnsAreNamed(
     const message = `${firstLine} can be a header or a row: use --header yes to skip it, or --header no to import it`;
     throw createUnreadableError(header.line, message, { option: 'header', choices: readChoices.header });
   }
+}
+
+/** A header that names no field was recognized only by its look. A first row with a word in place of a number has that look too. */
+function warnOfGuessedHeader(
+  header: CsvHeader,
+  { headers, columns, mapping, options }: FileReadContext,
+): void {
+  if (header.isMissing || mapping.usesHeaders || options.header !== undefined) return;
+  if (header.cells.some((cell) => cell !== null && headers.find(cell) !== undefined)) return;
+
+  const fact = `Line ${header.line} is skipped as the header: ${quoteExcerpt(header.cells.join(header.delimiter))}`;
+  columns.warnings.add(`${fact}. If it is a row, use --header no`);
 }
 
 /** For a file without a header. @throws UnreadableFileError that asks the user about the columns that have cells, but no target */

@@ -48,6 +48,12 @@ test.each<[string, Options, string, string]>([
   ]);
 });
 
+test('a header that was recognized only by its look is named in a warning', async () => {
+  expect((await read(space, 'Lamp,unknown\nDesk,5', mapped('name,price'))).warnings).toEqual([
+    'Line 1 is skipped as the header: "Lamp,unknown". If it is a row, use --header no',
+  ]);
+});
+
 test('the question about columns has what a form needs', async () => {
   expect((await read(space, 'id;Title\n1;Lamp\n2;\n3;Desk')).problems[0]?.layout).toEqual({
     names: 'header',
