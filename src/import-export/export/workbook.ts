@@ -91,11 +91,11 @@ const escapeForXml = (text: string): string =>
     return `_x${code.padStart(4, '0')}_`;
   });
 
+const withNull = (emptyFormat: string, toCell: (value: unknown) => Cell) => (value: unknown) =>
+  value === null ? { value, format: emptyFormat } : toCell(value);
+
 /** Returns the function that makes the cell for a value of the field, as the API returns that value. */
 function chooseCellMaker(field: SpaceField): (value: unknown) => Cell {
-  const withNull = (emptyFormat: string, toCell: (value: unknown) => Cell) => (value: unknown) =>
-    value === null ? { value, format: emptyFormat } : toCell(value);
-
   if (getFieldType(field).input === 'json')
     return withNull(textFormat, (value) => toTextCell(JSON.stringify(value)));
   if (fieldTypes[field.type].numberKind !== undefined) return withNull('General', toNumberCell);

@@ -98,10 +98,11 @@ function findHeaderByNames(starts: readonly GridStart[], search: HeaderSearch): 
   return { ...record, delimiter, titles: recordsAbove, isPadded: isPadded(record), isMissing: false };
 }
 
+const toNameSet = (names: readonly string[]) =>
+  new Set(names.filter((name) => !isPositionName(name.trim())).map(normalizeHeader));
+
 /** Returns a function that counts the cells that name a field, or a column that the user has mapped or wants ignored. */
 function createNameCounter({ headers, mapping, options }: HeaderSearch): (record: CsvRecord) => number {
-  const toNameSet = (names: readonly string[]) =>
-    new Set(names.filter((name) => !isPositionName(name.trim())).map(normalizeHeader));
   const ignoredNames = toNameSet(options.ignore ?? []);
   const mappedNames = toNameSet(mapping.columns.map(({ source }) => source));
   const isUsed = (name: string) => headers.find(name) !== undefined || mappedNames.has(normalizeHeader(name));

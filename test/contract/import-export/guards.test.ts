@@ -77,7 +77,7 @@ describe.each([
 
   test('refuses other spaces, formats, methods and parameters', async () => {
     await using gateway = await startGateway();
-    for (const file of ['_user.csv', 'employees.xlsx', 'employees', 'employees.undefined'])
+    for (const file of ['_user.csv', 'employees.ods', 'employees', 'employees.undefined'])
       expect(await send(gateway, route, { file })).toBe('404 NOT_FOUND');
     expect(await send(gateway, route, { method: 'DELETE' })).toBe('405 METHOD_NOT_ALLOWED');
     for (const search of ['colums=id', 'decimal=point&decimal=comma', 'decimal=%FF'])

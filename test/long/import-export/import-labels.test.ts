@@ -96,13 +96,15 @@ test('a label can name a later line that has an id', async () => {
   expect(await rowsIn('clerks.csv')).toEqual(['1,a@x,2', '2,b@x,1']);
 });
 
+const fileOf = (step: number) =>
+  csvOf('email,manager.email', 600, (at) => `${at}@x,${((at * step) % 600) + 1}@x`);
+
+const rowsOf = (step: number) =>
+  csvOf('', 600, (at) => `${at},${at}@x,${((at * step) % 600) + 1}`)
+    .trim()
+    .split('\n');
+
 test('rows without ids refer to each other, also in a repeated request and an upsert', async () => {
-  const fileOf = (step: number) =>
-    csvOf('email,manager.email', 600, (at) => `${at}@x,${((at * step) % 600) + 1}@x`);
-  const rowsOf = (step: number) =>
-    csvOf('', 600, (at) => `${at},${at}@x,${((at * step) % 600) + 1}`)
-      .trim()
-      .split('\n');
   const send = () => upload(ann, 'agents.csv', fileOf(7), { 'idempotency-key': 'agents' });
   expect(await send()).toMatchObject({ added: 600, problems: [] });
   expect(await send()).toMatchObject({ added: 600, problems: [] });

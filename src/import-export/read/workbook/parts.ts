@@ -57,17 +57,23 @@ async function readRelationships(archive: Archive, partPath: string): Promise<re
 
 const saveAsXlsx = 'save it as .xlsx or as "CSV UTF-8"';
 
+const createWrongKindError = (description: string) =>
+  createUnreadableError(null, `The file is ${description}`);
+
 /** Resolves to the path of the part that lists the sheets. Rejects with UnreadableFileError if the archive is something else. */
 async function findWorkbookPath(archive: Archive): Promise<string> {
-  const refuse = (description: string) => createUnreadableError(null, `The file is ${description}`);
-  if (archive.has('content.xml')) throw refuse(`an OpenDocument file (.ods): ${saveAsXlsx}`);
-  if (archive.has('Index/Document.iwa')) throw refuse('a Numbers document: export it to Excel or to CSV');
-  if (archive.has('xl/workbook.bin')) throw refuse(`a binary Excel workbook (.xlsb): ${saveAsXlsx}`);
-  if (!archive.has('_rels/.rels')) throw refuse('a ZIP archive, and no workbook: unpack it first');
+  if (archive.has('content.xml')) throw createWrongKindError(`an OpenDocument file (.ods): ${saveAsXlsx}`);
+  if (archive.has('Index/Document.iwa'))
+    throw createWrongKindError('a Numbers document: export it to Excel or to CSV');
+  if (archive.has('xl/workbook.bin'))
+    throw createWrongKindError(`a binary Excel workbook (.xlsb): ${saveAsXlsx}`);
+  if (!archive.has('_rels/.rels'))
+    throw createWrongKindError('a ZIP archive, and no workbook: unpack it first');
 
   const relationships = await readRelationships(archive, '');
   const path = relationships.find(({ type }) => type === 'officeDocument')?.path;
-  if (path === undefined || /^(word|ppt)\//.test(path)) throw refuse('a document, and no workbook');
+  if (path === undefined || /^(word|ppt)\//.test(path))
+    throw createWrongKindError('a document, and no workbook');
   return path;
 }
 

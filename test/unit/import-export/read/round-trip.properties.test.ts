@@ -132,6 +132,9 @@ test.each<['csv' | 'jsonl', Record<string, string>, Options]>([
   );
 });
 
+// An import spells a time of whole seconds without the fraction.
+const unify = (value: unknown) => (typeof value === 'string' ? value.replace(/\.000Z$/, 'Z') : value);
+
 test('what an export wrote as a workbook comes back equal', async () => {
   // A sheet has no quotes that would tell the string NULL from a marker, and no row that is all empty.
   const tablesWithIds = tables.filter(({ columns }) => columns.includes(space.key[0]));
@@ -145,8 +148,6 @@ test('what an export wrote as a workbook comes back equal', async () => {
       const { values, messages } = await read(space, content, { null: '' });
       expect(messages).toEqual([]);
 
-      // An import spells a time of whole seconds without the fraction.
-      const unify = (value: unknown) => (typeof value === 'string' ? value.replace(/\.000Z$/, 'Z') : value);
       const expected = rows.map((row) =>
         space.fields.map((field) =>
           columns.includes(field) ? toStored(row[field.index], field) : undefined,
