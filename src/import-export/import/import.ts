@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { openFile } from '../read/open-file.js';
 import { UnreadableFileError, type ByteSource } from '../read/row-file.js';
 import type { FileFormat, FileJob } from '../file-job.js';
 import { ImportCheck, type CheckDepth } from './check.js';
 import { Findings, type ImportListener } from './findings.js';
 import { preserveStoredValues } from './kept-values.js';
+import { openFileWithLabels } from './labels/labels.js';
+import type { LabelFallback } from './labels/stored-labels.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
@@ -25,6 +26,8 @@ interface OpenOptions {
   /** Leaves out the rows that a previous import has written. */
   readonly repeats?: RepeatedRowGuard | undefined;
   readonly siblings?: Siblings;
+  /** Finds the row for a label among the rows of the siblings, if no stored row has that label. */
+  readonly labelFallback?: LabelFallback;
 }
 
 /**
@@ -181,7 +184,7 @@ export class Importer {
   /** Rejects with UnreadableFileError. */
   async #prepareCheck(
     source: ByteSource,
-    { repeats, siblings = noSiblings }: OpenOptions,
+    { repeats, siblings = noSiblings, labelFallback }: OpenOptions,
   ): Promise<ImportCheck> {
     const { options } = this;
     const job = this.#job;
@@ -190,10 +193,11 @@ export class Importer {
     const readOptions = {
       ...options.read,
       format: this.#format,
+      skipsInvalid: options.skipsInvalid,
       // Only the command line may import the automatic update times (`on_update`), which no client can set.
       readsUpdateTimes: this.#commandHooks !== undefined,
     };
-    const wholeFile = await openFile(job.space, source, readOptions);
+    const wholeFile = await openFileWithLabels(job, source, { ...readOptions, labelFallback });
     this.#findings.reportWarnings(wholeFile.warnings);
 
     const plan = new ImportPlan(job, wholeFile, { upsertKey: options.upsertKey, siblings });

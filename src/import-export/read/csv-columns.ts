@@ -66,7 +66,8 @@ export function matchColumns(header: CsvHeader, context: FileReadContext): Colum
 
   const problems = [
     ...mapped.problems,
-    ...describeUnknownColumns(columns, header.line, headers),
+    // Columns that a list leaves out are reported with the list.
+    ...(context.mapping.isList ? [] : describeUnknownColumns(columns, header.line, headers)),
     ...describeDuplicateColumns(columns, header.line),
   ];
   return { columns, problems: problems.slice(0, maxProblemsPerLine) };

@@ -5,10 +5,11 @@ import { ColumnRegistry, type FileReadContext } from './columns.js';
 import { openContent, type ContentOptions } from './content.js';
 import type { Ambiguities } from './convention.js';
 import { bindColumns, matchColumns } from './csv-columns.js';
-import { findHeader, listTitleWarnings, type HeaderChoice } from './csv-header.js';
+import { findHeader, listTitleWarnings, type CsvHeader, type HeaderChoice } from './csv-header.js';
 import { createGridPass } from './csv.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { HeaderMatcher } from './headers.js';
+import { formatPositionName } from './ignored-columns.js';
 import { assertMappingFitsJson, createJsonRowReader } from './json-lines.js';
 import type { JsonRecords } from './json-records.js';
 import { attachLayout, concernsLayout, describeGridLayout, describeJsonLayout } from './layout.js';
@@ -25,7 +26,7 @@ import {
   type RowFile,
 } from './row-file.js';
 
-interface OpenOptions extends ContentOptions {
+export interface OpenOptions extends ContentOptions {
   /** True to also read the automatic update times (fields with `on_update`), which no client can set. */
   readonly readsUpdateTimes?: boolean;
   /** True if the import skips invalid rows. */
@@ -69,6 +70,7 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
     labelTargets: columns.labelTargets,
     headerLine: file.headerLine,
     warnings: columns.warnings,
+    describeLayout: () => file.describeLayout(),
     rows: () => attachLayoutToRows(readRows(), file),
   };
 }
@@ -92,11 +94,14 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
   const choice = findHeader(starts, context);
   const { header } = choice;
   const match = matchColumns(header, context);
+  const describeLayout = () => describeGridLayout(header, { starts, match, context });
 
   async function preparePass(): Promise<FilePass> {
     assertColumnsAreNamed(choice, context);
     // Mistakes in the columns are reported before the whole file is searched for the signs of a dump.
     if (match.problems.length > 0) throw new UnreadableFileError(match.problems);
+
+    if (header.isMissing) assertFilledColumnsAreMapped(describeLayout(), header.line, context);
 
     const body = await grid.openBody(header);
     const { columns } = context;
@@ -104,10 +109,10 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
     const boundColumns = bindColumns(match, context);
     if (body.warning !== undefined) columns.warnings.add(body.warning);
     for (const warning of listTitleWarnings(header)) columns.warnings.add(warning);
+    warnOfGuessedHeader(header, context);
     return createGridPass(body, boundColumns, context);
   }
 
-  const describeLayout = () => describeGridLayout(header, { starts, match, context });
   return { headerLine: header.line, describeLayout, preparePass };
 }
 
@@ -118,7 +123,7 @@ function assertColumnsAreNamed(
 ): void {
   const isMapped = mapping.columns.length > 0;
   if (header.isMissing && !isMapped) {
-    const advice = `name the field of each column with --columns ${headers.formatFieldNames().replaceAll(' ', '')} in the order of the file, and - to skip a column`;
+    const advice = `name the field of each column in --columns, with - to skip one. The fields are ${headers.listTargetNames().join(', ')}`;
     throw createUnreadableError(header.line, `The file has no header: ${advice}`, headers.askForColumns());
   }
 
@@ -127,6 +132,33 @@ function assertColumnsAreNamed(
     const message = `${firstLine} can be a header or a row: use --header yes to skip it, or --header no to import it`;
     throw createUnreadableError(header.line, message, { option: 'header', choices: readChoices.header });
   }
+}
+
+/** A header that names no field was recognized only by its look. A first row with a word in place of a number has that look too. */
+function warnOfGuessedHeader(
+  header: CsvHeader,
+  { headers, columns, mapping, options }: FileReadContext,
+): void {
+  if (header.isMissing || mapping.usesHeaders || options.header !== undefined) return;
+  if (header.cells.some((cell) => cell !== null && headers.find(cell) !== undefined)) return;
+
+  const fact = `Line ${header.line} is skipped as the header: ${quoteExcerpt(header.cells.join(header.delimiter))}`;
+  columns.warnings.add(`${fact}. If it is a row, use --header no`);
+}
+
+/** For a file without a header. @throws UnreadableFileError that asks the user about the columns that have cells, but no target */
+function assertFilledColumnsAreMapped(
+  { columns }: FileLayout,
+  line: number,
+  { headers }: FileReadContext,
+): void {
+  const positions = columns.flatMap(({ target, samples }, index) =>
+    target === null && samples.length > 0 ? [formatPositionName(index)] : [],
+  );
+  if (positions.length === 0) return;
+
+  const message = `No field is named for ${positions.join(', ')}: name each column in --columns, with - to skip one`;
+  throw createUnreadableError(line, message, headers.askForColumns());
 }
 
 /** Adds the layout of the file to the first problem that another mapping of the columns can settle. */
