@@ -3,14 +3,10 @@ import { join } from 'node:path';
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { createFileJobFactory, type FileJobFactory } from '../../admin/command-file-job.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
-import type { FileJob } from '../../import-export/file-job.js';
 import { openFolder } from '../../import-export/folder/folder.js';
-import type { ImportCheck } from '../../import-export/import/check.js';
 import { Importer } from '../../import-export/import/import.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
-import type { Sibling, Siblings } from '../../import-export/import/siblings.js';
 import type { FileWriter } from '../../import-export/import/write-file.js';
-import type { SpaceField } from '../../records/model/space.js';
 import type { CommandArguments } from '../command-arguments.js';
 import { exitCodes } from '../exit-codes.js';
 import { runOnRows } from '../space-command.js';
@@ -23,12 +19,12 @@ import {
   createWarningPrinter,
   explainStop,
   readAttempt,
-  type ImportAttempt,
 } from './import-attempt.js';
 import { ImportDisplay } from './import-display.js';
 import { prepareResumption } from './import-resumption.js';
 import { renderFolderSummary, renderImportSummary } from './import-text.js';
 import { toParameters } from './parameters.js';
+import { refersTo, TableImport } from './table-import.js';
 
 /**
  * `employee-gateway import FOLDER`: checks all files, and then writes them in the order of their references. Each file has its own
@@ -62,16 +58,6 @@ interface FolderContext {
   readonly connection: ClusterConnection;
   readonly display: ImportDisplay;
   readonly createJob: FileJobFactory;
-}
-
-/** The import of one table of the folder. */
-interface TableImport extends MatchedTable, ImportAttempt {
-  /** Names the table in messages. */
-  readonly path: string;
-  readonly job: FileJob;
-  readonly importer: Importer;
-  /** Null until the table is opened, and if it is unreadable. */
-  check: ImportCheck | null;
 }
 
 class FolderImport {
@@ -158,28 +144,22 @@ class FolderImport {
     // Only one table can have a batch in doubt, and `--resume-at` is about that batch.
     const resumeAt = attempt.journal.batchInDoubt === null ? undefined : args.getValue('--resume-at');
     if (!importer.options.isDryRun) prepareResumption(attempt.journal, invocation, resumeAt);
-    return { ...matched, ...attempt, path, job, importer, check: null };
+    return new TableImport({ ...attempt, matched, path, job, importer });
   }
 
   async #checkAll(imports: readonly TableImport[]): Promise<void> {
-    for (const current of imports) {
-      const siblings = findSiblings(current, imports);
-      current.check = await current.importer.open(current.table.source, {
-        repeats: current.repeats,
-        siblings,
-      });
-    }
+    for (const current of imports) await current.open(imports);
 
     for (const [position, current] of imports.entries()) {
-      const hasEarlierReferrer = imports.slice(0, position).some((earlier) => refersTo(earlier, current));
+      const hasEarlierReferrer = imports.slice(0, position).some((earlier) => earlier.refersTo(current));
       if (hasEarlierReferrer && current.check !== null) await current.importer.indexIds(current.check);
     }
 
     for (const current of imports) {
-      const { importer, check, journal, space } = current;
+      const { importer, check, journal, matched } = current;
       if (check !== null) await importer.runCheck(check, importer.options.isDryRun ? null : journal);
-      await this.#questions.addHiddenQuestions(current, (args) =>
-        this.#context.createJob(space.name, toParameters(args)),
+      await this.#questions.addHiddenQuestions(matched, (args) =>
+        this.#context.createJob(matched.space.name, toParameters(args)),
       );
     }
   }
@@ -212,13 +192,14 @@ class FolderImport {
     const unfinished = new Map<TableImport, FileWriter>();
     for (const [current, writer] of writers) {
       this.progress = `The import has reached ${current.path}`;
+      await current.replaceStandIns();
       await current.importer.writeRows(writer);
       unfinished.set(current, writer);
 
       // A table is finished as soon as the rows of all its targets are written. Outside a cycle, that is at once.
       const laterImports = imports.slice(imports.indexOf(current) + 1);
       for (const [waiting, waitingWriter] of unfinished) {
-        if (laterImports.some((later) => refersTo(waiting, later))) continue;
+        if (laterImports.some((later) => waiting.refersTo(later))) continue;
         unfinished.delete(waiting);
         summaries.push(await this.#finishWriting(waiting, waitingWriter));
       }
@@ -239,23 +220,4 @@ class FolderImport {
     // The name of a file or a column must not move the cursor of the terminal.
     this.#context.display.terminal.say(line.replaceAll(/\p{Cc}/gu, ' '));
   }
-}
-
-const refersTo = (source: MatchedTable, target: MatchedTable): boolean =>
-  source.space.fields.some(({ references }) => references === target.space.name);
-
-function findSiblings(current: TableImport, imports: readonly TableImport[]): Siblings {
-  const siblings = new Map<SpaceField, Sibling>();
-  for (const field of current.space.fields) {
-    const target = imports.find((other) => other !== current && other.space.name === field.references);
-    if (target === undefined) continue;
-
-    siblings.set(field, {
-      name: target.table.name,
-      isLater: imports.indexOf(target) > imports.indexOf(current),
-      // If the ids of the target are not all known, nothing is written anyway. Its own problem then says more than a missing row.
-      mayHaveId: (id) => !target.importer.isUnderstood || target.check?.plan.idIndex.findLine([id]) != null,
-    });
-  }
-  return siblings;
 }

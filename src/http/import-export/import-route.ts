@@ -12,7 +12,7 @@ import {
   tooLargeMessage,
   rewriteFlagsAsParameters,
 } from '../../import-export/import/options.js';
-import type { ImportEvent, ImportProblem, ImportSummary } from '../../import-export/import/report.js';
+import type { ImportEvent, ImportSummary } from '../../import-export/import/report.js';
 import { findRun } from '../../import-export/import/run.js';
 import { createFileSource } from '../../import-export/import/source.js';
 import type { FileJob } from '../../import-export/file-job.js';
@@ -30,6 +30,7 @@ import {
   workbookMediaType,
 } from './file-requests.js';
 import type { FileRouteRequest, FileRouteOptions } from './file-requests.js';
+import { ProblemList } from './problem-list.js';
 
 const jsonLines = 'application/x-ndjson';
 /** The accepted content types. An HTML form can send none of them, so a page of another origin needs a preflight. */
@@ -44,8 +45,6 @@ const mediaTypes = [
 ];
 /** Bounds the disk usage: each import can keep `maxFileBytes` in the temporary directory. */
 const maxConcurrentImports = 4;
-/** The maximum number of problems in a response that is not streamed. */
-const maxListedProblems = 1000;
 /** Lower than the limit for other writes, because the import appends a suffix to the key for each batch of rows. */
 const maxIdempotencyKeyLength = 64;
 /** How long a client may leave events unread. Without a limit, it would occupy an import slot forever. */
@@ -87,10 +86,10 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
   checkHeaders(request);
 
   const isStreamed = request.headers.accept?.includes(jsonLines) === true;
-  const problems: ImportProblem[] = [];
+  const problems = new ProblemList();
   const listener: ImportListener = (originalEvent) => {
     const event = rewordEventForHttp(originalEvent);
-    return isStreamed ? sendEvent(reply, event, job) : collectProblem(problems, event);
+    return isStreamed ? sendEvent(reply, event, job) : problems.add(event);
   };
 
   try {
@@ -105,7 +104,7 @@ async function serveImport(request: FileRouteRequest, reply: FastifyReply, optio
     const summary = rewordSummaryForHttp(await importBody(importer, request, job));
     if (!isStreamed) {
       const status = summary.outcome === 'refused' ? 422 : 200;
-      return await reply.code(status).send({ ...summary, problems });
+      return await reply.code(status).send({ ...summary, ...problems.toResponse() });
     }
     await sendEvent(reply, { type: 'done', ...summary }, job);
   } catch (error) {
@@ -139,13 +138,6 @@ function occupySlot(running: Set<FileRouteRequest>, request: FileRouteRequest): 
     throw new HttpRequestError(503, 'OVERLOADED', message);
   }
   running.add(request);
-}
-
-/** Appends the problem that an event reports, unless the list is full. Ignores other events. */
-function collectProblem(problems: ImportProblem[], event: ImportEvent): void {
-  if (event.type !== 'problem' || problems.length === maxListedProblems) return;
-  const { type: _type, ...problem } = event;
-  problems.push(problem);
 }
 
 /** Returns the event with a message that names URL parameters instead of command-line flags. */

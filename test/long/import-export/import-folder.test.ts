@@ -24,6 +24,10 @@ const cluster = useCluster({
       visits: {
         fields: fieldsOf('id:unsigned event_id:unsigned day:date', { event_id: { references: 'events' } }),
       },
+      kinds: { fields: fieldsOf('id:unsigned name:string', { name: { unique: true } }) },
+      tools: {
+        fields: fieldsOf('id:unsigned title:string kind_id:unsigned', { kind_id: { references: 'kinds' } }),
+      },
       flowers: { fields: fieldsOf('id:unsigned column_1:decimal column_2:string') },
       budgets: { fields: fieldsOf('id:unsigned country:string column_2019:decimal') },
     },
@@ -89,6 +93,34 @@ test('columns find the fields that adopt --files names after them, and a second 
   expect(await run(folder)).toMatchObject({ code: 0 });
   expect(await run(folder)).toMatchObject({ code: 0, output: expect.stringContaining('imported already') });
   expect(await countRows('flowers', 'budgets')).toEqual([2, 1]);
+});
+
+test('a file can refer by name to rows of another file that have no ids yet', async () => {
+  const tools = 'title,kind.name\nSaw,Wood\nFile,Metal\n';
+  const folder = await createFolder('labels', {
+    'kinds.csv': 'name\nMetal\nWood\n',
+    'tools.csv': `${tools}Pot,Clay\n`,
+  });
+  expect((await run(folder)).output).toContain(
+    'labels/tools.csv:4: kind.name: "Clay" is the name of no row in kinds',
+  );
+  expect(await countRows('kinds', 'tools')).toEqual([0, 0]);
+
+  await writeFile(join(folder, 'tools.csv'), tools);
+  expect(await run(folder)).toMatchObject({ code: 0 });
+  await writeFile(join(folder, 'tools.csv'), `${tools}Axe,Wood\n`);
+  expect(await run(folder, '--repeated', 'skip')).toMatchObject({ code: 0 });
+
+  const listKinds =
+    'return box.space.tools:pairs():map(function(tool) return box.space.kinds:get(tool.kind_id).name end):totable()';
+  expect(await evaluate(listKinds)).toEqual(['Wood', 'Metal', 'Wood']);
+});
+
+test('a space without a file is a mistake of usage', async () => {
+  expect(await run('events')).toEqual({
+    code: 2,
+    output: expect.stringContaining('"events" is not a folder: use import SPACE FILE'),
+  });
 });
 
 test('a cycle of required references is refused with the way out', async () => {

@@ -111,7 +111,7 @@ describe('mistakes', () => {
     ['check --environment-file', "option '--environment-file <file>' argument missing"],
     ['import a b --state --dry-run', "option '--state <file>' argument missing"],
     ['undo employees --apply=false', "option '--apply' takes no value"],
-    ['import employees', "missing required argument 'file'"],
+    ['import', "missing required argument 'space-or-folder'"],
     ['erase employees', "missing required argument 'id'"],
     ['export employees a.csv', 'too many arguments'],
   ])('%j is refused with the reason', (line, reason) => {

@@ -54,9 +54,10 @@ export class StoredLabels {
 
     const { space, field } = this.#target;
     for (const [value, storedId] of await this.findNow(unknownValues)) {
-      const id = storedId ?? (await this.#fallback?.(space, field, value)) ?? null;
-      this.#cache.set(JSON.stringify(value), { id });
-      ids.set(value, id);
+      const fallbackId = storedId === null ? await this.#fallback?.(space, field, value) : undefined;
+      // The row that the fallback has found can be stored, with another id, by the next pass.
+      if (fallbackId === undefined) this.#cache.set(JSON.stringify(value), { id: storedId });
+      ids.set(value, fallbackId ?? storedId);
     }
     return ids;
   }

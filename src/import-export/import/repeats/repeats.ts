@@ -82,6 +82,15 @@ export class RepeatedRowGuard {
     this.#hashes.push(hashRow(plan.space.fields, row));
   }
 
+  /** Reads the file again, because the ids that its labels stand for have changed. */
+  async renewHashes(plan: ImportPlan): Promise<void> {
+    this.#lines.length = 0;
+    this.#hashes.length = 0;
+    for await (const rows of plan.file.rows()) {
+      for (const row of rows) this.#rememberHash(plan, row);
+    }
+  }
+
   /** True if rows are left out because the previous import has written them. */
   get hasOmittedRows(): boolean {
     return this.#journal.omitted.length > 0;

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { csvOf, upload } from '../../../cluster/import-export/imports.js';
 import { savePicture, useBrowser } from '../../../support/browser/browser.js';
 import { dialog } from '../../../support/browser/console-page.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../../support/callers.js';
@@ -120,6 +121,28 @@ test('an import asks what is ambiguous, lists errors by line and column, and upd
   expect(await stored('tools.csv?columns=title,price,due')).toMatch(
     /\nLamp,13.5,2025-04-03\r\n.*\r\n.*\r\nStühle,40,\r\n$/,
   );
+});
+
+test('children before their parents are summed up, by the console and by the route', async () => {
+  const text = csvOf('partId,discount', 600, (line) => `${1000 + line},0`);
+  const advice =
+    '600 lines have the problem of line 2. The others are 5-601. If they refer to another file, import parts first';
+  const response = await upload(caller, 'orders.csv', text);
+  expect(response).toMatchObject({ problemCount: 600, problemSums: [{ column: 'partId', message: advice }] });
+  expect(response.problems).toHaveLength(600);
+
+  const page = await visit('#space=orders');
+  await begin(page, 'Import');
+  await dialog(page)
+    .getByLabel('A CSV, JSON or .xlsx file')
+    .setInputFiles({ name: 'orders.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
+  await untilText(page, advice);
+  await savePicture(page, 'sums');
+  const rows = dialog(page).getByLabel('Problems', { exact: true }).locator('tbody tr');
+  expect(await rows.count()).toBe(4);
+
+  await dialog(page).getByLabel('List each line').check();
+  await rows.nth(499).waitFor();
 });
 
 test.each([

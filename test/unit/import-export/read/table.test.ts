@@ -51,7 +51,10 @@ test.each([
 });
 
 test('a JSON array has its objects in rising lines, however it is printed and cut into chunks', async () => {
-  const text = fc.string({ unit: fc.constantFrom('"', '\\', '[', ']', '{', '}', ',', '\n', 'é'), maxLength: 5 });
+  const text = fc.string({
+    unit: fc.constantFrom('"', '\\', '[', ']', '{', '}', ',', '\n', 'é'),
+    maxLength: 5,
+  });
   const objects = fc.array(
     fc.record({ a: fc.array(fc.oneof(text, fc.record({ b: text })), { maxLength: 2 }) }),
   );

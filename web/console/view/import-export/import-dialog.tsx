@@ -96,6 +96,7 @@ export function ImportDialog(props: Props) {
           space={space}
           summary={summary}
           problems={isAskingForMode ? [] : problems}
+          summedProblems={isAskingForMode ? [] : session.summedProblems}
           addedLines={source?.addedLines ?? 0}
         />
       </div>

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks';
 import type {
   ImportPreview,
   ImportProblem,
@@ -39,17 +40,33 @@ interface ProblemTableProps {
 }
 
 interface FindingsProps extends ProblemTableProps {
+  /** The problems with a sum in place of many equal ones. */
+  readonly summedProblems: readonly ImportProblem[];
   /** The result of the import or of its dry run. Null until the gateway has finished. */
   readonly summary: ImportSummary | null;
 }
 
 /** Shows what the gateway has found in the uploaded rows: warnings, problems, and a preview of the first rows. */
-export function ImportFindings({ space, summary, problems, addedLines }: FindingsProps) {
+export function ImportFindings({ space, summary, problems, summedProblems, addedLines }: FindingsProps) {
+  const [listsEachLine, setListsEachLine] = useState(false);
+  const hasSums = summedProblems.some((problem) => !problems.includes(problem));
   const preview = summary?.preview;
   return (
     <>
       {summary?.warnings !== undefined && <Warnings warnings={summary.warnings} />}
-      {problems.length > 0 && <ProblemTable space={space} problems={problems} addedLines={addedLines} />}
+      {problems.length > 0 && (
+        <ProblemTable
+          space={space}
+          problems={listsEachLine ? problems : summedProblems}
+          addedLines={addedLines}
+        />
+      )}
+      {hasSums && (
+        <label class="option">
+          <input type="checkbox" checked={listsEachLine} onChange={() => setListsEachLine(!listsEachLine)} />{' '}
+          List each line
+        </label>
+      )}
       {preview !== undefined && preview.rows.length > 0 && (
         <PreviewTable space={space} preview={preview} problems={problems} addedLines={addedLines} />
       )}

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { ProblemTally } from '../../../../src/import-export/import/problem-tally.js';
 import type {
   ImportProblem,
   ImportProgress,
@@ -28,6 +29,8 @@ interface ImportState {
   readonly mayHaveWritten: boolean;
   readonly progress: ImportProgress | null;
   readonly problems: readonly ImportProblem[];
+  /** Like `problems`, but with a few examples and a sum in place of many equal problems. The sums come with the summary. */
+  readonly summedProblems: readonly ImportProblem[];
   /** The gateway's final report. Null while the request is running, and after a failure. */
   readonly summary: ImportSummary | null;
   /** Why the request has ended without a summary. Otherwise null. */
@@ -46,12 +49,15 @@ const idleState: ImportState = {
   mayHaveWritten: false,
   progress: null,
   problems: [],
+  summedProblems: [],
   summary: null,
   failure: null,
 };
 
 /** The limit of listed problems: more would slow the page down. Problems with a question for the user are always kept. */
 const maxProblems = 500;
+const hasRoomFor = ({ question }: ImportProblem, listed: readonly ImportProblem[]): boolean =>
+  question !== undefined || listed.length < maxProblems;
 
 /** How long a failed write can be continued. It is just below the ten minutes for which the nodes remember the written rows. */
 const continueWindowMs = 9 * 60_000;
@@ -82,7 +88,7 @@ export function useImport(
       parameters: { ...parameters, ...flags },
       signal: controller.signal,
     };
-    return runUpload({ kind, request, body: source.body, idempotencyKey }, setState);
+    return runUpload({ kind, request, source, idempotencyKey }, setState);
   }
 
   const check = () => void send('dry-run', { 'dry-run': '' });
@@ -117,19 +123,21 @@ export function useImport(
 interface Upload {
   readonly kind: 'dry-run' | 'first-write' | 'continued-write';
   readonly request: FileRequest;
-  readonly body: Blob;
+  readonly source: UploadSource;
   readonly idempotencyKey: string;
 }
 
 /** Sends one request, and reports a new state as the events of its response arrive. Resolves to null on a failure. */
 async function runUpload(
-  { kind, request, body, idempotencyKey }: Upload,
+  { kind, request, source, idempotencyKey }: Upload,
   onState: (state: ImportState) => void,
 ): Promise<ImportSummary | null> {
   const isWrite = kind !== 'dry-run';
   let state = idleState;
   // This reason applies if the response ends with neither a `done` nor a `failed` event.
   let failure = 'The connection to the gateway was lost';
+
+  const tally = new ProblemTally();
 
   function updateState(changes: Partial<ImportState>): void {
     state = { ...state, ...changes };
@@ -138,15 +146,15 @@ async function runUpload(
 
   updateState({ isRunning: true, mayHaveWritten: isWrite });
   try {
-    for await (const event of uploadImport(request, body, idempotencyKey)) {
+    for await (const event of uploadImport(request, source.body, idempotencyKey)) {
       switch (event.type) {
         case 'progress':
           updateState({ progress: event });
           break;
         case 'problem':
-          if (event.question || state.problems.length < maxProblems) {
-            updateState({ problems: [...state.problems, event] });
-          }
+          if (hasRoomFor(event, state.problems)) updateState({ problems: [...state.problems, event] });
+          if (tally.add(event) && hasRoomFor(event, state.summedProblems))
+            updateState({ summedProblems: [...state.summedProblems, event] });
           break;
         case 'failed':
           failure = event.message;
@@ -154,7 +162,9 @@ async function runUpload(
         case 'done': {
           // A refused request writes nothing. But if it has continued an earlier write, the rows of that earlier write remain.
           const isFirstWriteRefused = kind === 'first-write' && event.outcome === 'refused';
-          updateState({ summary: event, mayHaveWritten: isWrite && !isFirstWriteRefused });
+          const sums = tally.listSums((line) => String(line - source.addedLines));
+          const summedProblems = [...state.summedProblems, ...sums];
+          updateState({ summary: event, summedProblems, mayHaveWritten: isWrite && !isFirstWriteRefused });
           break;
         }
       }
