@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { deriveFieldNames, deriveSpaceName } from '../../../src/import-export/folder/derived-names.js';
 import { findSpaceByTitle } from '../../../src/import-export/folder/matching.js';
