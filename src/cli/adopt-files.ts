@@ -1,6 +1,5 @@
-import { join } from 'node:path';
 import type { SpaceDraft } from '../admin/adopt/files/draft.js';
-import { findFieldCandidate } from '../admin/adopt/files/field-types.js';
+import { findFieldCandidate, hasLocalTimes } from '../admin/adopt/files/field-types.js';
 import { proposeFromFiles, type FilesProposal } from '../admin/adopt/files/proposal.js';
 import { renderSpaces } from '../admin/adopt/files/spaces-text.js';
 import { DisposeStack } from '../base/dispose-stack.js';
@@ -41,7 +40,7 @@ export async function adoptFiles(
   const hasSpaces = proposal.spaces.length > 0;
   return {
     configText: hasSpaces ? await buildProjectConfigText(renderSpaces(proposal.spaces)) : null,
-    report: renderReport(proposal, folder),
+    report: renderReport(proposal),
     importAdvice: renderImportAdvice(proposal, folder, args),
   };
 }
@@ -76,14 +75,14 @@ async function proposeForFolder(
 
 const toNullOption = (marker: string): GivenOption => ({ name: '--null', value: marker });
 
-function renderReport({ spaces, leftOut }: FilesProposal, folder: string): string {
+function renderReport({ spaces, leftOut }: FilesProposal): string {
   const table = alignColumns([['Space', 'Rows', 'Key', 'Refers to'], ...spaces.map(describeSpace)]);
   const warnings = spaces.flatMap((space) =>
-    listWarnings(space).map((warning) => `${join(folder, space.survey.file.name)}: warning: ${warning}`),
+    listWarnings(space).map((warning) => `${space.survey.file.location}: warning: ${warning}`),
   );
-  const problems = leftOut.flatMap(({ table: { name }, problems: tableProblems }) => [
-    ...tableProblems.map((problem) => renderProblem(join(folder, name), problem)),
-    `${join(folder, name)}: warning: The file gets no space`,
+  const problems = leftOut.flatMap(({ table: { location }, problems: tableProblems }) => [
+    ...tableProblems.map((problem) => renderProblem(location, problem)),
+    `${location}: warning: The file gets no space`,
   ]);
 
   const lines = [...(spaces.length > 0 ? table : []), ...warnings, ...problems];
@@ -98,9 +97,10 @@ function describeSpace({ name, survey, key, fields }: SpaceDraft): readonly stri
 }
 
 function listWarnings({ survey }: SpaceDraft): readonly string[] {
-  const { columns, overlongRows, totalsLine } = survey;
+  const { columns, overlongLines, totalsLine } = survey;
   const warnings = [...survey.warnings];
-  if (columns.length === 1)
+  const isWorkbook = survey.file.fileName.toLowerCase().endsWith('.xlsx');
+  if (columns.length === 1 && !isWorkbook)
     warnings.push(
       'The file has one column. To have more, it needs commas, semicolons, tabs or pipes between its cells',
     );
@@ -110,10 +110,11 @@ function listWarnings({ survey }: SpaceDraft): readonly string[] {
       `Line ${totalsLine} looks like a row of totals, which can have changed the types: remove it, and repeat the command`,
     );
 
-  if (overlongRows.count > 0) {
-    const fact = `The header has too few cells for ${formatQuantity(overlongRows.count, 'row')}, such as line ${overlongRows.firstLine}`;
+  const [firstOverlongLine] = overlongLines;
+  if (firstOverlongLine !== undefined) {
+    const fact = `The file has ${formatQuantity(overlongLines.size, 'row')} with more cells than the header, such as line ${firstOverlongLine}`;
     warnings.push(
-      `${fact}. The import refuses such rows: put quotes around a value that contains the delimiter`,
+      `${fact}. The import refuses such rows: put quotes around each value that contains the delimiter, and repeat the command`,
     );
   }
   return warnings;
@@ -132,12 +133,17 @@ function renderImportAdvice({ spaces }: FilesProposal, folder: string, args: Com
     notes.push(`--null: a cell with ${allMarkers.join(' or ')} is taken for no value`);
 
   const fields = spaces.flatMap((space) => space.fields);
-  if (fields.some((field) => findFieldCandidate(field)?.questions.has('timezone'))) {
+  if (fields.some(hasLocalTimes)) {
     options.push({ name: '--timezone', value: 'UTC' });
     notes.push(
       '--timezone: the files name no time zone. If their times are local, use a name such as Europe/Berlin',
     );
   }
+
+  const questions = new Set(fields.flatMap((field) => [...(findFieldCandidate(field)?.questions ?? [])]));
+  questions.delete('timezone');
+  if (questions.size > 0)
+    notes.push(`The import can also ask for ${Array.from(questions, (option) => `--${option}`).join(', ')}`);
 
   for (const { survey, fields: spaceFields } of spaces) {
     const renamedId = spaceFields.find(({ column, entry }) => column?.name === 'id' && entry.name !== 'id');

@@ -1,4 +1,5 @@
 import type { FileJob } from '../../import-export/file-job.js';
+import type { FolderTable } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
 import type { ImportProblem } from '../../import-export/import/report.js';
 import { UnreadableFileError, type RowFile } from '../../import-export/read/row-file.js';
@@ -16,7 +17,7 @@ type Question = NonNullable<ImportProblem['question']>;
 interface AskedQuestion {
   readonly question: Question;
   readonly problem: ImportProblem;
-  readonly tableName: string;
+  readonly table: FolderTable;
   readonly places: Set<string>;
 }
 
@@ -36,7 +37,8 @@ export class FolderQuestions {
     return this.#asked.size;
   }
 
-  add(tableName: string, problem: ImportProblem): void {
+  add(table: FolderTable, problem: ImportProblem): void {
+    const tableName = table.name;
     const { question, column } = problem;
     if (question === undefined) return;
 
@@ -45,7 +47,7 @@ export class FolderQuestions {
     this.#questionsByTable.set(tableName, questionsOfTable.set(questionKey, question));
 
     const key = optionsForOneFile.includes(question.option) ? tableName + questionKey : questionKey;
-    const asked = this.#asked.get(key) ?? { question, problem, tableName, places: new Set() };
+    const asked = this.#asked.get(key) ?? { question, problem, table, places: new Set() };
     this.#asked.set(key, asked);
     asked.places.add(column === null ? tableName : `${column} of ${tableName}`);
   }
@@ -65,7 +67,7 @@ export class FolderQuestions {
       answerCount = answers.length;
 
       const job = createJob(addOptions(args, answers));
-      const addProblem = (problem: ImportProblem) => this.add(table.name, problem);
+      const addProblem = (problem: ImportProblem) => this.add(table, problem);
       const importer = new Importer(job, {
         format: chooseFileFormat(table.path, args),
         listener: (event) => (event.type === 'problem' ? addProblem(event) : undefined),
@@ -83,10 +85,9 @@ export class FolderQuestions {
       .map(({ option, choices }) => ({ name: `--${option}`, value: choices[0] }));
   }
 
-  /** `toPath` returns the name under which the user knows a table. */
-  render(toPath: (tableName: string) => string): readonly string[] {
+  render(): readonly string[] {
     const lines = [...this.#asked.values()].flatMap((asked) => [
-      renderProblem(toPath(asked.tableName), asked.problem),
+      renderProblem(asked.table.location, asked.problem),
       ...renderOtherPlaces(asked),
       ...renderAnswersForOneFile(asked),
     ]);
@@ -124,13 +125,10 @@ function renderOtherPlaces({ places }: AskedQuestion): readonly string[] {
   return [`  Also in ${listed}${rest}`];
 }
 
-function renderAnswersForOneFile({
-  question: { option, choices },
-  tableName,
-}: AskedQuestion): readonly string[] {
+function renderAnswersForOneFile({ question: { option, choices }, table }: AskedQuestion): readonly string[] {
   if (!optionsForOneFile.includes(option)) return [];
 
   const values = option === 'columns' ? ['…'] : choices;
-  const answers = values.map((value) => `--${option} ${quoteForShell(`${tableName}:${value}`)}`);
+  const answers = values.map((value) => `--${option} ${quoteForShell(`${table.name}:${value}`)}`);
   return [`  For this file only: ${answers.join(' or ')}`];
 }

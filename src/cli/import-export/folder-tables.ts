@@ -5,7 +5,12 @@ import { orderByDependencies } from '../../import-export/folder/order.js';
 import { parseColumnMapping } from '../../import-export/read/column-mapping.js';
 import { listChangeableFields, listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import { CommandArguments, type GivenOption } from '../command-arguments.js';
-import { assertPrefixesExist, parseTableOptions, selectTableArguments } from './table-options.js';
+import {
+  assertColumnsNameTheirFile,
+  assertPrefixesExist,
+  parseTableOptions,
+  selectTableArguments,
+} from './table-options.js';
 
 /* Decides which tables of a folder are imported, into which spaces, in which order, and with which options. */
 
@@ -30,6 +35,7 @@ export async function matchTables(
   args: CommandArguments,
 ): Promise<FolderMatch> {
   assertPrefixesExist(args, tables);
+  assertColumnsNameTheirFile(args, tables);
   const matched: MatchedTable[] = [];
   const unmatched: FolderTable[] = [];
   for (const table of tables) {

@@ -1,5 +1,4 @@
 import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import type { ClusterConnection } from '../../admin/cluster-connection.js';
 import { createFileJobFactory, type FileJobFactory } from '../../admin/command-file-job.js';
 import { DisposeStack } from '../../base/dispose-stack.js';
@@ -75,15 +74,17 @@ class FolderImport {
     const { folder, args, connection, display } = this.#context;
     const tables = await openFolder(folder, resources);
     const { matched, unmatched } = await matchTables(tables, connection.configuration.cluster.spaces, args);
-    for (const { name } of unmatched)
-      this.#say(`${join(folder, name)}: warning: The file is skipped, because no space has its name`);
+    for (const { location } of unmatched)
+      this.#say(
+        `${location}: warning: The file is skipped, because no space has its name. To import it, name it after its space`,
+      );
 
     const imports = await this.#prepareAll(matched);
     if (imports.length === 0) return [];
 
     await this.#checkAll(imports);
     display.printSums();
-    for (const line of this.#questions.render((name) => join(folder, name))) this.#say(line);
+    for (const line of this.#questions.render()) this.#say(line);
 
     const summaries = await this.#finishAll(imports);
     const isResumed = imports.some(({ journal }) => journal.hasBegun);
@@ -112,18 +113,18 @@ class FolderImport {
   }
 
   async #prepare(matched: MatchedTable, tables: readonly MatchedTable[]): Promise<TableImport | null> {
-    const { folder, connection, display, createJob } = this.#context;
+    const { connection, display, createJob } = this.#context;
     const { table, space, args } = matched;
     const { terminal } = display;
     const position = tables.indexOf(matched);
-    const path = join(folder, table.name);
+    const path = table.location;
 
     const job = createJob(space.name, toParameters(args));
     const importer = new Importer(job, {
       format: chooseFileFormat(table.path, args),
       listener: display.createListener(path, {
         label: `${table.name} (${position + 1} of ${tables.length})`,
-        onQuestion: (problem) => this.#questions.add(table.name, problem),
+        onQuestion: (problem) => this.#questions.add(table, problem),
       }),
       operator: createWarningPrinter(job, { connection, path, terminal, prefix: `${path}: ` }),
     });

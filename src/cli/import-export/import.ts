@@ -1,5 +1,5 @@
 import { DisposeStack } from '../../base/dispose-stack.js';
-import { isFolder } from '../../import-export/folder/folder.js';
+import { hasTableEnding, isFolder } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
 import { openUnchangedFile } from '../../import-export/import/source.js';
@@ -29,7 +29,8 @@ import { renderImportSummary } from './import-text.js';
 export async function runImportCommand(args: CommandArguments, { signal }: Shutdown): Promise<number> {
   const [spaceOrFolder = '', path] = args.operands;
   if (path !== undefined) return importFile(path, args, signal);
-  if (await isFolder(spaceOrFolder)) return importFolder(spaceOrFolder, args, signal);
+  const hasTables = hasTableEnding(spaceOrFolder) || (await isFolder(spaceOrFolder));
+  if (hasTables) return importFolder(spaceOrFolder, args, signal);
 
   const usage = 'use import SPACE FILE for one file, or import FOLDER for all files of a folder';
   process.stderr.write(`error: ${JSON.stringify(spaceOrFolder)} is not a folder: ${usage}\n`);

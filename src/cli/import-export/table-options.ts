@@ -16,6 +16,9 @@ const listPrefixes = ({ name, fileName }: FolderTable): readonly string[] => [`$
 const findPrefix = ({ value }: GivenOption, table: FolderTable): string | undefined =>
   listPrefixes(table).find((prefix) => value?.startsWith(prefix));
 
+const isForAllTables = (option: GivenOption, tables: readonly FolderTable[]): boolean =>
+  tables.every((table) => findPrefix(option, table) === undefined);
+
 /** Captures what looks like the name of a table before a colon. */
 const tablePrefix = new RegExp(
   `^([^:]+\\.(?:${tableEndings.map((ending) => ending.slice(1)).join('|')})(?:#[^:]+)?):`,
@@ -26,11 +29,23 @@ const tablePrefix = new RegExp(
 export function assertPrefixesExist({ options }: CommandArguments, tables: readonly FolderTable[]): void {
   for (const option of options) {
     const name = tablePrefix.exec(option.value ?? '')?.[1];
-    if (name === undefined || tables.some((table) => findPrefix(option, table) !== undefined)) continue;
+    if (name === undefined || !isForAllTables(option, tables)) continue;
     throw new OperatorError(`${option.name} names ${JSON.stringify(name)}, which is not in the folder`, [
       `use ${tables.map((table) => table.name).join(', ')}`,
     ]);
   }
+}
+
+/** A mapping fits only one file. @throws OperatorError */
+export function assertColumnsNameTheirFile(
+  { options }: CommandArguments,
+  tables: readonly FolderTable[],
+): void {
+  const mapping = options.find((option) => option.name === '--columns' && isForAllTables(option, tables));
+  if (mapping === undefined || tables.length === 1) return;
+  throw new OperatorError('--columns must begin with the name of its file', [
+    `use --columns ${quoteForShell(`FILE:${mapping.value}`)}, where FILE is one of ${tables.map(({ name }) => name).join(', ')}`,
+  ]);
 }
 
 /** Returns the arguments as if the table were imported alone. Its own options come last, so they replace those for all tables. */
@@ -39,9 +54,7 @@ export function selectTableArguments(
   table: FolderTable,
   tables: readonly FolderTable[],
 ): CommandArguments {
-  const commonOptions = options.filter((option) =>
-    tables.every((other) => findPrefix(option, other) === undefined),
-  );
+  const commonOptions = options.filter((option) => isForAllTables(option, tables));
   const ownOptions = options.flatMap((option) => {
     const prefix = findPrefix(option, table);
     return prefix === undefined ? [] : { name: option.name, value: option.value?.slice(prefix.length) };

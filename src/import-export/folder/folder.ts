@@ -1,5 +1,5 @@
 import { readdir, stat } from 'node:fs/promises';
-import { extname, join } from 'node:path';
+import { basename, extname, join } from 'node:path';
 import type { DisposeStack } from '../../base/dispose-stack.js';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { openUnchangedFile } from '../import/source.js';
@@ -20,29 +20,55 @@ export interface FolderTable {
   readonly sheet: string | null;
   /** The name of the sheet, or of the file without its ending. The space is named after the title. */
   readonly title: string;
-  /** Names the table in messages and options: `orders.csv`, or `shop.xlsx#Orders`. */
+  /** Names the table in options: `orders.csv`, or `shop.xlsx#Orders`. */
   readonly name: string;
+  /** The name with its folder, for messages. */
+  readonly location: string;
   readonly source: ByteSource;
 }
 
-/** Opens the tables of a folder, sorted by the names of their files. `resources` closes them. Rejects with OperatorError. */
+/**
+ * Opens the tables of a folder, sorted by the names of their files. The path of a file, such as a workbook, stands for a folder with only
+ * that file. `resources` closes the files. Rejects with OperatorError.
+ */
 export async function openFolder(folder: string, resources: DisposeStack): Promise<readonly FolderTable[]> {
-  const tables: FolderTable[] = [];
-  for (const fileName of await listTableFiles(folder)) {
-    const path = join(folder, fileName);
-    const source = await openUnchangedFile(path, resources);
-    const file = { path, fileName, source };
+  const isOneFile = hasTableEnding(folder) && !(await isFolder(folder));
+  const paths = isOneFile ? [folder] : (await listTableFiles(folder)).map((name) => join(folder, name));
 
-    const sheets = await listReadableSheets(source);
-    if (sheets.length > 1) {
-      tables.push(...sheets.map((sheet) => ({ ...file, sheet, title: sheet, name: `${fileName}#${sheet}` })));
-    } else {
-      const title = fileName.slice(0, -extname(fileName).length);
-      tables.push({ ...file, sheet: null, title, name: fileName });
-    }
-  }
+  const tables: FolderTable[] = [];
+  for (const path of paths) tables.push(...(await openTables(path, resources)));
   return tables;
 }
+
+async function openTables(path: string, resources: DisposeStack): Promise<readonly FolderTable[]> {
+  const fileName = basename(path);
+  const source = await openUnchangedFile(path, resources);
+
+  const sheets = await listReadableSheets(source);
+  if (sheets.length <= 1)
+    return [
+      {
+        path,
+        fileName,
+        source,
+        sheet: null,
+        title: basename(path, extname(path)),
+        name: fileName,
+        location: path,
+      },
+    ];
+  return sheets.map((sheet) => ({
+    path,
+    fileName,
+    source,
+    sheet,
+    title: sheet,
+    name: `${fileName}#${sheet}`,
+    location: `${path}#${sheet}`,
+  }));
+}
+
+export const hasTableEnding = (path: string): boolean => tableEndings.includes(extname(path).toLowerCase());
 
 async function listTableFiles(folder: string): Promise<readonly string[]> {
   const names = await readdir(folder).catch((cause: unknown) => {
@@ -51,7 +77,7 @@ async function listTableFiles(folder: string): Promise<readonly string[]> {
 
   const fileNames: string[] = [];
   for (const name of names.toSorted()) {
-    if (otherFileName.test(name) || !tableEndings.includes(extname(name).toLowerCase())) continue;
+    if (otherFileName.test(name) || !hasTableEnding(name)) continue;
     if (!(await isFolder(join(folder, name)))) fileNames.push(name);
   }
 

@@ -184,6 +184,19 @@ describe('references', () => {
     });
   });
 
+  test('a column refers to a key of its name, also in German, and also to a broken row', async () => {
+    const { spaces } = await adopt({
+      'products.csv': 'sku,name,note\nA-1,Saw,NULL\nB-2,Nuts, bolts,NULL\n',
+      'kunden.csv': 'Kundennr.;Name\n7;Ann\n',
+      'orders.csv': 'id,sku,Kundennummer\n1,B-2,7\n',
+    });
+    expect(spaces.products.fields[1]).toEqual({ name: 'name', type: 'string' });
+    expect(spaces.orders.fields.slice(1)).toEqual([
+      { name: 'sku_id', type: 'string', references: 'products' },
+      { name: 'kundennummer_id', type: 'unsigned', references: 'kunden' },
+    ]);
+  });
+
   test('a count is no reference, and a word for null makes a reference nullable', async () => {
     const { spaces } = await adopt({
       'users.csv': 'id,name\n1,Ann\n2,Bob\n',
@@ -228,7 +241,7 @@ test('unreadable files and overlong rows are reported, and other files are passe
   expect(spaces.people.fields[2]).toEqual({ name: 'age', type: 'integer' });
   expect(report).toContain('data/empty.csv: The file is empty');
   expect(report).toContain(
-    'data/people.csv: warning: The header has too few cells for 1 row, such as line 3',
+    'data/people.csv: warning: The file has 1 row with more cells than the header, such as line 3',
   );
 });
 

@@ -1,3 +1,4 @@
+import { splitDateTime } from '../../../base/localized-dates.js';
 import { normalizeHeader } from '../../../import-export/read/headers.js';
 import { quoteExcerpt } from '../../../import-export/read/row-file.js';
 import { fitsInt } from '../../../records/values/number-types.js';
@@ -52,6 +53,18 @@ function listNameGuesses({ header, name }: SurveyedColumn): readonly string[] {
 export function findFieldCandidate({ entry: { type }, column }: FieldDraft): TypeCandidate | undefined {
   const cellType = cellTypesByFieldType.get(type);
   return cellType === undefined ? undefined : column?.profile.findCandidate(cellType);
+}
+
+/** True if the import needs the option `timezone` for the field. */
+export function hasLocalTimes(field: FieldDraft): boolean {
+  const candidate = field.entry.type === 'datetime' ? findFieldCandidate(field) : undefined;
+  if (candidate === undefined) return false;
+
+  // A question about the order of day and month comes first, and hides the question about the zone.
+  const hasHiddenQuestion =
+    candidate.questions.size > 0 &&
+    [...candidate.spellings].some((text) => splitDateTime(text).offset === null);
+  return hasHiddenQuestion || candidate.questions.has('timezone');
 }
 
 const cellTypesByFieldType = new Map<DraftFieldEntry['type'], CellType>([

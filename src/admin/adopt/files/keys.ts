@@ -9,8 +9,8 @@ import type { SurveyedColumn } from './survey.js';
 
 /* Chooses the primary key of a table. The names of the columns suggest candidates, and the first with unique values is chosen. */
 
-/** Matches the last word in the name of a column that identifies something, as in `customer_id` and `country_code`. */
-const identifierEnding = /(?:^|_)(?:id|uuid|guid|key|code|sku|ref|fk|no|nr|num|number)$/;
+/** Matches the last word in the name of a column that identifies something, as in `customer_id`, `country_code` and `kundennr`. */
+const identifierEnding = /(?:^|_)(?:id|uuid|guid|key|code|sku|ref|fk|no|nr|num|number)$|_?(?:nr|nummer)$/;
 
 /** Returns `customer` for `customer_id`, `customerid` and `id_customer`, and '' for `id`. Null if the name suggests no identifier. */
 export function findIdentifiedNoun(name: string, knownNouns: readonly string[]): string | null {
@@ -119,9 +119,12 @@ async function indexRows({ survey }: SpaceDraft, key: readonly FieldDraft[]): Pr
   );
   const indexFields: NonEmptyFields = [verbatimField, ...key.slice(1).map(() => verbatimField)];
   const index = new KeyIndex(indexFields);
+  // The first cell is in its place even in an overlong row, and other tables can refer to that row.
+  const isFirstColumn = key.every(({ column }) => column?.position === 0);
 
   for await (const records of survey.records()) {
     for (const record of records) {
+      if (!isFirstColumn && survey.overlongLines.has(record.line)) continue;
       const parts = readers.map((read) => read(record));
       if (index.add(parts, record.line) !== record.line) return record.line;
     }

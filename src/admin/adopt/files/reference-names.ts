@@ -38,10 +38,11 @@ export function findNameClue({ field, source, target }: Link, nouns: readonly st
   const { name } = field.entry;
   const identifiedNoun = findIdentifiedNoun(name, nouns);
   const subject = identifiedNoun ?? name;
-  // A bare `id` or `code` says nothing about what it identifies.
-  if (subject === '') return null;
-
   const isOwnSpace = source === target;
+  // A bare `sku` or `code` suggests only a space whose key has the same name. A bare `id` is the key of too many spaces.
+  const isNamedLikeKey = name !== 'id' && name === target.key[0]?.entry.name;
+  if (subject === '') return isNamedLikeKey && !isOwnSpace ? 'noun' : null;
+
   const targetWords = [target.noun, target.name, findKeyNoun(target, nouns)];
   if (targetWords.includes(subject)) return isOwnSpace ? null : 'noun';
   if (identifiedNoun !== null && targetWords.some((word) => subject.endsWith(`_${word}`))) return 'role';

@@ -79,8 +79,9 @@ export async function findReferences(
   let openTrials = trialsByField.flat();
   for await (const records of source.survey.records()) {
     if (openTrials.length === 0) break;
+    const alignedRecords = records.filter(({ line }) => !source.survey.overlongLines.has(line));
     for (const trial of openTrials) {
-      for (const record of records) if (trial.danglingCell === null) trial.add(record);
+      for (const record of alignedRecords) if (trial.danglingCell === null) trial.add(record);
     }
     openTrials = openTrials.filter(({ danglingCell }) => danglingCell === null);
   }

@@ -33,22 +33,28 @@ export interface TableSurvey {
   readonly rowCount: number;
   /** True if any cell is null. Such a file tells null from the empty string. */
   readonly hasNulls: boolean;
-  /** The rows with more cells than the header. Their cells can be in the wrong columns, so nothing is inferred from them. */
-  readonly overlongRows: { readonly count: number; readonly firstLine: number };
+  /** The lines of the rows with more cells than the header. Their cells can be in the wrong columns, so nothing is inferred from them. */
+  readonly overlongLines: ReadonlySet<number>;
   /** The line of the last row, if that row seems to sum up the others. */
   readonly totalsLine: number | null;
-  /** Reads the rows again, without the overlong ones. */
+  /** Reads the rows again, including the overlong ones. */
   records(): AsyncIterable<readonly TableRecord[]>;
+}
+
+interface SurveyContext {
+  readonly signal: AbortSignal;
+  /** The overlong rows that an earlier survey has found. An extra cell such as `NULL` is not seen once it is read as null. */
+  readonly knownOverlongLines: ReadonlySet<number>;
 }
 
 /** Rejects with UnreadableFileError. */
 export async function surveyTable(
   file: FolderTable,
   options: ContentOptions,
-  signal: AbortSignal,
+  { signal, knownOverlongLines }: SurveyContext,
 ): Promise<TableSurvey> {
   const table = await openTable(file.source, options);
-  const profiles = new TableProfile(table, options);
+  const profiles = new TableProfile(table, options, knownOverlongLines);
   for await (const records of table.records()) {
     signal.throwIfAborted();
     for (const record of records) profiles.add(record);
@@ -62,12 +68,12 @@ export async function surveyTable(
     columns,
     rowCount: profiles.rowCount,
     hasNulls: columns.some(({ profile }) => profile.valueCount + profile.blankCount < profiles.rowCount),
-    overlongRows: profiles.overlongRows,
+    overlongLines: profiles.overlongLines,
     totalsLine: findTotalsLine(profiles.lastRecord),
     async *records() {
       for await (const records of table.records()) {
         signal.throwIfAborted();
-        yield records.filter((record) => !isOverlong(record, table));
+        yield records;
       }
     },
   };
@@ -89,12 +95,13 @@ function isOverlong({ cells }: TableRecord, { headers }: Table): boolean {
 class TableProfile {
   rowCount = 0;
   lastRecord: TableRecord | null = null;
-  readonly overlongRows = { count: 0, firstLine: 0 };
+  readonly overlongLines: Set<number>;
   readonly #table: Table;
   readonly #settings: CellSettings;
   readonly #profiles: ColumnProfile[] = [];
 
-  constructor(table: Table, options: ContentOptions) {
+  constructor(table: Table, options: ContentOptions, knownOverlongLines: ReadonlySet<number>) {
+    this.overlongLines = new Set(knownOverlongLines);
     this.#table = table;
     this.#settings = {
       ...options,
@@ -107,11 +114,8 @@ class TableProfile {
 
   add(record: TableRecord): void {
     const { line, cells, kinds } = record;
-    if (isOverlong(record, this.#table)) {
-      this.overlongRows.count += 1;
-      this.overlongRows.firstLine ||= line;
-      return;
-    }
+    if (isOverlong(record, this.#table)) this.overlongLines.add(line);
+    if (this.overlongLines.has(line)) return;
 
     this.rowCount += 1;
     this.lastRecord = record;
@@ -135,7 +139,8 @@ class TableProfile {
         ? []
         : { position, header, name: names[position] ?? '', profile: this.#getProfile(position) };
     });
-    if (columns.length === 0) throw createUnreadableError(null, 'The file has no columns');
+    const isOnlyNote = columns.length === 1 && this.rowCount === 0;
+    if (columns.length === 0 || isOnlyNote) throw createUnreadableError(null, 'The file has no table');
     if (columns.length > maxColumns) throw createTooWideError();
 
     for (const { profile } of columns) profile.finish();

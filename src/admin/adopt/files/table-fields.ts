@@ -24,18 +24,21 @@ export async function draftFields(
   table: FolderTable,
   { getOptions, signal }: TableReading,
 ): Promise<TableFields> {
-  async function readWith(nullMarkers: readonly string[]): Promise<TableFields> {
-    const survey = await surveyTable(table, getOptions(table, nullMarkers), signal);
+  async function readWith(
+    nullMarkers: readonly string[],
+    knownOverlongLines: ReadonlySet<number>,
+  ): Promise<TableFields> {
+    const survey = await surveyTable(table, getOptions(table, nullMarkers), { signal, knownOverlongLines });
     return { survey, fields: survey.columns.map((column) => draftField(column, survey)), nullMarkers };
   }
 
-  const literal = await readWith([]);
+  const literal = await readWith([], new Set());
   const hasUserDecided = getOptions(table, []).null !== undefined;
   const nullMarkers = hasUserDecided ? [] : [...new Set(literal.fields.flatMap(listLikelyMarkers))];
   if (nullMarkers.length === 0) return literal;
 
   // A marker also changes how the import reads empty cells and backslashes, so the table is read again.
-  const marked = await readWith(nullMarkers);
+  const marked = await readWith(nullMarkers, literal.survey.overlongLines);
   for (const field of marked.fields) noteLostStrings(field, literal, nullMarkers);
   return marked;
 }

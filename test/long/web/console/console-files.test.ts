@@ -141,7 +141,7 @@ test('children before their parents are summed up, by the console and by the rou
   const rows = dialog(page).getByLabel('Problems', { exact: true }).locator('tbody tr');
   expect(await rows.count()).toBe(4);
 
-  await dialog(page).getByLabel('List each line').check();
+  await dialog(page).getByLabel('List the first 500 one by one').check();
   await rows.nth(499).waitFor();
 });
 

@@ -51,14 +51,9 @@ export function ImportFooter(props: Props) {
   );
 }
 
-function SummaryText({ session: { summary, problems } }: { session: ImportSession }) {
+function SummaryText({ session: { summary } }: { session: ImportSession }) {
   if (summary === null) return null;
-  return (
-    <>
-      {describeImportOutcome(summary)}
-      {summary.problemCount > problems.length && ` (the first ${problems.length} are listed)`}
-    </>
-  );
+  return <>{describeImportOutcome(summary)}</>;
 }
 
 interface PrimaryAction {

@@ -64,7 +64,9 @@ export function ImportFindings({ space, summary, problems, summedProblems, added
       {hasSums && (
         <label class="option">
           <input type="checkbox" checked={listsEachLine} onChange={() => setListsEachLine(!listsEachLine)} />{' '}
-          List each line
+          {(summary?.problemCount ?? 0) > problems.length
+            ? `List the first ${problems.length} one by one`
+            : 'List them one by one'}
         </label>
       )}
       {preview !== undefined && preview.rows.length > 0 && (
