@@ -197,6 +197,15 @@ describe('references', () => {
     ]);
   });
 
+  test('an order is labeled by its number, not by its recipient', async () => {
+    const { spaces } = await adopt({
+      'customers.csv': 'id,name\n1,Ann\n',
+      'orders.csv': 'OrderID,CustomerID,ShipName\n7,1,Bob\n',
+      'notes.csv': 'id,customer_id,title\n1,1,Call\n',
+    });
+    expect([spaces.orders.label, spaces.notes.label]).toEqual([['order_id'], undefined]);
+  });
+
   test('a count is no reference, and a word for null makes a reference nullable', async () => {
     const { spaces } = await adopt({
       'users.csv': 'id,name\n1,Ann\n2,Bob\n',

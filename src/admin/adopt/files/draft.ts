@@ -37,13 +37,21 @@ export interface SpaceDraft {
   /** The fields of the primary key come first. */
   fields: readonly FieldDraft[];
   key: readonly FieldDraft[];
+  /** The fields that name a row in the console. Null to leave that to the console. */
+  label: readonly FieldDraft[] | null;
   readonly guesses: string[];
 }
 
 /** Returns the entry of `spaces` in config.yaml, without its fields. */
-export function buildSpaceOptions({ graphqlNames, key }: SpaceDraft): object {
-  return key.length > 1 ? { ...graphqlNames, key: key.map(({ entry }) => entry.name) } : graphqlNames;
+export function buildSpaceOptions({ graphqlNames, key, label }: SpaceDraft): object {
+  return {
+    ...graphqlNames,
+    ...(key.length > 1 && { key: listNames(key) }),
+    ...(label !== null && { label: listNames(label) }),
+  };
 }
+
+const listNames = (fields: readonly FieldDraft[]): readonly string[] => fields.map(({ entry }) => entry.name);
 
 export function buildFieldEntry({ entry }: FieldDraft): object {
   const { name, type, generated, is_nullable, min, max, multiline, trim, references, inverse } = entry;

@@ -7,6 +7,7 @@ import { hasDoubtfulSingular, singularize } from '../../../records/model/plurals
 import { breakCycles } from './cycles.js';
 import { listDraftProblems, type SpaceDraft } from './draft.js';
 import { chooseKey } from './keys.js';
+import { chooseLabel } from './label.js';
 import { declareReference, findReferences, type Reference, type Target } from './references.js';
 import { draftFields, type TableFields, type TableReading } from './table-fields.js';
 
@@ -51,6 +52,8 @@ export async function proposeFromFiles(reading: FolderReading): Promise<FilesPro
   }
 
   const spaces = breakCycles(drafts, references);
+  for (const draft of spaces) chooseLabel(draft);
+
   const problems = spaces.length === 0 ? [] : listDraftProblems(spaces);
   if (problems.length > 0) throw new OperatorError('The files make no valid declaration', problems);
   return { spaces, leftOut };
@@ -104,6 +107,7 @@ function draftSpace(
     graphqlNames: isSingular ? { singular: name } : {},
     fields,
     key: [],
+    label: null,
     guesses: survey.hasHeader ? [] : ['the file has no header, so the fields are numbered'],
   };
 
