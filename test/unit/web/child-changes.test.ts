@@ -5,6 +5,7 @@ import { buildChildrenQuery } from '../../../web/console/graphql/row-queries.js'
 import {
   type ChildChange,
   type ChildChanges,
+  listConflictingNames,
   rebaseChildChanges,
   selectShownChildren,
   withChildChange,
@@ -114,4 +115,17 @@ test('after a conflict, changes expect the current values, and an edited child t
 
 test('a child beyond the loaded children is not added again', () => {
   expect(rebaseChildChanges(items, [update('far')], { rows: [], isComplete: false }).readded).toEqual([]);
+});
+
+test('a child that was moved to another parent is not added again', () => {
+  const current = { rows: [], isComplete: true, movedIds: new Set(['1:moved']) };
+  expect(rebaseChildChanges(items, [update('moved')], current)).toMatchObject({
+    changes: [{ conflict: 'This item was moved elsewhere.' }],
+    readded: [],
+  });
+});
+
+test('only an edit whose stored value has changed is a conflict', () => {
+  const edits = { a: { text: 'x', seen: 1 }, b: { text: 'y', seen: 1 } };
+  expect(listConflictingNames(edits, { ...edits, b: { text: 'y', seen: 2 } })).toEqual(['b']);
 });

@@ -25,6 +25,8 @@ export interface LoadedChildren {
   readonly rows: readonly ApiRow[];
   /** False if the list has more children than a form loads. */
   readonly isComplete: boolean;
+  /** The ids of edited children that have left the list, but still exist. */
+  readonly movedIds?: ReadonlySet<string>;
 }
 
 /** Returns the changes of a list with the new state of one child. A child that is as it was stored has no entry. */
@@ -37,6 +39,10 @@ export function withChildChange(changes: readonly ChildChange[], next: ChildChan
 /** True for the edits of a new child that replaces a stored child which another user has removed. */
 export const isReadded = (edits: Edits): boolean =>
   Object.values(edits).some(({ formerValue }) => formerValue !== undefined);
+
+/** Returns the names of the edited fields that another user has changed. `rebased` is the result of `rebaseEdits` for `edits`. */
+export const listConflictingNames = (edits: Edits, rebased: Edits): readonly string[] =>
+  Object.keys(rebased).filter((name) => rebased[name]?.seen !== edits[name]?.seen);
 
 /** Returns the changes that overwrite nothing of another user. */
 export const dropConflictingChanges = (changes: ChildChanges): ChildChanges =>
@@ -95,10 +101,12 @@ export function rebaseChildChanges(
     const row = current.rows.find(({ id }) => id === change.row.id);
     if (row !== undefined) {
       rebased.push(rebaseChange(space, change, row));
+    } else if (current.movedIds?.has(change.row.id)) {
+      rebased.push({ ...change, conflict: `This ${camelCaseToWords(space.one)} was moved elsewhere.` });
     } else if (!current.isComplete || (!change.isRemoved && !can.add)) {
       rebased.push({ ...change, conflict: `This ${camelCaseToWords(space.one)} was not found.` });
     } else if (!change.isRemoved) {
-      // The child may have moved to another parent, where it still has its generated id.
+      // A child that the user can no longer see may still have its generated id.
       const fields = space.fields.filter((field) => !isSerialId(field));
       const { edits } = planPutBack({ ...space, fields }, { version: change.row, current: null });
       readded.push({ ...edits, ...change.edits });

@@ -2,7 +2,11 @@ import { useState } from 'preact/hooks';
 import { camelCaseToTitle } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { ApiError } from '../../graphql/response.js';
-import { dropConflictingChanges, dropReaddedChildren } from '../../state/child-changes.js';
+import {
+  dropConflictingChanges,
+  dropReaddedChildren,
+  listConflictingNames,
+} from '../../state/child-changes.js';
 import { isChildConflict } from '../../state/child-forms.js';
 import { describeError } from '../../state/messages.js';
 import { rebaseEdits } from '../../state/record-form.js';
@@ -39,6 +43,7 @@ export function FormFooter({ space, row, live, reloadRow, form, onRebase, onClos
   // The code of a conflict begins with the type of the row, as in `EMPLOYEE_CHANGED`.
   const isConflict = error !== null && (error.code.endsWith('_CHANGED') || isChildConflict(error));
   const [rebaseError, setRebaseError] = useState<ApiError | null>(null);
+  const [conflictingNames, setConflictingNames] = useState<readonly string[]>([]);
 
   const hasUnsavedInput = listUnsavedTitles(form).length > 0;
   const [notice, setNotice] = useState<UnsavedNotice | null>(hasUnsavedInput ? 'restored' : null);
@@ -55,7 +60,10 @@ export function FormFooter({ space, row, live, reloadRow, form, onRebase, onClos
 
     try {
       const rebasedChildren = await rebaseChildren(form.family, draft.readLatest);
-      const edits = rebaseEdits(space, { edits: draft.readLatest().edits, row: currentRow });
+      const typedEdits = draft.readLatest().edits;
+      const edits = rebaseEdits(space, { edits: typedEdits, row: currentRow });
+      const earlierNames = notice === 'conflict' ? conflictingNames : [];
+      setConflictingNames([...earlierNames, ...listConflictingNames(typedEdits, edits)]);
       draft.update({ edits, ...rebasedChildren });
     } catch (reason) {
       if (!(reason instanceof ApiError)) throw reason;
@@ -71,9 +79,12 @@ export function FormFooter({ space, row, live, reloadRow, form, onRebase, onClos
   function discardEdits(): void {
     const { children, changes } = form.family;
     if (notice === 'conflict') {
-      // The children that the conflict does not concern keep what the user has typed.
+      // The fields and children that the conflict does not concern keep what the user has typed.
+      const keptEdits = Object.entries(draft.readLatest().edits).filter(
+        ([name]) => !conflictingNames.includes(name),
+      );
       draft.update({
-        edits: {},
+        edits: Object.fromEntries(keptEdits),
         children: dropReaddedChildren(children),
         changes: dropConflictingChanges(changes),
       });
