@@ -35,6 +35,7 @@ export class TableImport implements TableImportParts {
   readonly #labels: SiblingLabels;
   /** The other tables that this table refers to. */
   #targets: readonly TableImport[] = [];
+  #areEarlierTablesWritten = false;
 
   constructor({ matched, path, job, importer, journal, repeats }: TableImportParts) {
     this.matched = matched;
@@ -83,14 +84,25 @@ export class TableImport implements TableImportParts {
       if (target === undefined) return undefined;
 
       const id = await target.#labels.findId(field, value);
+      if (id === undefined) return undefined;
+
+      const isStandIn = target.#labels.isStandIn(id);
       // The real id of a row in a later table is not known in time.
-      return id !== undefined && isLater(target) && target.#labels.isStandIn(id) ? undefined : id;
+      if (isStandIn && isLater(target)) return undefined;
+      return { id, isStandIn, isWritten: this.#areEarlierTablesWritten && !isLater(target) };
     };
-    this.check = await this.importer.open(table.source, { repeats: this.repeats, siblings, labelFallback });
+    const run = this.importer.options.isDryRun ? undefined : this.journal;
+    this.check = await this.importer.open(table.source, {
+      repeats: this.repeats,
+      siblings,
+      labelFallback,
+      run,
+    });
   }
 
   /** Call this when the earlier tables are written. The hashes that recognize repeated rows must have real ids, not stand-ins. */
   async replaceStandIns(): Promise<void> {
+    this.#areEarlierTablesWritten = true;
     const usesStandIns = this.#targets.some((target) => target.#labels.hasStandIns);
     if (usesStandIns && this.check !== null) await this.repeats?.renewHashes(this.check.plan);
   }

@@ -6,6 +6,7 @@ import { Findings, type ImportListener } from './findings.js';
 import { preserveStoredValues } from './kept-values.js';
 import { openFileWithLabels } from './labels/labels.js';
 import type { LabelFallback } from './labels/stored-labels.js';
+import { UnresolvedLines } from './labels/unresolved-lines.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
@@ -28,6 +29,8 @@ interface OpenOptions {
   readonly siblings?: Siblings;
   /** Finds the row for a label among the rows of the siblings, if no stored row has that label. */
   readonly labelFallback?: LabelFallback;
+  /** Undefined for a dry run. */
+  readonly run?: ImportRun | undefined;
 }
 
 /**
@@ -44,6 +47,7 @@ export class Importer {
   readonly #forbidden: ForbiddenFields;
   readonly #findings: Findings;
   #isUnreadable = false;
+  #unresolvedLines = new UnresolvedLines();
 
   /** @throws BadInputError for an invalid option, GraphQLHttpError if the caller may not import */
   constructor(
@@ -94,7 +98,7 @@ export class Importer {
 
   /** Checks the file and writes its rows. `run` tells how far earlier attempts have come. Rejects if the database fails. */
   async write(source: ByteSource, run: ImportRun, repeats?: RepeatedRowGuard): Promise<ImportSummary> {
-    const check = await this.open(source, { repeats });
+    const check = await this.open(source, { repeats, run });
     if (check !== null) await this.runCheck(check, run);
     if (check === null || !this.canWrite) return this.summarize('refused', check);
 
@@ -129,9 +133,10 @@ export class Importer {
     return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
   }
 
-  /** Writes nothing yet. */
+  /** Writes no row yet. */
   async prepareWriting(check: ImportCheck, run: ImportRun): Promise<FileWriter> {
     if (!run.hasBegun) await this.#commandHooks?.onChecked(check);
+    await run.keepUnresolvedLines(this.#unresolvedLines.list());
     return new FileWriter(check, { job: this.#job, run });
   }
 
@@ -184,7 +189,7 @@ export class Importer {
   /** Rejects with UnreadableFileError. */
   async #prepareCheck(
     source: ByteSource,
-    { repeats, siblings = noSiblings, labelFallback }: OpenOptions,
+    { repeats, siblings = noSiblings, labelFallback, run }: OpenOptions,
   ): Promise<ImportCheck> {
     const { options } = this;
     const job = this.#job;
@@ -197,7 +202,13 @@ export class Importer {
       // Only the command line may import the automatic update times (`on_update`), which no client can set.
       readsUpdateTimes: this.#commandHooks !== undefined,
     };
-    const wholeFile = await openFileWithLabels(job, source, { ...readOptions, labelFallback });
+    const unresolvedLines = new UnresolvedLines(run?.unresolvedLines);
+    this.#unresolvedLines = unresolvedLines;
+    const wholeFile = await openFileWithLabels(job, source, {
+      ...readOptions,
+      labelFallback,
+      unresolvedLines,
+    });
     this.#findings.reportWarnings(wholeFile.warnings);
 
     const plan = new ImportPlan(job, wholeFile, { upsertKey: options.upsertKey, siblings });

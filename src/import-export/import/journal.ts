@@ -4,6 +4,7 @@ import { z } from 'zod';
 import type { Clock } from '../../base/clock.js';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { parseJson } from '../../base/json.js';
+import type { LinesByLabel } from './labels/unresolved-lines.js';
 import { writePasses, type ImportBatch, type ImportCheckpoint, type ImportRun } from './run.js';
 
 const batchSchema = z.object({ pass: z.enum(writePasses), from: z.number(), to: z.number() });
@@ -31,6 +32,7 @@ const entrySchema = z.discriminatedUnion('is', [
     id: z.string(),
     digest: z.string(),
     omitted: z.array(z.number()).optional(),
+    unresolved: z.record(z.string(), z.array(z.number()).readonly()).optional(),
   }),
   batchSchema.extend({ is: z.literal('sent'), at: z.number() }),
   batchSchema.extend({
@@ -64,6 +66,8 @@ export class ImportJournal implements ImportRun {
   #entries: JournalEntry[];
   /** The id of an earlier run, whose file stays until this run begins. */
   #supersededId: string | null = null;
+  /** What `begin` records as `unresolvedLines`. */
+  #linesToRecord: LinesByLabel = {};
 
   /** Loads a journal. A missing or empty file gives a journal that has not begun. */
   static read(path: string, digest: string, clock: Clock): ImportJournal {
@@ -118,6 +122,14 @@ export class ImportJournal implements ImportRun {
     );
   }
 
+  get unresolvedLines(): LinesByLabel | undefined {
+    return this.#listEntries('begun')[0]?.unresolved;
+  }
+
+  keepUnresolvedLines(lines: LinesByLabel): void {
+    this.#linesToRecord = lines;
+  }
+
   get isComplete(): boolean {
     return this.#entries.at(-1)?.is === 'complete';
   }
@@ -146,8 +158,9 @@ export class ImportJournal implements ImportRun {
     const journalOnDisk = ImportJournal.read(this.path, this.digest, this.#clock);
     if (journalOnDisk.id === this.#supersededId) this.remove();
 
+    const skippedLines = { omitted: [...this.omitted], unresolved: this.#linesToRecord };
     // The flag `wx` fails if the file exists.
-    this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, omitted: [...this.omitted] }, 'wx');
+    this.#append({ is: 'begun', id: randomUUID(), digest: this.digest, ...skippedLines }, 'wx');
   }
 
   onSending(sent: ImportBatch): void {

@@ -1,7 +1,10 @@
+import { createHash } from 'node:crypto';
+import { IdempotencyKeyReusedError, StoreError } from '../../records/model/errors.js';
 import { KeyUnusedError, type Write } from '../../records/query/write.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
+import type { LinesByLabel } from './labels/unresolved-lines.js';
 import type { ImportPlan } from './plan.js';
 import type { ImportCounts } from './report.js';
 
@@ -46,6 +49,10 @@ export interface ImportRun {
   readonly isByOperator: boolean;
   /** The batches that need not be sent again. */
   readonly checkpoints?: readonly ImportCheckpoint[];
+  /** The lines whose labels the first attempt has not found. Undefined if there was no such attempt, or the run cannot list them. */
+  readonly unresolvedLines?: LinesByLabel | undefined;
+  /** Called in each attempt, after the check. Rejects if the attempt would skip other lines than the first attempt. */
+  keepUnresolvedLines(lines: LinesByLabel): Promise<void> | void;
   /** Called before the first write. */
   begin(): Promise<unknown> | void;
   onSending?(batch: ImportBatch): void;
@@ -64,12 +71,28 @@ export async function findRun(job: FileJob, id: string, digest: string): Promise
   const beginMarker: Write = { origin, spaces: [], steps: [], presets: collectCallerPresets(job) };
   const idempotencyKey = `${id}:import`;
 
-  async function send(write: Write): Promise<unknown> {
+  async function send(write: Write, key = idempotencyKey): Promise<unknown> {
     const store = await job.beginBatch();
-    return store.write(write, idempotencyKey, 'import');
+    return store.write(write, key, 'import');
   }
 
-  const run = { id, digest, isByOperator: false, begin: () => send(beginMarker) };
+  /** A second marker has a hash of the lines, so the nodes refuse an attempt with other lines. */
+  async function keepUnresolvedLines(lines: LinesByLabel): Promise<void> {
+    const hasLabels = Object.keys(lines).length > 0;
+    if (!hasLabels) return;
+
+    const args = { digest: createHash('sha256').update(JSON.stringify(lines)).digest('hex') };
+    try {
+      await send({ ...beginMarker, origin: { ...origin, args } }, `${id}:labels`);
+    } catch (error) {
+      if (!(error instanceof IdempotencyKeyReusedError)) throw error;
+      const message =
+        'Rows that the file refers to were added or removed since the first attempt, so the import cannot continue: send the lines that are not stored with a new key';
+      throw new StoreError('CONFLICT', message, {});
+    }
+  }
+
+  const run = { id, digest, isByOperator: false, keepUnresolvedLines, begin: () => send(beginMarker) };
   try {
     // A probe writes nothing. It succeeds only if the idempotency key was used before.
     await send({ ...beginMarker, isProbe: true });

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readFile, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { maxFileBytes } from '../../../src/import-export/import/options.js';
@@ -11,8 +11,18 @@ import { Launched } from '../../support/processes/launched.js';
 import { csvOf, holdReplies } from '../../cluster/import-export/imports.js';
 
 const space = { fields: fieldsOf('id:unsigned text:string') };
+const kinds = { fields: fieldsOf('id:unsigned text:string', { text: { unique: true } }), rows: [[1, 'A']] };
+const cards = {
+  fields: fieldsOf('id:unsigned text:string kind_id:unsigned', { kind_id: { references: 'kinds' } }),
+};
+const people = {
+  fields: fieldsOf('id:unsigned text:string boss_id:unsigned?', {
+    text: { unique: true },
+    boss_id: { references: 'people' },
+  }),
+};
 const cluster = useCluster({
-  adjust: withSettings({ spaces: { notes: space, memos: space, posts: space } }),
+  adjust: withSettings({ spaces: { notes: space, memos: space, posts: space, kinds, cards, people } }),
 });
 
 const launch = (...args: readonly string[]) =>
@@ -91,6 +101,45 @@ test('problems are printed by line and column, and a file that is too large is n
   expect(existsSync(`${path}.posts.import`)).toBe(false);
   await truncate(path, maxFileBytes + 1);
   expect((await run('posts', path)).output).toContain('256 MiB at most');
+});
+
+test('a line whose label is found only after the interruption stays skipped, until the next import', async () => {
+  const { path, leader } = await prepare('cards', 0);
+  await writeFile(
+    path,
+    csvOf('text,kind.text', 1_100, (at) => `${at},${at === 1 ? 'B' : 'A'}`),
+  );
+  const gate = await holdReplies(cluster(), leader, 0);
+  const command = launch('cards', path, '--skip-invalid');
+  await gate.isHolding();
+  command.signal('SIGKILL');
+  await command.exit();
+  await gate.allow(100);
+  await cluster().evaluate(leader, `box.space.kinds:insert({ 2, 'B' })`);
+
+  const { output } = await run('cards', path, '--skip-invalid');
+  expect(output).toContain(':2: kind.text: "B" was missing in kinds when the import began');
+  expect(output).toContain('1,099 added, 0 updated, 1 skipped');
+  expect((await run('cards', path, '--skip-invalid')).output).toContain(' 1 added');
+  expect(String(await textsIn('cards')).split(',')).toHaveLength(1_100);
+});
+
+test('a label means the row that has it after the folder is imported', async () => {
+  const folder = join(cluster().directory, 'renamed');
+  await mkdir(folder);
+  await writeFile(join(folder, 'kinds.csv'), 'id,text\n1,Old\n3,A');
+  await writeFile(join(folder, 'cards.csv'), 'id,text,kind.text\n9000,x,A');
+  expect(await run(folder, '--upsert')).toMatchObject({ code: 0 });
+  const leader = await cluster().waitForLeader();
+  expect(await cluster().evaluate(leader, 'return box.space.cards:get(9000).kind_id')).toBe(3);
+});
+
+test('rows without ids that refer to each other are recognized as repeated', async () => {
+  const { path } = await prepare('people', 0);
+  await writeFile(path, 'text,boss.text\na,b\nb,a');
+  await run('people', path);
+  await writeFile(path, 'text,boss.text\na,b\nb,a\nc,a');
+  expect((await run('people', path, '--repeated', 'skip')).output).toContain('Imported 1 row: 1 added');
 });
 
 test('a leader that is killed before its reply doubles nothing', async () => {

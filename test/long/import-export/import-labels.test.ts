@@ -128,6 +128,18 @@ test('a reference to a skipped line is reported, and not dropped in silence', as
   expect(await rowsIn('pilots.csv')).toEqual(['1,a@x,']);
 });
 
+test('a retry that would skip other lines is refused, and doubles no row', async () => {
+  const file = 'country.name\nPeru\nGermany';
+  const send = () => upload(ann, 'goods.csv?skip-invalid', file, { 'idempotency-key': 'goods' });
+  expect(await send()).toMatchObject({ added: 1, skipped: 1 });
+  expect(await send()).toMatchObject({ added: 1, skipped: 1 });
+  const rows = await rowsIn('goods.csv');
+
+  await upload(ann, 'countries.csv', 'id,name\npe,Peru');
+  expect(JSON.stringify(await send())).toContain('added or removed since the first attempt');
+  expect(await rowsIn('goods.csv')).toEqual(rows);
+});
+
 test('an exported workbook imports as unchanged, and a string that no cell can hold fails the export', async () => {
   const get = () => fetch(ann.url.replace('graphql', 'export/notes.xlsx'), { headers: ann.headers });
   const exported = await get();

@@ -12,11 +12,13 @@ import {
 import { findLabelValue, indexFileLabels, type FileLabels } from './file-labels.js';
 import { isSelfLabel } from './label-targets.js';
 import { StoredLabels, type IdsByLabel, type LabelFallback } from './stored-labels.js';
+import type { UnresolvedLines } from './unresolved-lines.js';
 
 export interface LabelContext {
   readonly job: FileJob;
   readonly file: RowFile;
   readonly fallback: LabelFallback | undefined;
+  readonly unresolvedLines: UnresolvedLines;
 }
 
 const noFileLabels: FileLabels = () => undefined;
@@ -34,13 +36,15 @@ export class LabelColumn {
   readonly #stored: StoredLabels;
   #fileLabels: Promise<FileLabels> | undefined;
   /** The last line that any pass has reached, and the lines up to it whose labels were not found. */
-  #lastSeenLine = 0;
-  readonly #unresolvedLines = new Set<number>();
+  #lastSeenLine: number;
+  readonly #unresolvedLines: Set<number>;
 
   constructor(target: LabelTarget, context: LabelContext) {
     this.#target = target;
     this.#context = context;
     this.#stored = new StoredLabels(context.job, target, context.fallback);
+    this.#unresolvedLines = context.unresolvedLines.of(target.name);
+    this.#lastSeenLine = context.unresolvedLines.isFinal ? Infinity : 0;
   }
 
   /** Resolves to the rows with an id or a problem for each label. Rejects like `Store.read`, or if a row is gone that an earlier pass has found. */
@@ -72,7 +76,11 @@ export class LabelColumn {
       const idInFile = findInFile(value);
       if (idInFile === null) return this.#withPendingReference(row, value, pendingIds);
       const id = idInFile ?? storedIds.get(value) ?? null;
-      return id === null ? this.#withUnknownLabel(row, value) : this.#withId(row, id);
+      if (id === null) return this.#withUnknownLabel(row, value);
+      if (!this.#unresolvedLines.has(row.line)) return this.#withId(row, id);
+
+      const reason = `was missing in ${target.space.name} when the import began: import this line again afterwards`;
+      return this.#withProblem(row, value, reason);
     });
     this.#lastSeenLine = Math.max(this.#lastSeenLine, rows.at(-1)?.line ?? 0);
     return resolvedRows;
@@ -129,7 +137,7 @@ export class LabelColumn {
     if (row.line > this.#lastSeenLine) this.#unresolvedLines.add(row.line);
     // The check has accepted this line, so the import would write the row without its reference.
     if (!this.#unresolvedLines.has(row.line)) {
-      const message = `The row of ${space.name} that line ${row.line} refers to was changed or removed during the import`;
+      const message = `The row of ${space.name} that line ${row.line} refers to was changed or removed during the import: put it back to continue`;
       throw new StoreError('CONFLICT', message, {});
     }
 

@@ -5,9 +5,10 @@ import { LabelColumn } from './label-column.js';
 import { listLabelTargets } from './label-targets.js';
 import { askAboutLabelsAsIds } from './labels-as-ids.js';
 import type { LabelFallback } from './stored-labels.js';
+import type { UnresolvedLines } from './unresolved-lines.js';
 
 interface LabeledFileOptions extends OpenOptions {
-  /** Asked about each label that no stored row has. */
+  readonly unresolvedLines: UnresolvedLines;
   readonly labelFallback?: LabelFallback | undefined;
 }
 
@@ -18,13 +19,13 @@ interface LabeledFileOptions extends OpenOptions {
 export async function openFileWithLabels(
   job: FileJob,
   source: ByteSource,
-  { labelFallback: fallback, ...options }: LabeledFileOptions,
+  { labelFallback: fallback, unresolvedLines, ...options }: LabeledFileOptions,
 ): Promise<RowFile> {
   const labels = listLabelTargets(job);
   const file = await openFile(job.space, source, { ...options, labels });
   if (labels.length === 0) return file;
 
-  const context = { job, file, fallback };
+  const context = { job, file, fallback, unresolvedLines };
   const columns = new Map<LabelTarget, LabelColumn>();
 
   async function* readRows(): AsyncGenerator<readonly FileRow[]> {

@@ -7,15 +7,24 @@ import type { LabelTarget } from '../../read/row-file.js';
 import { batchTimeoutMs } from '../batches.js';
 import { StoredRows } from '../stored-rows.js';
 
+/** The row with a label in another file of the same command. */
+export interface SiblingRow {
+  readonly id: StoredValue;
+  /** True if the file gives the row no id, so that `id` is only a placeholder. */
+  readonly isStandIn: boolean;
+  /** True if that file is written, so that the stored rows have their final labels. */
+  readonly isWritten: boolean;
+}
+
 /**
- * Finds the id of a row that is not stored yet, but that the same command writes first. `field` is the unique field of `space`, and
- * `value` is spelled as in the referring file. Returns undefined if there is no such row.
+ * Finds a row in another file of the same command. `field` is the unique field of `space`, and `value` is spelled as in the referring
+ * file. Returns undefined if there is no such row.
  */
 export type LabelFallback = (
   space: Space,
   field: SpaceField,
   value: StoredValue,
-) => Promise<StoredValue | undefined> | StoredValue | undefined;
+) => Promise<SiblingRow | undefined> | SiblingRow | undefined;
 
 /** The id for each value of a label. Null if no row has the value, or if the caller may not read that row or value. */
 export type IdsByLabel = ReadonlyMap<StoredValue, StoredValue>;
@@ -54,10 +63,15 @@ export class StoredLabels {
 
     const { space, field } = this.#target;
     for (const [value, storedId] of await this.findNow(unknownValues)) {
-      const fallbackId = storedId === null ? await this.#fallback?.(space, field, value) : undefined;
-      // The row that the fallback has found can be stored, with another id, by the next pass.
-      if (fallbackId === undefined) this.#cache.set(JSON.stringify(value), { id: storedId });
-      ids.set(value, fallbackId ?? storedId);
+      const sibling = await this.#fallback?.(space, field, value);
+      // Until the sibling is written, it can still move the label to another row.
+      const isSettled = sibling === undefined || (sibling.isWritten && storedId !== null);
+      if (isSettled) {
+        this.#cache.set(JSON.stringify(value), { id: storedId });
+        ids.set(value, storedId);
+      } else {
+        ids.set(value, sibling.isStandIn ? (storedId ?? sibling.id) : sibling.id);
+      }
     }
     return ids;
   }

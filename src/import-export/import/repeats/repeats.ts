@@ -26,8 +26,11 @@ interface RepeatsOptions {
   readonly onOmitted: (count: number) => void;
 }
 
-const hashRow = (fields: readonly SpaceField[], { values }: FileRow): number =>
-  hashValues(fields, ({ index }) => values[index]);
+/** A pending reference is left out, because it has a value only after the import that adds the row. */
+function hashRow(fields: readonly SpaceField[], { values, pendingReferences = [] }: FileRow): number {
+  const isPending = (index: number) => pendingReferences.some((reference) => reference.index === index);
+  return hashValues(fields, ({ index }) => (isPending(index) ? undefined : values[index]));
+}
 
 /**
  * Keeps the command `import` from adding a row without an id twice, as when a corrected file is imported again. It finds the rows that
