@@ -1,6 +1,7 @@
 import { BadInputError } from '../../base/errors.js';
 import { splitId } from '../../records/model/ids.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
+import { fieldTypes } from '../../records/values/field-types.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
 import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
@@ -47,6 +48,8 @@ export class ColumnRegistry {
   readonly warnings = new Set<string>();
   readonly #space: Space;
   readonly #settings: Omit<CellSettings, 'prefersDecimalPoint'>;
+  /** By header, whether the first number of the column that is not zero has a percent sign. */
+  readonly #beginsWithPercentage = new Map<string, boolean>();
   /** Set before the first column is added. */
   prefersDecimalPoint = true;
 
@@ -73,6 +76,8 @@ export class ColumnRegistry {
 
   #createReader(header: string, field: SpaceField, overrides: Partial<CellSettings>): ColumnReader {
     const readCell = this.#createCellReader(header, field, overrides);
+    const dropsPercentSigns =
+      this.#settings.percent === 'number' && fieldTypes[field.type].numberKind !== undefined;
     return (row, text, json) => {
       if (text === null) {
         row.values[field.index] = null;
@@ -83,7 +88,18 @@ export class ColumnRegistry {
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
+      if (dropsPercentSigns && /[1-9]/.test(text)) this.#warnOfTwoScales(header, text);
     };
+  }
+
+  /** A spreadsheet shows 0.52 as `52%` only in the cells that have this format. */
+  #warnOfTwoScales(header: string, text: string): void {
+    const isPercentage = text.trimEnd().endsWith('%');
+    if (!this.#beginsWithPercentage.has(header)) this.#beginsWithPercentage.set(header, isPercentage);
+    if (this.#beginsWithPercentage.get(header) === isPercentage) return;
+
+    const fact = `The column ${quoteExcerpt(header)} has percentages and plain numbers: 52% is read as 52, but 0.52 stays 0.52`;
+    this.warnings.add(`${fact}. If they mean the same, give all cells one format`);
   }
 
   /** A string field accepts a cell such as `#N/A`, which is rarely meant as a string. */

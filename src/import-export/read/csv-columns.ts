@@ -79,8 +79,11 @@ function listColumnNames({ cells, isMissing }: CsvHeader, { mapping }: FileReadC
   return Array.from({ length: width }, (_, index) => cells[index]?.trim() ?? '');
 }
 
-/** Finds the columns that the option `columns` means. `targetNames` has the name of each target by the index of its column. */
-function findMappedColumns(file: FileColumns, { headers, mapping }: FileReadContext) {
+/**
+ * Finds the columns that the option `columns` means. `targetNames` has the name of each target by the index of its column.
+ * @throws UnreadableFileError for a typo in the name of a column to skip
+ */
+export function findMappedColumns(file: FileColumns, { headers, mapping, columns }: FileReadContext) {
   const targetNames = new Map<number, string>();
   const messages: string[] = [];
 
@@ -88,12 +91,17 @@ function findMappedColumns(file: FileColumns, { headers, mapping }: FileReadCont
     const indexes = findColumnIndexes(source, file, headers);
     for (const index of indexes) targetNames.set(index, target);
 
-    if (indexes.length === 0 && target !== skipTarget)
+    if (target === skipTarget) {
+      if (indexes.length > 0 || isPositionName(source)) continue;
+      const { warnings } = findIgnoredColumns([source], file, headers);
+      for (const warning of warnings) columns.warnings.add(warning);
+    } else if (indexes.length === 0) {
       messages.push(
         `The file has no column ${quoteExcerpt(source)} for ${quoteExcerpt(target)}: correct --columns`,
       );
-    else if (target !== skipTarget && headers.findMappedTarget(target) === undefined)
+    } else if (headers.findMappedTarget(target) === undefined) {
       messages.push(headers.describeUnknownTarget(target));
+    }
   }
 
   const namedWidth = file.names.findLastIndex((name) => name !== '') + 1;

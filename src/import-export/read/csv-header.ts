@@ -1,9 +1,9 @@
 import type { ColumnMapping } from './column-mapping.js';
 import { countFilledCells, isBlank, type CsvRecord, type CsvDialect } from './csv-records.js';
 import { normalizeHeader, type HeaderMatcher } from './headers.js';
-import { isPositionName } from './ignored-columns.js';
+import { formatPositionName, isPositionName } from './ignored-columns.js';
 import { quoteExcerpt, createUnreadableError, type FileReadOptions, type ReadChoice } from './row-file.js';
-import { detectShape, type GridStart, type TableShape } from './table-shape.js';
+import { detectShape, judgeFirst, type GridStart, type TableShape } from './table-shape.js';
 
 export interface CsvHeader extends CsvRecord, CsvDialect {
   /** The records above the header, without the empty ones. Excel's line `sep=;` counts as a title. */
@@ -16,6 +16,8 @@ export interface HeaderChoice {
   readonly header: CsvHeader;
   /** True if the header can also be the first row, so that the user must decide. */
   readonly isUnclear: boolean;
+  /** True if the first line of the table has so few cells that it can also be a title. */
+  readonly canBeTitle: boolean;
 }
 
 interface HeaderSearch {
@@ -30,6 +32,7 @@ interface Candidate {
   readonly delimiter: string;
   readonly knownNameCount: number;
   readonly recordsAbove: readonly CsvRecord[];
+  readonly recordsBelow: readonly CsvRecord[];
 }
 
 /**
@@ -39,18 +42,48 @@ interface Candidate {
  */
 export function findHeader(starts: readonly GridStart[], search: HeaderSearch): HeaderChoice {
   const { headers, mapping, options } = search;
-  const isByPosition = mapping.columns.length > 0 && !mapping.usesHeaders;
-  const namedHeader = isByPosition || options.header === 'no' ? null : findHeaderByNames(starts, search);
-  if (namedHeader !== null) return { header: namedHeader, isUnclear: false };
-
   const shape = detectShape(starts);
+  const named = options.header === 'no' ? undefined : findBestCandidate(starts, search);
+  const isByPosition = mapping.columns.length > 0 && !mapping.usesHeaders;
+  if (named !== undefined && (!isByPosition || outweighsShape(named, shape, search)))
+    return { header: toNamedHeader(named), isUnclear: false, canBeTitle: false };
+
   if (shape === null) {
     const message = `The file is empty: it needs a header with fields such as ${headers.formatFieldNames()}`;
     throw createUnreadableError(null, message);
   }
 
-  const hasHeader = options.header ?? guessWhetherHeader(shape, headers);
-  return { header: chooseHeaderByShape(shape, hasHeader ?? 'yes'), isUnclear: hasHeader === undefined };
+  const mustAsk = isByPosition && shape.isDoubtfulRow;
+  const hasHeader = options.header ?? (mustAsk ? undefined : guessWhetherHeader(shape, headers));
+  const header = chooseHeaderByShape(shape, hasHeader ?? 'yes');
+  return { header, isUnclear: hasHeader === undefined, canBeTitle: header.line < shape.first.line };
+}
+
+const countFieldNames = ({ cells }: CsvRecord, headers: HeaderMatcher): number =>
+  cells.filter((cell) => cell !== null && headers.find(cell) !== undefined).length;
+
+const namesMostFields = (record: CsvRecord, headers: HeaderMatcher): boolean =>
+  countFieldNames(record, headers) > countFilledCells(record) / 2;
+
+/** A file that is mapped by position can lack a header, and any row can have a word such as `note`. So one name is not enough. */
+function outweighsShape(
+  { record, delimiter, recordsBelow }: Candidate,
+  shape: TableShape | null,
+  { headers, mapping, options }: HeaderSearch,
+): boolean {
+  const hasManyNames = countFieldNames(record, headers) > 1 && namesMostFields(record, headers);
+  if (options.header === 'yes' && shape !== null) {
+    // Fields that were proposed for a file are named after the header that the shape gives. That header must stay.
+    const isBelowFirst = delimiter === shape.delimiter && record.line > shape.first.line;
+    return hasManyNames && isBelowFirst && countFieldNames(shape.first, headers) === 0;
+  }
+
+  const isMapped = (index: number) =>
+    mapping.columns.some(({ source }) => source === formatPositionName(index));
+  const namesUnmappedColumn = record.cells.some(
+    (cell, index) => cell !== null && !isMapped(index) && headers.find(cell) !== undefined,
+  );
+  return hasManyNames || namesUnmappedColumn || judgeFirst(record, recordsBelow) === 'header';
 }
 
 /** Returns undefined if neither the shape nor the names of the fields tell. */
@@ -58,16 +91,17 @@ function guessWhetherHeader(
   { first, firstIs }: TableShape,
   headers: HeaderMatcher,
 ): ReadChoice<'header'> | undefined {
-  const fieldCount = first.cells.filter((cell) => cell !== null && headers.find(cell) !== undefined).length;
-  const namesMostFields = fieldCount > countFilledCells(first) / 2;
-  if (firstIs === 'header' || namesMostFields) return 'yes';
-  if (firstIs === 'row') return fieldCount === 0 ? 'no' : undefined;
-  return fieldCount > 0 ? 'yes' : undefined;
+  if (firstIs === 'header' || namesMostFields(first, headers)) return 'yes';
+  return firstIs === 'row' && countFieldNames(first, headers) === 0 ? 'no' : undefined;
 }
 
 export function chooseHeaderByShape(shape: TableShape, hasHeader: ReadChoice<'header'>): CsvHeader {
-  const { first, below, delimiter, titles } = shape;
-  const header = { ...first, delimiter, titles, isPadded: isPadded(first), isMissing: false };
+  const { below, delimiter } = shape;
+  // Only a header clearly separates titles from rows.
+  const isFirstARow = hasHeader === 'no' || shape.firstIs === 'row';
+  const first = (isFirstARow ? shape.sparseRows[0] : undefined) ?? shape.first;
+  const titles = shape.titles.filter(({ line }) => line < first.line);
+  const header = { ...first, delimiter, titles, isPadded: isPadded(shape.first), isMissing: false };
   if (hasHeader === 'yes') return header;
 
   const width = Math.max(...[first, ...below].map(({ cells }) => cells.length));
@@ -80,21 +114,31 @@ function isPadded({ cells }: CsvRecord): boolean {
   return laterCells.length > 0 && laterCells.every((cell) => cell?.startsWith(' '));
 }
 
-/** Returns null if no record names a field or a mapped column. */
-function findHeaderByNames(starts: readonly GridStart[], search: HeaderSearch): CsvHeader | null {
+/** Returns undefined if no record names a field or a mapped column. */
+function findBestCandidate(starts: readonly GridStart[], search: HeaderSearch): Candidate | undefined {
   const countKnownNames = createNameCounter(search);
   const candidates = starts.flatMap(({ delimiter, records }) =>
     records.map((record, index): Candidate => {
       const knownNameCount = countKnownNames(record);
-      return { record, delimiter, knownNameCount, recordsAbove: records.slice(0, index) };
+      return {
+        record,
+        delimiter,
+        knownNameCount,
+        recordsAbove: records.slice(0, index),
+        recordsBelow: records.slice(index + 1),
+      };
     }),
   );
 
   const [best] = candidates.toSorted(compareCandidates);
-  if (best === undefined || best.knownNameCount === 0) return null;
-  assertNoRowAbove(best);
+  return best?.knownNameCount === 0 ? undefined : best;
+}
 
-  const { record, delimiter, recordsAbove } = best;
+/** @throws UnreadableFileError */
+function toNamedHeader(candidate: Candidate): CsvHeader {
+  assertNoRowAbove(candidate);
+
+  const { record, delimiter, recordsAbove } = candidate;
   return { ...record, delimiter, titles: recordsAbove, isPadded: isPadded(record), isMissing: false };
 }
 

@@ -7,7 +7,7 @@ import { GridCells } from './grid-cells.js';
 import type { GridBody } from './grid.js';
 import { getFilledField } from './headers.js';
 import { formatPositionName } from './ignored-columns.js';
-import { askAboutNull, listNamedMarkers } from './null-markers.js';
+import { askAboutNull, doubtfulMarkers, listNamedMarkers, nullMarkers } from './null-markers.js';
 import { maxProblemsPerLine, CellMistake, quoteExcerpt, type FilePass } from './row-file.js';
 
 /* Reads the rows of a CSV file or of a sheet. */
@@ -32,6 +32,8 @@ class RowReader {
   readonly #isSingleNullableColumn: boolean;
   /** If the user has named null markers, only these mean null, and an empty cell is the empty string. */
   readonly #emptyCell: '' | null;
+  /** True if the user has named only markers such as `-`, and so may not expect that other cells stop being null. */
+  readonly #warnsOfStrings: boolean;
 
   constructor(body: GridBody, columns: BoundColumns, context: FileReadContext) {
     this.#body = body;
@@ -43,6 +45,7 @@ class RowReader {
 
     const markers = listNamedMarkers(context.options);
     this.#emptyCell = markers.length === 0 || markers.includes('') || body.isSheet ? null : '';
+    this.#warnsOfStrings = markers.length > 0 && markers.every((marker) => doubtfulMarkers.includes(marker));
   }
 
   readRows(records: readonly CsvRecord[]): readonly RowDraft[] {
@@ -90,7 +93,7 @@ class RowReader {
           reportMistake(row, formatPositionName(index), cell ?? '', explainStrayCell(index, this.#body));
       } else if (cell === null) {
         column.read(row, this.#emptyCell);
-      } else if (cells.looksLikeNullMarker(cell)) {
+      } else if (cells.looksLikeNullMarker(cell, record.kinds?.[index])) {
         isQuotedString ??= cells.findQuotedStrings(record);
         if (isQuotedString[index]) column.read(row, cells.unescape(cell));
         else this.#readNullMarkerInto(row, column, cell);
@@ -99,7 +102,17 @@ class RowReader {
       } else {
         column.read(row, cells.unescape(cell));
       }
+      if (column && this.#warnsOfStrings) this.#warnOfStoredMarker(row, column, cell ?? '');
     }
+  }
+
+  #warnOfStoredMarker({ values }: RowDraft, { name, target }: BoundColumn, cell: string): void {
+    const field = getFilledField(target);
+    const canBeNull = cell === '' ? this.#emptyCell === '' : nullMarkers.includes(cell);
+    if (!canBeNull || !field?.isNullable || values[field.index] !== cell) return;
+
+    const fact = `${quoteExcerpt(cell)} in the column ${quoteExcerpt(name)} is read as a string`;
+    this.#context.columns.warnings.add(`${fact}. If it stands for no value, also name it with --null`);
   }
 
   /** Reads a marker as null if the user has named it. Otherwise reads it as a value, and asks the user if null is plausible too. */

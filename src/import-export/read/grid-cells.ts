@@ -1,5 +1,5 @@
 import { hiddenMarker, incompleteMarker, unescapeMarker, unescapeText } from '../markers.js';
-import { findQuotedCells, type CsvRecord } from './csv-records.js';
+import { findQuotedCells, type CellKind, type CsvRecord } from './csv-records.js';
 import { unescapeDumpCell } from './dumps.js';
 import type { GridBody } from './grid.js';
 import { listNamedMarkers, nullMarkers } from './null-markers.js';
@@ -48,8 +48,10 @@ export class GridCells {
   }
 
   /** True for a marker that the user has named or, without the option `null`, for a marker that dumps use. */
-  looksLikeNullMarker(cell: string): boolean {
-    return this.#markers.includes(cell);
+  looksLikeNullMarker(cell: string, kind: CellKind | undefined): boolean {
+    if (this.#markers.includes(cell)) return true;
+    // The format of a number in a sheet can add zeros, as in `-999.00`.
+    return kind === 'number' && this.#markers.includes(cell.replace(/\.0+$|(\.\d*[1-9])0+$/, '$1'));
   }
 
   /** Returns for each cell whether quotes mark it as a string, as in `"NULL"`. Quotes mean nothing if the file quotes every cell. */

@@ -21,7 +21,7 @@ export interface GridBody {
   readonly header: CsvHeader;
   /** True if the file has the byte order mark of UTF-8, as each export does. */
   readonly hasUtf8Mark: boolean;
-  /** True if the file has that mark, and also the header of an export. In an export, the cell `NULL` is an ordinary string. */
+  /** True if the file is written like an export, and has the header of one. In an export, the cell `NULL` is an ordinary string. */
   readonly isExport: boolean;
   readonly isDump: boolean;
   readonly isSheet: boolean;
@@ -61,7 +61,7 @@ export async function openCsvGrid(text: DecodedText, start: string, options: Fil
 }
 
 /** True for a name in camelCase, as the header of an export has. */
-const isNameInExport = (cell: string | null): boolean => /^[a-z][A-Za-z\d]*$/.test(cell ?? '');
+export const isNameInExport = (cell: string | null): boolean => /^[a-z][A-Za-z\d]*$/.test(cell ?? '');
 
 async function openCsvBody(
   text: DecodedText,

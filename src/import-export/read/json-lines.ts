@@ -1,7 +1,7 @@
 import { isObject } from '../../base/json.js';
 import { getFieldType } from '../../records/values/field-types.js';
 import { jsonScalar } from '../../records/values/json.js';
-import { skipTarget, type MappedColumn } from './column-mapping.js';
+import { skipTarget } from './column-mapping.js';
 import {
   ignoreCell,
   reportMistake,
@@ -9,18 +9,12 @@ import {
   type FileReadContext,
   type RowDraft,
 } from './columns.js';
-import {
-  describeDuplicateHeader,
-  getFilledField,
-  normalizeHeader,
-  removeCommas,
-  type ColumnTarget,
-} from './headers.js';
-import { findIgnoredColumns, isPositionName } from './ignored-columns.js';
+import { describeDuplicateHeader, getFilledField, removeCommas, type ColumnTarget } from './headers.js';
 import type { JsonRecord } from './json-array.js';
+import type { KeyMatch } from './json-keys.js';
 import { isJsonNull, maxKeys, type JsonObject, type JsonRecords } from './json-records.js';
 import { listNamedMarkers } from './null-markers.js';
-import { maxProblemsPerLine, CellMistake, createUnreadableError } from './row-file.js';
+import { maxProblemsPerLine, CellMistake } from './row-file.js';
 
 /*
  * Reads the rows of a JSON file. The keys take the place of CSV headers, and are matched with fields as they appear. Values are
@@ -43,76 +37,21 @@ const skippedKey: KeyBinding = {
   isJsonField: false,
 };
 
-/** Resolves to the reader of the file's rows. Rejects with UnreadableFileError. */
-export async function createJsonRowReader(
-  json: JsonRecords,
-  context: FileReadContext,
-): Promise<JsonRowReader> {
-  return new JsonRowReader(json, context, await findIgnoredKeys(json, context));
-}
-
-/** @throws UnreadableFileError if the option `columns` has a position, or a target that does not exist */
-export function assertMappingFitsJson({ headers, mapping }: FileReadContext): void {
-  for (const { source, target } of mapping.columns) {
-    const question = headers.askForColumns();
-    if (isPositionName(source))
-      throw createUnreadableError(
-        null,
-        'The keys of JSON have no positions: use --columns KEY=FIELD',
-        question,
-      );
-    if (target !== skipTarget && headers.findMappedTarget(target) === undefined)
-      throw createUnreadableError(null, headers.describeUnknownTarget(target), question);
-  }
-}
-
-/**
- * Finds the keys that the option `ignore` means. Each name in the option selects its closest match among all keys, so this
- * reads the whole file.
- */
-async function findIgnoredKeys(
-  json: JsonRecords,
-  { headers, columns, options }: FileReadContext,
-): Promise<ReadonlySet<string>> {
-  const { ignore = [] } = options;
-  if (ignore.length === 0) return new Set();
-
-  const keys = await collectKeys(json);
-  const { indexes, warnings } = findIgnoredColumns(ignore, { names: keys, headerLine: null }, headers);
-  for (const warning of warnings) columns.warnings.add(warning);
-  return new Set(keys.filter((_, index) => indexes.has(index)));
-}
-
-/** Resolves to the trimmed keys of all lines. Skips invalid lines, which are reported when the rows are read. */
-async function collectKeys(json: JsonRecords): Promise<readonly string[]> {
-  const keys = new Set<string>();
-  for await (const records of json.read()) {
-    for (const record of records) {
-      const object = json.parse(record);
-      if (object instanceof CellMistake) continue;
-      for (const key in object.values) {
-        if (keys.size < maxKeys) keys.add(key.trim());
-      }
-    }
-  }
-  return [...keys];
-}
-
 /** Turns the objects of one file into rows of validated values. */
 export class JsonRowReader {
   readonly #json: JsonRecords;
   readonly #nullMarkers: readonly string[];
   readonly #context: FileReadContext;
-  readonly #ignoredKeys: ReadonlySet<string>;
+  readonly #keys: KeyMatch;
   readonly #bindingsByKey = new Map<string, KeyBinding>();
   /** Lets all spellings of a field, such as `firstName` and `first_name`, share one binding. */
   readonly #bindingsByTarget = new Map<ColumnTarget, KeyBinding>();
 
-  constructor(json: JsonRecords, context: FileReadContext, ignoredKeys: ReadonlySet<string>) {
+  constructor(json: JsonRecords, context: FileReadContext, keys: KeyMatch) {
     this.#json = json;
     this.#nullMarkers = listNamedMarkers(context.options);
     this.#context = context;
-    this.#ignoredKeys = ignoredKeys;
+    this.#keys = keys;
   }
 
   /** Returns the row with its problems. @throws UnreadableFileError if the file has another format, or is a failed export */
@@ -128,20 +67,13 @@ export class JsonRowReader {
   findTarget(key: string): ColumnTarget | undefined {
     if (this.#isLeftOut(key)) return 'skipped';
     const { headers } = this.#context;
-    const mapped = this.#findMappedColumn(key);
-    return mapped === undefined ? headers.find(key) : headers.findMappedTarget(mapped.target);
+    const targetName = this.#keys.targetNames.get(key.trim());
+    return targetName === undefined ? headers.find(key) : headers.findMappedTarget(targetName);
   }
 
   #isLeftOut(key: string): boolean {
-    return this.#ignoredKeys.has(key.trim()) || this.#findMappedColumn(key)?.target === skipTarget;
-  }
-
-  #findMappedColumn(key: string): MappedColumn | undefined {
-    const { columns } = this.#context.mapping;
-    const normalizedKey = normalizeHeader(key);
-    const isSimilar = ({ source }: MappedColumn) =>
-      normalizedKey !== '' && normalizeHeader(source) === normalizedKey;
-    return columns.findLast(({ source }) => source === key.trim()) ?? columns.findLast(isSimilar);
+    const { ignoredKeys, targetNames } = this.#keys;
+    return ignoredKeys.has(key.trim()) || targetNames.get(key.trim()) === skipTarget;
   }
 
   #readObjectInto(row: RowDraft, { values: object, unrounded: unroundedObject }: JsonObject): void {
@@ -212,7 +144,7 @@ export class JsonRowReader {
       return skippedKey;
     }
 
-    const isMapped = this.#findMappedColumn(key) !== undefined;
+    const isMapped = this.#keys.targetNames.has(key.trim());
     const field = getFilledField(target);
     const binding = this.#bindingsByTarget.get(target) ?? {
       target,

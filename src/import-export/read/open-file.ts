@@ -10,7 +10,8 @@ import { createGridPass } from './csv.js';
 import { prefersDecimalPoint, type Grid } from './grid.js';
 import { HeaderMatcher } from './headers.js';
 import { formatPositionName } from './ignored-columns.js';
-import { assertMappingFitsJson, createJsonRowReader } from './json-lines.js';
+import { assertMappingFitsJson, matchKeys } from './json-keys.js';
+import { JsonRowReader } from './json-lines.js';
 import type { JsonRecords } from './json-records.js';
 import { attachLayout, concernsLayout, describeGridLayout, describeJsonLayout } from './layout.js';
 import {
@@ -76,12 +77,13 @@ export async function openFile(space: Space, source: ByteSource, options: OpenOp
 }
 
 async function matchJson(json: JsonRecords, context: FileReadContext): Promise<MatchedFile> {
-  const reader = await createJsonRowReader(json, context);
+  const keys = await matchKeys(json, context);
+  const reader = new JsonRowReader(json, context, keys);
   return {
     headerLine: null,
     describeLayout: () => describeJsonLayout(json, (key) => reader.findTarget(key), context),
     async preparePass() {
-      assertMappingFitsJson(context);
+      assertMappingFitsJson(keys, context);
       return async function* startPass() {
         for await (const records of json.read()) yield () => records.map((record) => reader.readRow(record));
       };
@@ -110,6 +112,10 @@ function matchGrid(grid: Grid, context: FileReadContext): MatchedFile {
     if (body.warning !== undefined) columns.warnings.add(body.warning);
     for (const warning of listTitleWarnings(header)) columns.warnings.add(warning);
     warnOfGuessedHeader(header, context);
+    if (choice.canBeTitle) {
+      const role = header.isMissing ? 'a row' : 'the header';
+      columns.warnings.add(`Line ${header.line} is read as ${role}. If it is a title, remove it`);
+    }
     return createGridPass(body, boundColumns, context);
   }
 

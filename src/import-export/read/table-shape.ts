@@ -18,6 +18,10 @@ export interface TableShape {
   readonly below: readonly CsvRecord[];
   /** What `first` is. `unclear` if nothing tells a header from a row, as in a file that has only words. */
   readonly firstIs: 'header' | 'row' | 'unclear';
+  /** True if `first` counts as a row, but a header can look the same, as `Item,1,2` does. */
+  readonly isDoubtfulRow: boolean;
+  /** The last of the titles, as far as they can also be rows with few values, such as `Alice,,,`. */
+  readonly sparseRows: readonly CsvRecord[];
 }
 
 /** Returns null if the file has no record. */
@@ -29,7 +33,44 @@ export function detectShape(starts: readonly GridStart[]): TableShape | null {
   const titleCount = countTitles(records);
   const [first, ...below] = records.slice(titleCount);
   if (first === undefined) return null;
-  return { delimiter, titles: records.slice(0, titleCount), first, below, firstIs: judgeFirst(first, below) };
+
+  const titles = records.slice(0, titleCount);
+  const sparseRows = titles.slice(titles.findLastIndex((title) => !fitsTable(title, first)) + 1);
+  const firstIs = judgeFirst(first, below);
+  const isDoubtfulRow = firstIs === 'row' && canBeHeader(first, below);
+  return { delimiter, titles, first, below, firstIs, isDoubtfulRow, sparseRows };
+}
+
+/** True if a record has as many cells as a row of the table, and words only where that row has words. */
+function fitsTable({ cells }: CsvRecord, row: CsvRecord): boolean {
+  const fitsColumn = (cell: string | null, index: number) =>
+    isBlank(cell) || classifyCell(cell) === classifyCell(row.cells[index]);
+  return cells.length === row.cells.length && cells.every(fitsColumn) && !/^sep=/i.test(cells[0] ?? '');
+}
+
+/** For a record that most columns take for a row. True if the columns disagree, or their evidence is weak. */
+function canBeHeader(first: CsvRecord, below: readonly CsvRecord[]): boolean {
+  if (below.length === 0) return false;
+
+  const classes = first.cells.map(classifyCell);
+  const hasOnlyWords = classes.every((cellClass) => cellClass === 'word');
+  const differsFromColumn = classes.some((cellClass, index) => {
+    if (cellClass === 'missing') return false;
+
+    const column = below
+      .map(({ cells }) => classifyCell(cells[index]))
+      .filter((other) => other !== 'missing');
+    const isUnlike = column.length > 0 && !column.includes(cellClass);
+    return isUnlike && !column.includes('word');
+  });
+  return hasOnlyWords || differsFromColumn || (numbersColumns(first) && !below.every(numbersColumns));
+}
+
+/** True for a word, followed by numbers that count up, as in `Item,1,2` and `Item,2024,2025`. */
+function numbersColumns({ cells }: CsvRecord): boolean {
+  const numbers = cells.filter((cell) => classifyCell(cell) === 'number').map(Number);
+  const countsUp = numbers.every((number, index) => number - index === numbers[0]);
+  return classifyCell(cells[0]) === 'word' && numbers.length > 1 && countsUp;
 }
 
 /** Returns the number that occurs most often, and how often. Among equally frequent numbers, the largest wins. */
@@ -94,7 +135,7 @@ function classifyCell(cell: string | null | undefined): CellClass {
 const isYear = (cell: string): boolean => /^(1[89]|2[01])\d\d$/.test(cell);
 
 /** Lets each column vote on whether its first cell looks like the cells below it. */
-function judgeFirst(first: CsvRecord, below: readonly CsvRecord[]): TableShape['firstIs'] {
+export function judgeFirst(first: CsvRecord, below: readonly CsvRecord[]): TableShape['firstIs'] {
   const hasYearHeaders = hasRunOfYears(first);
   const votes = first.cells.map((cell, index) => {
     const column = below.map(({ cells }) => cells[index]?.trim() ?? '');

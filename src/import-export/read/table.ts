@@ -71,7 +71,7 @@ async function openGridTable(grid: Grid, options: FileReadOptions, warnings: Set
     const cell = record.cells[index] ?? null;
     if (cell === null) return null;
     if (gridCells.isHidden(cell)) return undefined;
-    if (!gridCells.looksLikeNullMarker(cell)) return gridCells.unescape(cell);
+    if (!gridCells.looksLikeNullMarker(cell, record.kinds?.[index])) return gridCells.unescape(cell);
 
     const isNamed = options.null !== undefined || (body.isDump && cell === '\\N');
     return isNamed && !gridCells.findQuotedStrings(record)[index] ? null : cell;

@@ -6,8 +6,14 @@ import { isDateFormat } from 'hucre';
  */
 
 export type NumberFormat =
-  | { readonly kind: 'date' | 'dateTime' | 'time' | 'percent' }
-  | { readonly kind: 'number'; readonly minIntegerDigits: number; readonly minFractionDigits: number };
+  | { readonly kind: 'date' | 'dateTime' | 'time' | 'duration' | 'percent' }
+  | {
+      readonly kind: 'number';
+      readonly minIntegerDigits: number;
+      readonly minFractionDigits: number;
+      /** For a format such as `[<=99999]00000;00000-0000`: the numbers that it applies to, and the format of all others. */
+      readonly condition?: { readonly holds: (value: number) => boolean; readonly otherwise: NumberFormat };
+    };
 
 export const generalFormat: NumberFormat = { kind: 'number', minIntegerDigits: 1, minFractionDigits: 0 };
 
@@ -16,7 +22,9 @@ const builtInFormats: readonly (readonly [code: string, ids: readonly number[]])
   ['0.00', [2, 4, 7, 8, 39, 40, 43, 44]],
   ['0%', [9, 10]],
   ['yyyy-mm-dd', [14, 15, 16, 17, 27, 28, 29, 30, 31, 36, 50, 51, 54, 57, 58]],
-  ['h:mm', [18, 19, 20, 21, 32, 33, 45, 46, 47]],
+  // The ids 34, 35, 52, 53, 55 and 56 are times in some East Asian locales, and dates in others. A large time is read as a date.
+  ['h:mm', [18, 19, 20, 21, 32, 33, 34, 35, 45, 47, 52, 53, 55, 56]],
+  ['[h]:mm:ss', [46]],
   ['yyyy-mm-dd h:mm', [22]],
 ];
 
@@ -33,14 +41,34 @@ export function parseNumberFormat(code: string): NumberFormat {
   const [pattern = ''] = code.slice(0, maxCodeLength).replaceAll(literalParts, '').split(';');
   if (/general/i.test(pattern)) return generalFormat;
   if (pattern.includes('%')) return { kind: 'percent' };
-  if (isDateFormat(pattern) && !/^[\d.,]+$/.test(pattern)) {
+  if (/\[[hms]+\]/i.test(pattern)) return { kind: 'duration' };
+  if (isDateFormat(pattern) && /[a-z]/i.test(pattern)) {
     if (!/[hs]/i.test(pattern)) return { kind: 'date' };
     return { kind: /[yd]/i.test(pattern) ? 'dateTime' : 'time' };
   }
   if (/e[-+]/i.test(pattern)) return generalFormat;
 
-  const minIntegerDigits = /^0+$/.test(pattern) ? pattern.length : 1;
-  return { kind: 'number', minIntegerDigits, minFractionDigits: /\.(0+)/.exec(pattern)?.[1]?.length ?? 0 };
+  // All digits from the first `0` on are shown, whatever stands between them. A format with `/` is a fraction.
+  const paddedPart = pattern.includes('/') ? '' : (/^[^.0]*(0[^.]*)/.exec(pattern)?.[1] ?? '');
+  const minIntegerDigits = paddedPart.match(/[0#]/g)?.length ?? 1;
+  const minFractionDigits = /\.(0+)/.exec(pattern)?.[1]?.length ?? 0;
+  return {
+    kind: 'number',
+    minIntegerDigits,
+    minFractionDigits,
+    ...parseCondition(code.slice(0, maxCodeLength)),
+  };
+}
+
+function parseCondition(code: string) {
+  const [, operator, limit, laterSections] = /^[^;]*?\[([<>=]+)(-?[\d.]+)\][^;]*;(.*)$/.exec(code) ?? [];
+  if (operator === undefined || laterSections === undefined) return {};
+
+  function holds(value: number): boolean {
+    if (value === Number(limit)) return operator?.includes('=') === true;
+    return operator?.includes(value < Number(limit) ? '<' : '>') === true;
+  }
+  return { condition: { holds, otherwise: parseNumberFormat(laterSections) } };
 }
 
 /** A spreadsheet computes with 15 digits. Further digits in the file are noise, as in 1.1000000000000001. */
@@ -52,6 +80,8 @@ const roundNoise = (value: number): number => Number(value.toPrecision(significa
 export function formatNumberCell(stored: string, format: NumberFormat): string {
   const value = Number(stored);
   if (format.kind === 'percent') return `${roundNoise(value * 100)}%`;
+  if (format.kind === 'number' && format.condition?.holds(value) === false)
+    return formatNumberCell(stored, format.condition.otherwise);
 
   const isPlainInteger = /^-?\d+$/.test(stored);
   // The exponent shows the parser of integers that digits can be lost.
@@ -75,6 +105,7 @@ export type DateSystem = keyof typeof epochs;
 
 /** Returns `2026-01-31`, `2026-01-31 13:05:00` or `13:05:00`. Returns null if the count of days is outside the years 0 to 9999. */
 export function formatDateCell(days: number, { kind }: NumberFormat, dateSystem: DateSystem): string | null {
+  if (kind === 'duration') return days < 0 ? `-${formatDuration(-days)}` : formatDuration(days);
   if (kind === 'time' && days >= 0 && days < 366) return formatDuration(days);
 
   // Excel counts a 29 February 1900, which did not exist. The epoch is right for all later days.
@@ -87,11 +118,13 @@ export function formatDateCell(days: number, { kind }: NumberFormat, dateSystem:
     .toISOString()
     .replace('T', ' ')
     .replace(/(\.000)?Z$/, '');
-  return kind === 'date' ? text.replace(' 00:00:00', '') : text;
+  return kind === 'dateTime' ? text : text.replace(/ 00:00:00$/, '');
 }
 
 function formatDuration(days: number): string {
-  const seconds = Math.round((days * msPerDay) / 1000);
+  const milliseconds = Math.round(days * msPerDay);
+  const seconds = Math.floor(milliseconds / 1000);
   const parts = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60];
-  return parts.map((part) => String(part).padStart(2, '0')).join(':');
+  const time = parts.map((part) => String(part).padStart(2, '0')).join(':');
+  return milliseconds % 1000 === 0 ? time : `${time}.${String(milliseconds % 1000).padStart(3, '0')}`;
 }

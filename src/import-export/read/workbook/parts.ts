@@ -105,6 +105,9 @@ export async function readWorkbookIndex(archive: Archive): Promise<WorkbookIndex
   return { sheets, dateSystem, stringsPath: findPath('sharedStrings'), stylesPath: findPath('styles') };
 }
 
+/** Bounds the memory. A workbook whose cells use more strings exceeds the size limit anyway. */
+const maxSharedStrings = 5_000_000;
+
 /** Resolves to the strings that cells refer to by their index. */
 export async function readSharedStrings(
   archive: Archive,
@@ -119,7 +122,10 @@ export async function readSharedStrings(
     onText: (text) => collector.onText(text),
     onClose(name) {
       collector.onClose(name);
-      if (name === 'si') strings.push(collector.take());
+      if (name !== 'si') return;
+      if (strings.length === maxSharedStrings)
+        throw createDamagedError(`more than ${maxSharedStrings} strings`);
+      strings.push(collector.take());
     },
   });
   return strings;

@@ -1,4 +1,4 @@
-import type { CellKind, CsvRecord } from '../csv-records.js';
+import { isBlank, type CellKind, type CsvRecord } from '../csv-records.js';
 import { createUnreadableError, maxFileBytes } from '../row-file.js';
 import { createDamagedError, createTooLargeError } from './archive.js';
 import {
@@ -19,6 +19,8 @@ export interface SheetContext {
 
 /** Bounds the memory, because a few bytes can put a cell into the last of 16,384 columns. */
 const maxColumns = 1024;
+/** The number of rows in a sheet of Excel. Bounds the time for blank rows, which no other limit counts. */
+const maxRows = 2 ** 20;
 
 interface Cell {
   readonly text: string;
@@ -42,8 +44,9 @@ class SheetListener implements XmlListener {
   readonly #context: SheetContext;
   readonly #collector = new StringCollector();
   #line = 0;
-  #cells: (string | null)[] = [];
-  #kinds: (CellKind | undefined)[] = [];
+  #rowCount = 0;
+  /** The cells of the current row, by the index of their column. */
+  readonly #cells = new Map<number, Cell>();
   #columnIndex = -1;
   #cellAttributes: Attributes = {};
   #hasFormula = false;
@@ -68,8 +71,21 @@ class SheetListener implements XmlListener {
   onClose(name: string): void {
     this.#collector.onClose(name);
     if (name === 'c') this.#finishCell();
-    else if (name === 'row' && this.#cells.length > 0)
-      this.records.push({ line: this.#line, cells: this.#cells, kinds: this.#kinds });
+    else if (name === 'row') this.#finishRow();
+  }
+
+  #finishRow(): void {
+    const hasValue = [...this.#cells.values()].some(({ text }) => !isBlank(text));
+    if (!hasValue) return;
+
+    const width = Math.max(...this.#cells.keys()) + 1;
+    const cells = new Array<string | null>(width).fill(null);
+    const kinds = new Array<CellKind | undefined>(width).fill(undefined);
+    for (const [index, { text, kind }] of this.#cells) {
+      cells[index] = text;
+      kinds[index] = kind;
+    }
+    this.records.push({ line: this.#line, cells, kinds });
   }
 
   #beginRow({ r: number }: Attributes): void {
@@ -78,9 +94,11 @@ class SheetListener implements XmlListener {
     if (!Number.isSafeInteger(line) || line <= this.#line)
       throw createDamagedError('its rows are out of order');
 
+    this.#rowCount += 1;
+    if (this.#rowCount > maxRows) throw createDamagedError(`a sheet has more than ${maxRows} rows`);
+
     this.#line = line;
-    this.#cells = [];
-    this.#kinds = [];
+    this.#cells.clear();
     this.#columnIndex = -1;
   }
 
@@ -105,12 +123,7 @@ class SheetListener implements XmlListener {
     this.#totalLength += cell.text.length;
     if (this.#totalLength > maxFileBytes) throw createTooLargeError();
 
-    while (this.#cells.length < index) {
-      this.#cells.push(null);
-      this.#kinds.push(undefined);
-    }
-    this.#cells[index] = cell.text;
-    this.#kinds[index] = cell.kind;
+    this.#cells.set(index, cell);
   }
 
   /** Returns null for an empty cell. `stored` is the value in the file, which for a formula is its last result. */
@@ -143,7 +156,7 @@ class SheetListener implements XmlListener {
     const isDate = format.kind !== 'number' && format.kind !== 'percent';
     const date = isDate ? formatDateCell(value, format, dateSystem) : null;
     if (date === null) return { text: formatNumberCell(stored, format), kind: 'number' };
-    return { text: date, kind: date.includes('-') ? 'date' : 'string' };
+    return { text: date, kind: /^\d{4}-/.test(date) ? 'date' : 'string' };
   }
 }
 

@@ -1,6 +1,6 @@
 import type { CsvHeader } from '../csv-header.js';
 import { countFilledCells, type CsvRecord } from '../csv-records.js';
-import { maxStartRecords, type Grid, type GridBody } from '../grid.js';
+import { isNameInExport, maxStartRecords, type Grid, type GridBody } from '../grid.js';
 import { createUnreadableError, quoteExcerpt, type ByteSource, type FileReadOptions } from '../row-file.js';
 import { Archive } from './archive.js';
 import { readNumberFormats, readSharedStrings, readWorkbookIndex, type SheetEntry } from './parts.js';
@@ -35,7 +35,12 @@ export async function openSheetGrid(source: ByteSource, options: FileReadOptions
     async function* readRecords(): AsyncGenerator<readonly CsvRecord[]> {
       for await (const records of readSheet()) yield records.map((record) => padRecord(record, width));
     }
-    return { header, hasUtf8Mark: false, isExport: false, isDump: false, isSheet: true, readRecords };
+    // Spreadsheets save their strings in a shared list, and an export does not.
+    const hasNamesOfExport = header.cells.every((cell) =>
+      isNameInExport(cell?.replace(' (UTC)', '') ?? null),
+    );
+    const isExport = strings.length === 0 && header.line === 1 && hasNamesOfExport;
+    return { header, hasUtf8Mark: false, isExport, isDump: false, isSheet: true, readRecords };
   }
 
   // A sheet has no delimiter. Messages join its cells with commas.

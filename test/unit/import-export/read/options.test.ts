@@ -20,6 +20,10 @@ test.each<[string, Options]>([
   ['id,price,name\n1,Lamp,2.5', mapped('price=name,name=price')],
   ['7,8,9\n1,Lamp,2.5', mapped('id,name,price', { header: 'yes' })],
   ['[{"id":1,"Title":"Lamp","EUR":2.5,"x":[]}]', mapped('Title=name,eur=price,x=-')],
+  ['List,of,lamps\nid,name,EUR,x\n1,Lamp,2.5,y', mapped('#3=price,#4=-')],
+  ['From,2025-01-01,7\nid,name,price,x\n1,Lamp,2.5,y', mapped('id,name,price,-')],
+  ['From,2025-01-01,7\nid,name,price,x\n1,Lamp,2.5,y', mapped('id,name,price,-', { header: 'yes' })],
+  ['{"id":1,"name":"Lamp","Price %":5,"Price":2.5}', mapped('Price %=-')],
   ['id,name,price\n1,Lamp,250 %', { percent: 'fraction' }],
   ['id;name;price\n1;Lamp;2,5%', { percent: 'number' }],
   ['id,name,price\n1,La\0mp,2.5\x1A', { controls: 'remove' }],
@@ -32,6 +36,12 @@ test.each<[string, Options]>([
 
 test.each<[string, Options, string, string]>([
   ['Lamp\nDesk', mapped('name'), 'header', '"Lamp" can be a header or a row'],
+  ['Alice,price\nBob,x\nCy,y', mapped('name,-'), 'header', 'can be a header or a row'],
+  ['Item,1,2\na,20,19\nb,3,4', mapped('name,price,-'), 'header', 'can be a header or a row'],
+  ['Item,2024,2025\na,2000,1999', mapped('name,price,-'), 'header', 'can be a header or a row'],
+  ['Item,2025-01-31,7\na,20,19', mapped('name,-,price'), 'header', 'can be a header or a row'],
+  ['Article,Status\na,Status\nb,x', mapped('name,-'), 'header', 'can be a header or a row'],
+  ['{"name":"a"}', mapped('Preis=price'), 'columns', 'The file has no column "Preis"'],
   ['a,b,c\n1,x,2', mapped('id,name'), 'columns', 'The file has 3 columns, but the list has 2'],
   ['1,x', mapped('#1=id'), 'columns', 'No field is named for #2'],
   ['1,x', mapped('id,title'), 'columns', '"title" is not a field of things'],
@@ -89,4 +99,47 @@ test('a string that is too long names max', async () => {
 test('options that are not given leave the digest as version 0.5 computes it', () => {
   const options = parseReadOptions((name) => (name === 'null' ? 'NULL' : undefined));
   expect(JSON.stringify(options)).toBe('{"null":"NULL","ignore":[]}');
+});
+
+test.each([
+  ['no', [1, 2, 3], 'a row'],
+  ['yes', [2, 3], 'the header'],
+] as const)('a sparse first line belongs to the table with --header %s', async (header, lines, role) => {
+  expect(
+    await read(space, 'Alice,,,\nBob,x,1,5\nCy,y,3,9', mapped('name,-,price,-', { header })),
+  ).toMatchObject({
+    lines,
+    warnings: [`Line 1 is read as ${role}. If it is a title, remove it`],
+  });
+});
+
+test('a header below a preamble that looks like a row is not imported', async () => {
+  const content = 'List,,,\nfrom,2025-01-01,to,2025-02-01\nname,id,price,x\na,1,1,2';
+  expect((await read(space, content, mapped('name,-,-,-'))).messages).toEqual([
+    expect.stringContaining('This row is above the header in line 3'),
+  ]);
+});
+
+test.each(['name,price\na,1', '{"name":"a","price":1}'])(
+  'a typo in a column to skip stops %j',
+  async (content) => {
+    expect((await read(space, content, mapped('prise=-'))).messages).toEqual([
+      expect.stringContaining('correct the name if it means "price"'),
+    ]);
+  },
+);
+
+test('with --null -, the other cells that could be null are named in warnings', async () => {
+  const notes = spaceWith({ name: 'note', type: 'string', is_nullable: true, min: 0 });
+  expect((await read(notes, 'id,note\n1,\n2,NULL\n3,-', { null: '-' })).warnings).toEqual([
+    expect.stringContaining('"" in the column "note" is read as a string'),
+    expect.stringContaining('"NULL" in the column "note" is read as a string'),
+  ]);
+});
+
+test('percentages beside plain numbers get a warning', async () => {
+  expect((await read(space, 'price\n52%\n0.52', { percent: 'number' })).warnings).toEqual([
+    expect.stringContaining('has percentages and plain numbers'),
+  ]);
+  expect((await read(space, 'price\n52%\n0', { percent: 'number' })).warnings).toEqual([]);
 });

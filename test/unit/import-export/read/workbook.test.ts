@@ -1,5 +1,7 @@
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { expect, test, vi } from 'vitest';
-import { assertRowsFitSheet } from '../../../../src/import-export/export/workbook.js';
+import { assertRowsFitSheet, encodeWorkbook } from '../../../../src/import-export/export/workbook.js';
 import { listSheetNames } from '../../../../src/import-export/read/table.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read, readTable, toSource } from './reading.js';
@@ -23,6 +25,13 @@ test.each([
   ['1.1000000000000001', 'General', '1.1'],
   ['1234', '00000', '01234'],
   ['12.5', '#,##0.00\\ [$€-407];[Red]-#,##0.00', '12.50'],
+  ['12345678', '00000-0000', '012345678'],
+  ['1234', '[&lt;=99999]00000;00000\\-0000', '01234'],
+  ['12345678', '[&lt;=99999]00000;00000\\-0000', '012345678'],
+  ['612345678', '0#\\ ##\\ ##\\ ##\\ ##', '0612345678'],
+  ['400.5', '[h]:mm', '9612:00:00'],
+  ['-0.0625', '[mm]', '-01:30:00'],
+  ['0.000966435185185', 'mm:ss.0', '00:01:23.500'],
   ['12.345', '0.00', '12.345'],
   ['7', '0" days"', '7'],
   ['0.5288', '0.00%', '52.88%'],
@@ -94,4 +103,32 @@ test.each([
 test('an export with more rows than a sheet holds is refused', () => {
   expect(() => assertRowsFitSheet(2 ** 20 - 1)).not.toThrow();
   expect(() => assertRowsFitSheet(2 ** 20)).toThrow('A sheet has room for 1048575 rows');
+});
+
+test('a marker for null matches a number whatever zeros its format adds', async () => {
+  const rows = [header, `${textCells('a')}<c s="1"><v>-999</v></c>`];
+  const content = zipOf(workbookParts({ A: rows }, { formats: ['0.00'] }));
+  expect((await read(space, content, { null: '-999' })).values).toEqual([[undefined, 'a', null]]);
+});
+
+test('a row of empty strings does not widen the table', async () => {
+  const { parseSheet } = await import('../../../../src/import-export/read/workbook/sheet-records.js');
+  const xml = Readable.from(['<sheetData><row><c r="AMJ1" t="inlineStr"/></row></sheetData>']);
+  const chunks = parseSheet(xml, { strings: [], formats: [], dateSystem: 1900 });
+  expect(await Readable.from(chunks).toArray()).toEqual([]);
+});
+
+test('an export keeps the string NULL, and the format of each cell in a column', async () => {
+  const columns = space.fields.slice(1).map((field) => ({ field, title: field.graphqlName }));
+  const rows = [
+    ['NULL', '12.50'],
+    ['b', '0.125'],
+    ['c', '7'],
+    ['d', '1.0'],
+  ];
+  const content = await buffer(encodeWorkbook(Readable.from([rows]), { name: 'things', columns }));
+  expect(await read(space, content)).toMatchObject({
+    values: rows.map((row) => [undefined, ...row]),
+    warnings: [expect.stringContaining('as in an export')],
+  });
 });

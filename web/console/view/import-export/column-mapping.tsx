@@ -22,13 +22,18 @@ export function ColumnMappingForm({ space, mapping }: Props) {
       <legend>{isRemembered ? 'Columns, as in your last import of such a file' : 'Columns'}</legend>
       {layout.names !== 'keys' && (
         <label class="option">
-          <input type="checkbox" checked={hasHeader} onChange={() => onHeader(!hasHeader)} />
+          <input
+            type="checkbox"
+            checked={hasHeader === true}
+            indeterminate={hasHeader === null}
+            onChange={() => onHeader(!hasHeader)}
+          />
           The first line is a header
         </label>
       )}
       <div class="field-choices">
         {layout.columns.map((column, index) => {
-          const isHeaderARow = layout.names === 'header' && !hasHeader;
+          const isHeaderARow = layout.names === 'header' && hasHeader !== true;
           const name = isHeaderARow ? '' : column.header;
           const samples = isHeaderARow ? [column.header, ...column.samples] : column.samples;
           const target = targets[index] ?? '';

@@ -10,8 +10,8 @@ export interface ColumnMapping {
   readonly targets: ColumnTargets;
   /** True if the targets are those of an earlier import, unchanged. */
   readonly isRemembered: boolean;
-  /** True if the first line is read as a header. */
-  readonly hasHeader: boolean;
+  /** True if the first line is read as a header. Null while the gateway asks the user about that. */
+  readonly hasHeader: boolean | null;
   readonly onTarget: (index: number, target: string) => void;
   readonly onHeader: (hasHeader: boolean) => void;
 }
@@ -71,7 +71,8 @@ export function useColumnMapping(
     const targets = saved?.targets ?? askedLayout.columns.map(({ target }) => target ?? '');
     const newForm = { file, sheet, layout: askedLayout, targets, isRemembered: saved !== undefined };
     if (saved === undefined) setForm(newForm);
-    else apply(newForm, saved.header);
+    // Without names, the saved mapping was found by the number of columns, which says nothing about the first line of this file.
+    else apply(newForm, askedLayout.names === 'none' ? '' : saved.header);
   }, [askedLayout]);
 
   useEffect(() => {
@@ -89,14 +90,15 @@ export function useColumnMapping(
 
   if (form === null) return null;
   const { layout, targets, isRemembered } = form;
-  // The form shows whether the first line is a header, so each choice in the form also answers that question.
-  const detectedHeader = { header: 'yes', none: 'no', keys: '' }[layout.names];
-  const header = answers['header'] || detectedHeader;
+  // Only the user answers whether the first line is a header. Until then, the gateway detects that or asks.
+  const header = answers['header'] ?? '';
+  const isHeaderAsked = session.problems.some(({ question }) => question?.option === 'header');
+  const detectedHeader = isHeaderAsked ? null : layout.names === 'header';
   return {
     layout,
     targets,
     isRemembered,
-    hasHeader: header === 'yes',
+    hasHeader: header === '' ? detectedHeader : header === 'yes',
     onTarget(index, target) {
       const nextTargets = layout.columns.map((_, other) =>
         other === index ? target : (targets[other] ?? ''),
