@@ -79,12 +79,9 @@ class SheetListener implements XmlListener {
     if (!hasValue) return;
 
     const width = Math.max(...this.#cells.keys()) + 1;
-    const cells = new Array<string | null>(width).fill(null);
-    const kinds = new Array<CellKind | undefined>(width).fill(undefined);
-    for (const [index, { text, kind }] of this.#cells) {
-      cells[index] = text;
-      kinds[index] = kind;
-    }
+    const row = Array.from({ length: width }, (_, index) => this.#cells.get(index));
+    const cells = row.map((cell) => cell?.text ?? null);
+    const kinds = row.map((cell) => cell?.kind);
     this.records.push({ line: this.#line, cells, kinds });
   }
 

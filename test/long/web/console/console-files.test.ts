@@ -138,8 +138,8 @@ test('children before their parents are summed up, by the console and by the rou
     .setInputFiles({ name: 'orders.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
   await untilText(page, advice);
   await savePicture(page, 'sums');
-  const rows = dialog(page).getByLabel('Problems', { exact: true }).locator('tbody tr');
-  expect(await rows.count()).toBe(4);
+  const problemRows = dialog(page).getByLabel('Problems', { exact: true }).locator('tbody tr');
+  expect(await problemRows.count()).toBe(4);
 
   await dialog(page).getByLabel('List each line').check();
   await rows.nth(499).waitFor();
@@ -180,6 +180,17 @@ test.each([
     );
   },
 );
+
+test('only the user says whether a first line of words is a header', async () => {
+  const page = await visit('#space=towns');
+  await begin(page, 'Import');
+  await dialog(page)
+    .getByLabel('A CSV, JSON or .xlsx file')
+    .setInputFiles({ name: 'towns.csv', mimeType: 'text/csv', buffer: Buffer.from('Oslo\nRome\n') });
+  await dialog(page).getByLabel('Field for Oslo').selectOption('name');
+  await untilText(page, 'can be a header or a row');
+  await dialog(page).locator('input:indeterminate').waitFor();
+});
 
 test('a guessed encoding can be corrected, and NULL and a lost zero are questions', async () => {
   const page = await visit('#space=towns');

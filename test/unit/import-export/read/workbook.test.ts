@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { expect, test, vi } from 'vitest';
 import { assertRowsFitSheet, encodeWorkbook } from '../../../../src/import-export/export/workbook.js';
 import { listSheetNames } from '../../../../src/import-export/read/table.js';
+import { parseSheet } from '../../../../src/import-export/read/workbook/sheet-records.js';
 import { spaceWith } from '../../spaces/declared.js';
 import { read, readTable, toSource } from './reading.js';
 import { textCells, workbookParts, zipOf } from './workbooks.js';
@@ -112,7 +113,6 @@ test('a marker for null matches a number whatever zeros its format adds', async 
 });
 
 test('a row of empty strings does not widen the table', async () => {
-  const { parseSheet } = await import('../../../../src/import-export/read/workbook/sheet-records.js');
   const xml = Readable.from(['<sheetData><row><c r="AMJ1" t="inlineStr"/></row></sheetData>']);
   const chunks = parseSheet(xml, { strings: [], formats: [], dateSystem: 1900 });
   expect(await Readable.from(chunks).toArray()).toEqual([]);
