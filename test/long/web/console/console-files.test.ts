@@ -142,7 +142,7 @@ test('children before their parents are summed up, by the console and by the rou
   expect(await problemRows.count()).toBe(4);
 
   await dialog(page).getByLabel('List each line').check();
-  await rows.nth(499).waitFor();
+  await problemRows.nth(499).waitFor();
 });
 
 test.each([
