@@ -20,7 +20,7 @@ const asciiSpellings: ReadonlyMap<string, string> = new Map(
  * Returns `unit_price` for `UnitPrice` and `Unit price (€)`. A hash of the text stands for the letters of other scripts, so that
  * different texts keep different names, in whatever order they come.
  */
-function toStem(text: string): string {
+export function toNameStem(text: string): string {
   const withoutAccents = text.normalize('NFKD').replaceAll(/[\p{M}'’]/gu, '');
   const latin = snakeCase(withoutAccents).replaceAll(
     /\p{L}/gu,
@@ -48,7 +48,7 @@ const sortingPrefix = /^\d{1,3}_(?=[a-z])/;
 
 /** `title` is the name of a file without its ending, or the name of a sheet. */
 export function deriveSpaceName(title: string): string {
-  const stem = toStem(title).replace(sortingPrefix, '');
+  const stem = toNameStem(title).replace(sortingPrefix, '');
   return canDeclare(stem, 'id') ? stem : `table_${stem || 0}`;
 }
 
@@ -56,7 +56,7 @@ export function deriveSpaceName(title: string): string {
 export function deriveFieldNames(headers: readonly string[]): readonly string[] {
   const takenGraphqlNames = new Set<string>();
   return headers.map((header, index) => {
-    const stem = toStem(header);
+    const stem = toNameStem(header);
     const wantedName = canDeclare('rows', stem) ? stem : `column_${stem || index + 1}`;
 
     let name = wantedName;

@@ -1,4 +1,4 @@
-import { hasDefault, type SpaceField } from '../../records/model/space.js';
+import { canBeGenerated, hasDefault, type SpaceField } from '../../records/model/space.js';
 import { listUpsertKeys } from '../../records/query/upserts.js';
 import { UnreadableFileError, type FileRow, type FileProblem } from '../read/row-file.js';
 import { formatKeyNames } from './options.js';
@@ -11,11 +11,25 @@ import type { ImportPlan } from './plan.js';
 const lacksFallback = (field: SpaceField): boolean => field.preset === null && !hasDefault(field);
 
 /**
+ * `--upsert` applies to all files of a folder. A file without ids is then read like one whose ids are empty: its rows are added, and
+ * the import asks about rows that are stored already.
+ */
+function onlyAddsRows({ space, file, isUpsertById, isInFolder }: ImportPlan): boolean {
+  return (
+    isInFolder &&
+    isUpsertById &&
+    space.key.every((field) => canBeGenerated(space, field) && !file.columns.has(field))
+  );
+}
+
+/**
  * Checks that a CSV header has the needed columns: for an upsert the fields of its key, and otherwise all required fields. Without this
  * check, a missing column would be reported again for each row.
  * @throws UnreadableFileError
  */
-export function assertCsvHasNeededColumns({ space, file, upsertKey, requiredFields }: ImportPlan): void {
+export function assertCsvHasNeededColumns(plan: ImportPlan): void {
+  const { space, file, requiredFields } = plan;
+  const upsertKey = onlyAddsRows(plan) ? null : plan.upsertKey;
   const { columns, headerLine } = file;
   if (headerLine === null) return;
 
@@ -43,10 +57,11 @@ export function assertCsvHasNeededColumns({ space, file, upsertKey, requiredFiel
  * For an upsert by id from JSON Lines, checks that at least one line has the id. Call it after the whole file was read.
  * @throws UnreadableFileError
  */
-export function assertJsonLinesHaveId({ space, file, isUpsertById }: ImportPlan): void {
+export function assertJsonLinesHaveId(plan: ImportPlan): void {
+  const { space, file, isUpsertById } = plan;
   // `file.columns` has the fields of all lines. An empty file has no columns, and needs no id.
   const isJsonLines = file.headerLine === null;
-  if (!isJsonLines || !isUpsertById || file.columns.size === 0) return;
+  if (!isJsonLines || !isUpsertById || file.columns.size === 0 || onlyAddsRows(plan)) return;
 
   const missingField = space.key.find((field) => lacksFallback(field) && !file.columns.has(field));
   if (missingField === undefined) return;

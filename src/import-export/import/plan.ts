@@ -21,7 +21,8 @@ import { createKeyNormalizer, type KeyParts } from './stored-rows.js';
 
 interface PlanOptions {
   readonly upsertKey: NonEmptyFields | null;
-  readonly siblings: Siblings;
+  /** Undefined unless the file is imported with its folder. */
+  readonly siblings: Siblings | undefined;
 }
 
 /**
@@ -46,6 +47,7 @@ export class ImportPlan {
   /** The fields that refer to rows of the same space, and so possibly to other rows of the file. */
   readonly selfReferences: readonly SpaceField[];
   readonly siblings: Siblings;
+  readonly isInFolder: boolean;
   /** The references that can be set after all rows are written. */
   readonly #deferrableFields: readonly SpaceField[];
   readonly #changeableFields: readonly SpaceField[];
@@ -71,9 +73,10 @@ export class ImportPlan {
     this.selfReferences = space.fields.filter(({ references }) => references === currentSpaceName);
     this.#changeableFields = listChangeableFields(space).filter((field) => !upsertKey?.includes(field));
 
-    this.siblings = siblings;
+    this.siblings = siblings ?? new Map();
+    this.isInFolder = siblings !== undefined;
     const referencesToLaterFiles = this.#changeableFields.filter(
-      (field) => field.isNullable && siblings.get(field)?.isLater,
+      (field) => field.isNullable && this.siblings.get(field)?.isLater,
     );
     this.#deferrableFields = [...this.selfReferences, ...referencesToLaterFiles];
   }

@@ -12,5 +12,3 @@ export interface Sibling {
 
 /** For each reference of a file, the sibling with the rows of the referenced space, if there is one. */
 export type Siblings = ReadonlyMap<SpaceField, Sibling>;
-
-export const noSiblings: Siblings = new Map();

@@ -1,10 +1,12 @@
 import { BadInputError } from '../../base/errors.js';
 import { splitId } from '../../records/model/ids.js';
 import type { Space, SpaceField } from '../../records/model/space.js';
+import { fieldTypes } from '../../records/values/field-types.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { CellSettings } from './cell-settings.js';
 import { createCellReader, toJsonInput, validateCellInput } from './cells.js';
 import type { ColumnMapping } from './column-mapping.js';
+import { ColumnUnits } from './column-units.js';
 import { isLabelTarget, type HeaderMatcher, type ColumnTarget } from './headers.js';
 import { spreadsheetErrors } from './null-markers.js';
 import {
@@ -47,6 +49,8 @@ export class ColumnRegistry {
   readonly warnings = new Set<string>();
   readonly #space: Space;
   readonly #settings: Omit<CellSettings, 'prefersDecimalPoint'>;
+  /** By header, because a column can have several readers. */
+  readonly #unitsByHeader = new Map<string, ColumnUnits>();
   /** Set before the first column is added. */
   prefersDecimalPoint = true;
 
@@ -73,6 +77,7 @@ export class ColumnRegistry {
 
   #createReader(header: string, field: SpaceField, overrides: Partial<CellSettings>): ColumnReader {
     const readCell = this.#createCellReader(header, field, overrides);
+    const units = fieldTypes[field.type].numberKind === undefined ? null : this.#getUnits(header);
     return (row, text, json) => {
       if (text === null) {
         row.values[field.index] = null;
@@ -83,7 +88,16 @@ export class ColumnRegistry {
       if (value instanceof CellMistake) reportMistake(row, header, text, value);
       else row.values[field.index] = value;
       if (value === text && text.startsWith('#')) this.#warnOfSpreadsheetError(header, text);
+
+      const mismatch = units?.findMismatch(text) ?? null;
+      if (mismatch !== null) this.warnings.add(mismatch);
     };
+  }
+
+  #getUnits(header: string): ColumnUnits {
+    const units = this.#unitsByHeader.get(header) ?? new ColumnUnits(header, this.#settings);
+    this.#unitsByHeader.set(header, units);
+    return units;
   }
 
   /** A string field accepts a cell such as `#N/A`, which is rarely meant as a string. */

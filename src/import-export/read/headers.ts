@@ -1,5 +1,6 @@
 import { getFormerNameMap, toFormerField } from '../../records/model/former-names.js';
 import { getRelationName, type Space, type SpaceField } from '../../records/model/space.js';
+import { toNameStem } from '../folder/derived-names.js';
 import { quoteExcerpt, type FileProblem, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /**
@@ -89,7 +90,15 @@ export class HeaderMatcher {
   find(header: string): ColumnTarget | undefined {
     const normalized = normalizeHeader(header);
     const field = this.#targetsByName.get(header.trim()) ?? this.#targetsByNormalizedName.get(normalized);
-    return field ?? this.#labelsByNormalizedName.get(normalized);
+    return field ?? this.#labelsByNormalizedName.get(normalized) ?? this.#findByDerivedName(header);
+  }
+
+  /** Finds the field that `adopt --files` names after the header, such as `strasse` for `Straße`, or `column_2019` for `2019`. */
+  #findByDerivedName(header: string): ColumnTarget | undefined {
+    const stem = toNameStem(header.trim());
+    // `column_3` is the third column of a file without a header, in which `3` is a value.
+    if (/^\d{0,2}$/.test(stem)) return undefined;
+    return this.#targetsByName.get(stem) ?? this.#targetsByName.get(`column_${stem}`);
   }
 
   /** Like `find`, for a target in the option `columns`. There, `category.name` is a label even if a field `category_name` exists. */

@@ -109,7 +109,7 @@ test('a file can refer by name to rows of another file that have no ids yet', as
   await writeFile(join(folder, 'tools.csv'), tools);
   expect(await run(folder)).toMatchObject({ code: 0 });
   await writeFile(join(folder, 'tools.csv'), `${tools}Axe,Wood\n`);
-  expect(await run(folder, '--repeated', 'skip')).toMatchObject({ code: 0 });
+  expect(await run(folder, '--upsert', '--repeated', 'skip')).toMatchObject({ code: 0 });
 
   const listKinds =
     'return box.space.tools:pairs():map(function(tool) return box.space.kinds:get(tool.kind_id).name end):totable()';

@@ -3,7 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { deriveFieldNames, deriveSpaceName } from '../../../src/import-export/folder/derived-names.js';
 import { findSpaceByTitle } from '../../../src/import-export/folder/matching.js';
 import { orderByDependencies } from '../../../src/import-export/folder/order.js';
+import { HeaderMatcher } from '../../../src/import-export/read/headers.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { findSpace } from '../../../src/records/model/space.js';
 
 describe('derived names', () => {
   test.each([
@@ -56,6 +58,14 @@ test('a file finds its space by any spelling, by the singular, and by a former n
   const titles = ['Order Items', 'OrderItem', 'customers', 'orders'];
   const names = titles.map((title) => findSpaceByTitle(title, spaces)?.name);
   expect(names).toEqual(['order_items', 'order_items', 'clients', undefined]);
+});
+
+test('each import finds the fields that are named after its headers', () => {
+  const headers = ['Straße', '2019', '名前'];
+  const fields = deriveFieldNames(headers).map((name) => ({ name, type: 'string' }));
+  const space = findSpace('rows', parseDeclaration({ rows: { fields } }).spaces);
+  const matcher = new HeaderMatcher(space, space.fields);
+  expect(headers.map((header) => matcher.find(header))).toEqual(space.fields);
 });
 
 describe('the order of files', () => {

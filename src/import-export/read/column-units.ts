@@ -1,0 +1,46 @@
+import { quoteExcerpt, type FileReadOptions } from './row-file.js';
+
+const currencySymbol = /\p{Sc}/u;
+
+const percentExamples = {
+  number: '52% is read as 52, but 0.52 stays 0.52',
+  fraction: '52% is read as 0.52, but 52 stays 52',
+} as const;
+
+/** Notices that the numbers of one column have different units. The import drops units, so the stored numbers would not show that. */
+export class ColumnUnits {
+  readonly #subject: string;
+  readonly #percent: FileReadOptions['percent'];
+  #firstCurrency: string | undefined;
+  /** Whether the first number that is not zero has a percent sign. */
+  #beginsWithPercentage: boolean | undefined;
+
+  constructor(header: string, { percent }: FileReadOptions) {
+    this.#subject = `The column ${quoteExcerpt(header)}`;
+    this.#percent = percent;
+  }
+
+  /** Returns a warning if the cell has another unit than the cells above it. */
+  findMismatch(text: string): string | null {
+    return this.#findOtherCurrency(text) ?? this.#findOtherScale(text);
+  }
+
+  #findOtherCurrency(text: string): string | null {
+    const currency = currencySymbol.exec(text)?.[0];
+    this.#firstCurrency ??= currency;
+    if (currency === undefined || currency === this.#firstCurrency) return null;
+    return `${this.#subject} has amounts in ${this.#firstCurrency} and in ${currency}, which are stored without their currency`;
+  }
+
+  /** A spreadsheet shows 0.52 as `52%` only in the cells that have this format. */
+  #findOtherScale(text: string): string | null {
+    if (this.#percent === undefined || !/[1-9]/.test(text)) return null;
+
+    const isPercentage = text.trimEnd().endsWith('%');
+    this.#beginsWithPercentage ??= isPercentage;
+    if (this.#beginsWithPercentage === isPercentage) return null;
+
+    const fact = `${this.#subject} has percentages and plain numbers: ${percentExamples[this.#percent]}`;
+    return `${fact}. If they mean the same, give all cells one format`;
+  }
+}
