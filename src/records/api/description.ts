@@ -43,6 +43,8 @@ export interface SpaceDescription extends Omit<SpaceNames, 'code'>, RowLabelDesc
   readonly updateMany: { readonly name: string; readonly input: string };
   /** The fields of each key by which an upsert can find a row, if the client may read them. The primary key is first. */
   readonly upsertKeys: readonly (readonly string[])[];
+  /** The name in config.yaml, which commands take. */
+  readonly declaredName: string;
   /** The name of the list query before the space was renamed, which old links still use. */
   readonly formerMany?: string | undefined;
   readonly groups: GroupsDescription;
@@ -177,6 +179,7 @@ function describeSpace(space: Space, view: ClientView): SpaceDescription {
     removeMany: { name: removeMany.name, input: removeMany.input },
     updateMany: { name: updateMany.name, input: updateMany.input },
     upsertKeys: listReadableUpsertKeys(space, view),
+    declaredName: space.name,
     formerMany: formerSpace?.names.many,
     groups: describeGroups(space, view.allows),
     history: findHistoryQuery(space, view),
