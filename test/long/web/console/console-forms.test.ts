@@ -328,6 +328,7 @@ test('the history marks what differs, and puts a version back, also of a removed
   await history.getByText('Removed by').waitFor();
   await putBackNewest();
   await page.getByText('The album tracks that were removed with it do not return.').waitFor();
+  await page.getByText(/do not save\. Run the command “undo albums --transaction \S+” instead/).waitFor();
   await savePicture(page, 'forms-put-back');
   await save(page);
   await page.getByRole('heading', { name: 'Kind of Blue' }).waitFor();

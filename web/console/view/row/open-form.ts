@@ -21,11 +21,18 @@ export function openFormWithChildren(space: SpaceDescription, row: ApiRow, list:
   navigate({ edit: formatEditParameter(row) });
 }
 
-/** Opens the form of a row, with the values that it had before the change at the time `at`. */
+interface FormerVersion extends PutBackPlan {
+  /** The time of the change that has replaced the version. */
+  readonly at: string;
+  /** The transaction of the newest change. For a removed row, that is the removal. */
+  readonly lastTransaction: string;
+}
+
+/** Opens the form of a row, with the values that it had before a change. */
 export function openFormWithVersion(
   space: SpaceDescription,
   row: ApiRow | null,
-  { edits, skipped, at }: PutBackPlan & { readonly at: string },
+  { edits, skipped, at, lastTransaction }: FormerVersion,
 ): void {
   const draftName = nameFormDraft(space, row);
   const draft = readDraft(draftName);
@@ -42,6 +49,11 @@ export function openFormWithVersion(
     );
   if (row === null && cleared.length > 0)
     sentences.push(`Cleared references of ${cleared.map(camelCaseToWords).join(', ')} stay empty.`);
+  // `undo` takes a row that was put back for another row with a reused id, and leaves its former children alone.
+  if (row === null && removed.length + cleared.length > 0)
+    sentences.push(
+      `To get them back too, do not save. Run the command “undo ${space.declaredName} --transaction ${lastTransaction}” instead: it cannot bring them back after you save.`,
+    );
 
   writeDraft(draftName, { edits, children: {}, changes: {}, origin: sentences.join(' ') });
   navigate({ edit: formatEditParameter(row) });

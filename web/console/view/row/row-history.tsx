@@ -30,7 +30,7 @@ export function RowHistory(props: Props) {
         <>
           <ol>
             {history.nodes.map((change, index) => (
-              <ChangeEntry key={index} {...props} change={change} />
+              <ChangeEntry key={index} {...props} change={change} newestChange={history.nodes[0] ?? change} />
             ))}
           </ol>
           {history.nextCursor !== null && <Button onPress={loadOlder}>Show older changes</Button>}
@@ -46,6 +46,7 @@ export function RowHistory(props: Props) {
 
 interface EntryProps extends Props {
   readonly change: RowHistoryEntry;
+  readonly newestChange: RowHistoryEntry;
 }
 
 /** Shows the time and the author of a change, and the old and new value of each changed field. */
@@ -84,14 +85,19 @@ function ChangeEntry(props: EntryProps) {
 }
 
 /** Opens the form of the row with the values from before a change. Not shown if the user could not put back any value. */
-function PutBackButton({ space, row, change: { before, at } }: EntryProps) {
+function PutBackButton({ space, row, change: { before, at }, newestChange }: EntryProps) {
   const canWrite = row === null ? space.can.add : space.can.update;
   if (before === null || !canWrite) return null;
 
   const plan = planPutBack(space, { version: before, current: row });
   if (Object.keys(plan.edits).length === 0) return null;
   return (
-    <Button kind="small" onPress={() => openFormWithVersion(space, row, { ...plan, at })}>
+    <Button
+      kind="small"
+      onPress={() =>
+        openFormWithVersion(space, row, { ...plan, at, lastTransaction: newestChange.transaction })
+      }
+    >
       Put back the earlier version
       <span class="visually-hidden">, from before {formatChangeTime(at)}</span>
     </Button>
