@@ -3,6 +3,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SpaceDescription } from '../../spaces.js';
 import { type ConsoleAddress, buildSpaceAddress } from '../state/address.js';
 import type { LiveState } from '../state/live-state.js';
+import { findSpaceByName } from '../state/outdated-drafts.js';
 import { lazy } from './lazy.js';
 import { navigate } from './navigation.js';
 import { RecordsPanel } from './records/records-panel.js';
@@ -18,18 +19,13 @@ interface Props {
   readonly live: LiveState;
 }
 
-/** Finds a space by its plural name (`many`), or else by the plural name that it had before a rename. */
-function findSpace(spaces: readonly SpaceDescription[], name: string): SpaceDescription | undefined {
-  return spaces.find(({ many }) => many === name) ?? spaces.find(({ formerMany }) => formerMany === name);
-}
-
 /**
  * The Data view: a sidebar of spaces (Tarantool's tables), and either the rows of one space or a diagram of all relations.
  * Shows the first space if the URL names no known space.
  */
 export function DataView({ spaces, address: requestedAddress, live }: Props) {
   const requestedName = requestedAddress.space;
-  const requestedSpace = findSpace(spaces, requestedName);
+  const requestedSpace = findSpaceByName(spaces, requestedName);
   const space = requestedSpace ?? spaces[0];
 
   // If the first space is shown in place of an unknown space, the filter and the open row in the URL do not apply, and are dropped.

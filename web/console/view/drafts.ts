@@ -1,20 +1,14 @@
 import { clearEditorStorage } from '../../editor-storage.js';
 import { readStorage, writeStorage } from '../../tab-storage.js';
 import { clearToken } from '../../token-store.js';
-import type { ChildChanges } from '../state/child-changes.js';
-import type { ChildEdits } from '../state/child-forms.js';
-import type { Edits } from '../state/record-form.js';
+import { getKnownSpaces } from '../api/known-spaces.js';
+import { type DraftContent, renameDrafts } from '../state/outdated-drafts.js';
 
 /**
  * The unsaved input of one dialog. A draft survives a reload of the browser tab. It lasts until it is saved or discarded,
  * or another user signs in.
  */
-export interface DialogDraft {
-  readonly edits: Edits;
-  /** The edits of child rows in the same dialog, such as the lines of an order. */
-  readonly children?: ChildEdits;
-  /** The changes of stored child rows. */
-  readonly changes?: ChildChanges;
+export interface DialogDraft extends DraftContent {
   /** Says where the edits come from, if the user has not typed them. */
   readonly origin?: string | null;
   /** The mutation whose outcome is unknown, with its input as JSON. Null if there is no such mutation. */
@@ -52,6 +46,11 @@ export function writeDraft(name: string, changes: Partial<DialogDraft> | null): 
   if (changes === null) delete drafts[name];
   else drafts[name] = { ...readDraft(name), ...changes };
   replaceStore({ ...store, drafts });
+}
+
+/** Moves the input of renamed spaces and fields to their present names. */
+export function followRenames(): void {
+  replaceStore({ ...store, drafts: renameDrafts(store.drafts, getKnownSpaces()) });
 }
 
 /**

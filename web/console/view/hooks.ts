@@ -4,6 +4,7 @@ import { loadPageHeaders, watchSchema } from '../../page-headers.js';
 import { waitBeforeReconnect } from '../../socket-client.js';
 import { onTokenChange, type TokenState, getTokenState } from '../../token-store.js';
 import { setKnownSpaces } from '../api/known-spaces.js';
+import { followRenames } from './drafts.js';
 
 /** Returns the current time in milliseconds, and renders again every `intervalMs`. Null pauses the updates. */
 export function useNow(intervalMs: number | null): number {
@@ -51,6 +52,7 @@ export function useAbilities(): Abilities | null {
         const fetched = await fetchAbilities();
         if (fetched !== null) {
           setKnownSpaces(fetched.spaces);
+          followRenames();
           setAbilities(fetched);
           return;
         }

@@ -4,6 +4,7 @@ import { camelCaseToWords } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { listChildForms } from '../../state/child-forms.js';
+import { listOrphanedInput } from '../../state/outdated-drafts.js';
 import { type Edits, listEditableFields } from '../../state/record-form.js';
 import { formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
@@ -76,10 +77,25 @@ export function RecordDialog(props: Props) {
           if (!form.isPending) void save();
         }}
       >
+        <OrphanedInput form={form} />
         <FamilyInputs form={form} revision={revision} />
         <FormFooter {...props} form={form} onRebase={() => setRevision(revision + 1)} onClose={close} />
       </form>
     </Dialog>
+  );
+}
+
+/** Reports the typed texts whose fields a release has removed. Saving writes the other fields. */
+function OrphanedInput({ form }: { readonly form: RecordFormState }) {
+  const orphans = listOrphanedInput(form.family).join(', ');
+  const element = useRef<HTMLParagraphElement>(null);
+  useLayoutEffect(() => void element.current?.scrollIntoView({ block: 'nearest' }), [orphans]);
+
+  if (orphans === '') return null;
+  return (
+    <p ref={element} class="problem" role="status">
+      Will not be saved, because the form no longer has the field: {orphans}.
+    </p>
   );
 }
 

@@ -115,11 +115,13 @@ function useFormDraft(draftName: string) {
     return { edits, children: children ?? {}, changes: changes ?? {} };
   }
 
-  const [content, setContent] = useState(readLatest);
+  // Each render reads the stored content, because a rename changes it too.
+  const content = readLatest();
+  const [, renderAgain] = useState({});
 
   function update(changes: Partial<FormContent>): void {
     writeDraft(draftName, changes);
-    setContent(readLatest());
+    renderAgain({});
   }
 
   return {

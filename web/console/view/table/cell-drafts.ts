@@ -1,6 +1,6 @@
 import type { SpaceDescription } from '../../../spaces.js';
 import type { Edit, Edits } from '../../state/record-form.js';
-import { readDraft, writeDraft } from '../drafts.js';
+import { followRenames, readDraft, writeDraft } from '../drafts.js';
 import type { GridCell } from './grid.js';
 
 /*
@@ -43,5 +43,7 @@ export function setCellEdit(space: SpaceDescription, key: string, edit: Edit | n
 
   const isEmpty = Object.keys(edits).length === 0;
   writeDraft(getDraftName(space), isEmpty ? null : { edits });
+  // A rename closes the editor of its cell, which then leaves its text under the former name.
+  followRenames();
   notifyCellListeners();
 }

@@ -5,6 +5,7 @@ import { getCellValue, type ApiRow, buildUpdateManyMutation } from '../../graphq
 import type { ApiError } from '../../graphql/response.js';
 import { listAllowedValues } from '../../state/allowed-values.js';
 import { describeError } from '../../state/messages.js';
+import { findFieldByName } from '../../state/outdated-address.js';
 import { parseForm } from '../../state/record-form.js';
 import { compareSharedValues } from '../../state/shared-values.js';
 import { formatFieldTitle, formatValue, formatRowName } from '../../state/values.js';
@@ -137,7 +138,10 @@ function describeChoices(
 function useSetFieldForm({ space, selectedRows, fields }: Props) {
   // The rows as the user saw them. They ignore live updates of the list, so that a change by another user causes a conflict.
   const [snapshotRows, setSnapshotRows] = useState(selectedRows);
-  const [field, setField] = useState(() => chooseInitialField(fields));
+  const [chosenField, setField] = useState(() => chooseInitialField(fields));
+  // A release can rename or remove the field while the dialog is open.
+  const presentField = findFieldByName(space, chosenField.name);
+  const field = presentField ?? chosenField;
   const [text, setText] = useState('');
   const [textProblem, setTextProblem] = useState<string | null>(null);
   const [submitted, setSubmitted] = useState<{ field: FieldDescription; text: string } | null>(null);
@@ -156,6 +160,10 @@ function useSetFieldForm({ space, selectedRows, fields }: Props) {
 
   /** Resolves to the input of the mutation. If the text is invalid, shows the problem and resolves to null. */
   async function validateAndBuildInput(): Promise<object | null> {
+    if (presentField === undefined) {
+      setTextProblem('This field no longer exists.');
+      return null;
+    }
     const { common: sharedValues } = compareSharedValues(space, { rows, reference: field });
     const completedText = await completeReference(field, text, sharedValues);
     const updates = rows.map((row) => {

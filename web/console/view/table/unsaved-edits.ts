@@ -28,12 +28,12 @@ interface RetryableEdit {
 }
 
 export function listUnsavedEdits(space: SpaceDescription): readonly UnsavedEdit[] {
-  return Object.entries(readCellEdits(space)).map(([key, edit]) => ({
-    ...parseCellKey(key),
-    edit,
-    problem: describeEditProblem(key, edit),
-    discard: () => setCellEdit(space, key, null),
-  }));
+  return Object.entries(readCellEdits(space)).map(([key, edit]) => {
+    const { fieldName, rowId } = parseCellKey(key);
+    const hasField = space.fields.some(({ name }) => name === fieldName);
+    const problem = hasField ? describeEditProblem(key, edit) : 'This field no longer exists.';
+    return { fieldName, rowId, edit, problem, discard: () => setCellEdit(space, key, null) };
+  });
 }
 
 /** Returns the edits that wait for the user: their write has failed, or was never sent. */
