@@ -10,6 +10,7 @@ import type { SpaceDescription } from '../../../spaces.js';
 import { formatCount } from '../../state/format.js';
 import { formatFieldTitle } from '../../state/values.js';
 import { rewordImportViolation } from '../../state/violations.js';
+import { rewordAdvice } from './dialog-wording.js';
 
 const phaseLabels = { read: 'Reading', check: 'Checking', write: 'Importing' };
 
@@ -76,35 +77,12 @@ export function ImportFindings({ space, summary, problems, summedProblems, added
   );
 }
 
-/** The gateway's messages advise setting a query parameter. Rewrites that advice to point to the dialog's controls. */
-function rewordProblem({ message, question }: ImportProblem): string {
-  if (question === undefined) {
-    // "… the parameter by=email" becomes "… the choice "Rows" above".
-    return message.replace(/the parameter (upsert|by)(=\S+)?$/, 'the choice "Rows" above');
-  }
-  if (question.option === 'controls') return message.replace(/\. Use the parameter .*$/s, ': choose above');
-  // "<problem>: map it to … the parameter columns=…" is answered in the form for the columns.
-  if (question.option === 'ignore' && !message.includes('the parameter columns')) {
-    // "… with the parameter ignore=notes" becomes "… above".
-    return message.replace(/ with the parameter ignore=.*$/s, ' above');
-  }
-  // "<problem>: … the parameter …" becomes "<problem>: choose above".
-  return message.replace(/^(.*): .*the parameter .*$/s, '$1: choose above');
-}
-
-/** Rewrites or removes the advice about query parameters in a warning, because the dialog has controls for them. */
-function rewordWarning(warning: string): string {
-  // "<guess>. If <condition>, … the parameter …" becomes "<guess>. If <condition>, choose above".
-  const reworded = warning.replace(/(\. If [^.]*), [^.,]*the parameter .*$/s, '$1, choose above');
-  return reworded.replace(/ for the parameter ignore=.*$/s, '');
-}
-
 function Warnings({ warnings }: { readonly warnings: readonly string[] }) {
   return (
     <div role="note" aria-label="Warnings">
       {warnings.map((warning) => (
         <div key={warning} class="muted">
-          {rewordWarning(warning)}
+          {rewordAdvice(warning)}
         </div>
       ))}
     </div>
@@ -133,7 +111,7 @@ function ProblemTable({ space, problems, addedLines }: ProblemTableProps) {
             <tr key={index}>
               <td class="number">{formatLineNumber(problem.line, addedLines)}</td>
               <td>{problem.column}</td>
-              <td>{rewordImportViolation(rewordProblem(problem), space)}</td>
+              <td>{rewordImportViolation(rewordAdvice(problem.message), space)}</td>
             </tr>
           ))}
         </tbody>
@@ -151,6 +129,9 @@ function PreviewTable({ space, preview: { columns, rows }, problems, addedLines 
   const matchesStoredRows = rows.some(({ changes }) => changes !== undefined);
   const hasProblemAt = (line: number, header: string) =>
     problems.some((problem) => problem.line === line && problem.column === header);
+  // The gateway asks a question only at the first cell that it concerns.
+  const hasQuestionAbout = (header: string) =>
+    problems.some(({ column, question }) => column === header && question !== undefined);
 
   return (
     <div class="file-table preview" role="region" aria-label="Preview" tabIndex={0}>
@@ -179,6 +160,7 @@ function PreviewTable({ space, preview: { columns, rows }, problems, addedLines 
                   value={row.values[index] ?? null}
                   change={row.changes?.find((change) => change.field === field)}
                   hasProblem={hasProblemAt(row.line, header)}
+                  hasOpenQuestion={hasQuestionAbout(header)}
                 />
               ))}
             </tr>
@@ -205,10 +187,13 @@ interface PreviewCellProps {
   /** Present if the value replaces a stored value. `from` is missing if the stored value is hidden or invalid. */
   readonly change: { readonly from?: string | null } | undefined;
   readonly hasProblem: boolean;
+  /** True if the user has yet to say how the cells of this column are read. */
+  readonly hasOpenQuestion: boolean;
 }
 
-function PreviewCell({ value, change, hasProblem }: PreviewCellProps) {
+function PreviewCell({ value, change, hasProblem, hasOpenQuestion }: PreviewCellProps) {
   if (hasProblem) return <td class="invalid">{value ?? 'see the problem'}</td>;
+  if (value === null && hasOpenQuestion) return <td class="muted">awaits your choice</td>;
   if (change === undefined) return <td>{value ?? '–'}</td>;
 
   const storedValue = change.from === undefined ? 'unknown' : change.from;
