@@ -47,7 +47,13 @@ function Console() {
   return (
     <>
       {tab === 'data' && <SkipButton spaces={spaces} />}
-      <ConsoleHeader live={live} address={address} tab={tab} hasTasksTab={seesTasks} />
+      <ConsoleHeader
+        live={live}
+        address={address}
+        tab={tab}
+        hasTasksTab={seesTasks}
+        seesOperations={abilities?.seesOperations === true}
+      />
       <main>
         <UnsavedSpaces spaces={spaces} address={address} />
         {tab === 'cluster' && <ClusterView live={live} abilities={abilities} onAnnounce={announce} />}

@@ -23,6 +23,8 @@ interface Props {
   readonly address: ConsoleAddress;
   readonly tab: ConsoleTab;
   readonly hasTasksTab: boolean;
+  /** True if the user may see the expensive operations, which the Cluster view lists. */
+  readonly seesOperations: boolean;
 }
 
 const tabNames = { data: 'Data', tasks: 'Tasks', cluster: 'Cluster' };
@@ -31,16 +33,20 @@ const tabNames = { data: 'Data', tasks: 'Tasks', cluster: 'Cluster' };
  * The top of every view: navigation, the status of the cluster, and banners for problems.
  * `live` has the last snapshot of the cluster, and in `link` the state of the connection to the gateway.
  */
-export function ConsoleHeader({ live, address, tab, hasTasksTab }: Props) {
+export function ConsoleHeader({ live, address, tab, hasTasksTab, seesOperations }: Props) {
   const isCluster = tab === 'cluster';
-  const tabs: readonly ConsoleTab[] = hasTasksTab ? ['data', 'tasks', 'cluster'] : ['data', 'cluster'];
+  // A user who may not read the cluster is told so only in the Cluster view, to which a link can lead.
+  const showsCluster = isCluster || live.link !== 'forbidden';
+  const tabs: ConsoleTab[] = ['data'];
+  if (hasTasksTab) tabs.push('tasks');
+  if (showsCluster || seesOperations) tabs.push('cluster');
   const { tone, headline } = describeClusterStatus(live);
   const problems = listDeclarationProblems(live);
 
   return (
     <header class={isCluster ? 'top' : 'top compact'}>
       <div class="bar">
-        <ProjectHeading status={headline} />
+        <ProjectHeading status={showsCluster ? headline : null} />
         <Tabs
           label="Views"
           tabs={tabs.map((view) => ({
@@ -54,15 +60,17 @@ export function ConsoleHeader({ live, address, tab, hasTasksTab }: Props) {
         <TokenButton />
         <ConnectionState link={live.link} hasProblems={problems.length > 0} />
       </div>
-      <div class={`cluster-status ${tone}`} data-testid="cluster-status">
-        <p class="headline">
-          <span class="status-dot" aria-hidden="true" />
-          {headline}
-        </p>
-        <p class="muted">{describeClusterDetails(live)}</p>
-        <LastFailover live={live} />
-        {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
-      </div>
+      {showsCluster && (
+        <div class={`cluster-status ${tone}`} data-testid="cluster-status">
+          <p class="headline">
+            <span class="status-dot" aria-hidden="true" />
+            {headline}
+          </p>
+          <p class="muted">{describeClusterDetails(live)}</p>
+          <LastFailover live={live} />
+          {live.link === 'live' && <HealthLabels topologies={live.snapshot?.topologies ?? []} />}
+        </div>
+      )}
       {live.link === 'lost' && <DisconnectedNotice live={live} />}
       {problems.length > 0 && <DeclarationProblems problems={problems} />}
     </header>

@@ -67,10 +67,9 @@ test('without salaries:read, salaries are hidden and employees can be edited', a
 
 test('without cluster:read, the console shows only the employees', async () => {
   const page = await openFor('employees:read', 'salaries:read');
-  await page
-    .locator('[data-testid=cluster-status]', { hasText: 'No permission to view the cluster' })
-    .waitFor();
   await untilLoaded(page);
+  await page.getByTestId('cluster-status').waitFor({ state: 'detached' });
+  expect(await page.getByRole('link', { name: 'Cluster' }).count()).toBe(0);
   expect(await employeeRows(page)).toHaveLength(2);
   await page.getByRole('button', { name: 'Salary' }).click();
   await page.locator('th[aria-sort=ascending]', { hasText: 'Salary' }).waitFor();
@@ -80,4 +79,7 @@ test('without cluster:read, the console shows only the employees', async () => {
   await page.getByText('Read-only', { exact: true }).waitFor();
   expect(await page.getByRole('button', { name: /^(Add employee|Edit|Remove)/ }).count()).toBe(0);
   expect(await page.locator('dialog').count()).toBe(0);
+
+  await page.goto(`${gateway.url}/#view=cluster`);
+  await page.getByTestId('cluster-status').getByText('No permission to view the cluster').waitFor();
 });
