@@ -45,15 +45,15 @@ test.each([
 });
 
 test.each([
-  ['order=GONE&direction=DESC&thenBy=TOTAL&after=cursor&page=4', '', 'sort order GONE'],
-  ['order=MARGIN&total-gte=5', 'total-gte=5', 'sort order MARGIN'],
+  ['order=LONG_GONE&direction=DESC&thenBy=TOTAL&after=cursor&page=4', '', 'sort order by “Long gone”'],
+  ['order=MARGIN&total-gte=5', 'total-gte=5', 'sort order by “Margin”'],
   ['order=TOTAL&direction=UP', '', 'direction UP'],
-  ['order=TOTAL&thenBy=GONE-DESC', 'order=TOTAL', 'second order GONE-DESC'],
-  ['margin-gte=1&total-gte=5&page=2', 'total-gte=5', 'filter margin-gte'],
-  ['customer.gone-eq=1', '', 'filter customer.gone-eq'],
-  ['page=2&columns=total,gone', 'page=2&columns=total', 'column gone'],
-  ['groups=MARGIN', 'groups=*', 'grouping MARGIN'],
-  ['groups=*&measure=sum-GONE', 'groups=*', 'measure sum-GONE'],
+  ['order=TOTAL&thenBy=GONE-DESC', 'order=TOTAL', 'second order by “Gone”'],
+  ['margin-gte=1&total-gte=5&page=2', 'total-gte=5', 'filter on “Margin”'],
+  ['customer.gone-eq=1', '', 'filter on “Customer gone”'],
+  ['page=2&columns=total,gone', 'page=2&columns=total', 'column “Gone”'],
+  ['groups=MARGIN', 'groups=*', 'grouping by “Margin”'],
+  ['groups=*&measure=sum-GONE', 'groups=*', 'measure of “Gone”'],
 ])('%s loses only what is gone or forbidden', (old, link, choice) => {
   expect(update(old)).toEqual({ link, dropped: [choice] });
 });

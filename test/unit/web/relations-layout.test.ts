@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
-import { boxWidth, layOutRelations, getLeftEdge } from '../../../web/console/state/relations-layout.js';
+import { layOutRelations, getLeftEdge } from '../../../web/console/state/relations-layout.js';
 import { shop } from '../../support/browser/shop.js';
 import { declare } from '../../support/spaces.js';
 
@@ -14,7 +14,7 @@ const layOut = (has: (permission: string) => boolean, maxColumns = 5) =>
 test.each([3, 5, 20])(
   'boxes are inside of %s columns, and neither another box nor an arrow covers them',
   (maxColumns) => {
-    const { boxes, arrows, width, height } = layOut(() => true, maxColumns);
+    const { boxes, boxWidth, arrows, width, height } = layOut(() => true, maxColumns);
     expect(Math.max(...boxes.map(({ column }) => column))).toBeLessThan(maxColumns);
     expect([boxes.length, arrows.length]).toEqual([13, 15]);
     const lanes = arrows.flatMap(({ path }) =>
@@ -25,7 +25,10 @@ test.each([3, 5, 20])(
       })),
     );
     expect(lanes).not.toEqual([]);
-    const all = [...boxes.map((box) => ({ left: getLeftEdge(box), y: box.y, height: box.height })), ...lanes];
+    const all = [
+      ...boxes.map((box) => ({ left: getLeftEdge(box, boxWidth), y: box.y, height: box.height })),
+      ...lanes,
+    ];
     for (const one of all) {
       const touching = all.filter(
         ({ left, y, height: own }) => left === one.left && y <= one.y + one.height && one.y <= y + own,
@@ -37,6 +40,10 @@ test.each([3, 5, 20])(
     }
   },
 );
+
+test('boxes are wider if columns are left over', () => {
+  expect(layOut(() => true, 20).boxWidth).toBeGreaterThan(layOut(() => true, 3).boxWidth);
+});
 
 test('an arrow tells what a removal does', () => {
   const cascades = layOut(() => true).arrows.filter(({ onRemove }) => onRemove === 'cascade');

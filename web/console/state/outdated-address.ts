@@ -1,5 +1,5 @@
-import type { FieldDescription, SpaceDescription } from '../../spaces.js';
-import { type AddressCondition, type ConsoleAddress, firstPage, formatConditionKey } from './address.js';
+import { camelCaseToTitle, type FieldDescription, type SpaceDescription } from '../../spaces.js';
+import { type AddressCondition, type ConsoleAddress, firstPage } from './address.js';
 import { listFilterFields, resolveCondition } from './conditions.js';
 import type { ConsoleListRequest } from './list-request.js';
 
@@ -10,7 +10,7 @@ import type { ConsoleListRequest } from './list-request.js';
 
 export interface UpdatedAddress {
   readonly address: ConsoleAddress;
-  /** The choices that were dropped, such as `sort order SALARY`. */
+  /** The choices that were dropped, such as `sort order by “Salary”`. */
   readonly dropped: readonly string[];
 }
 
@@ -37,6 +37,11 @@ export function describeDroppedChoices(dropped: readonly string[]): string {
   return `The ${choices} do not exist, or need a permission. This view ignores them.`;
 }
 
+/** `reorderLevel` becomes `“Reorder level”`. A field that is gone has no title, so the title is derived from the link. */
+const quoteName = (name: string): string => `“${camelCaseToTitle(name).replaceAll(/[._]/g, ' ')}”`;
+
+const quoteEnumValue = (value: string): string => quoteName(value.toLowerCase());
+
 /** Finds a field by its name, or else by the name that it had before a rename. */
 export const findFieldByName = ({ fields }: SpaceDescription, name: string): FieldDescription | undefined =>
   fields.find((field) => field.name === name) ?? fields.find(({ former }) => former?.name === name);
@@ -52,7 +57,9 @@ function updateOrder({ space: { fields }, address }: ConsoleListRequest, dropped
   const order = findOrder(address.order, address.direction);
   if (order === null) {
     const isDirectionValid = findOrder('ID', address.direction) !== null;
-    dropped.push(isDirectionValid ? `sort order ${address.order}` : `direction ${address.direction}`);
+    dropped.push(
+      isDirectionValid ? `sort order by ${quoteEnumValue(address.order)}` : `direction ${address.direction}`,
+    );
     return { order: 'ID', direction: 'ASC', thenBy: '' };
   }
   if (address.thenBy === '') return { order };
@@ -60,7 +67,7 @@ function updateOrder({ space: { fields }, address }: ConsoleListRequest, dropped
   const [secondName = '', secondDirection = 'ASC'] = address.thenBy.split('-');
   const secondOrder = findOrder(secondName, secondDirection);
   if (secondOrder !== null) return { order, thenBy: secondOrder + address.thenBy.slice(secondName.length) };
-  dropped.push(`second order ${address.thenBy}`);
+  dropped.push(`second order by ${quoteEnumValue(secondName)}`);
   return { order, thenBy: '' };
 }
 
@@ -70,7 +77,7 @@ function updateFilter(request: ConsoleListRequest, dropped: string[]) {
   for (const condition of request.address.filter) {
     const renamed = { ...condition, path: toPresentPath(request, condition.path) };
     if (resolveCondition(filterFields, renamed) === null)
-      dropped.push(`filter ${formatConditionKey(condition)}`);
+      dropped.push(`filter on ${quoteName(condition.path)}`);
     else filter.push(renamed);
   }
   return { filter };
@@ -104,13 +111,13 @@ function updateGrouping({ space, address }: ConsoleListRequest, dropped: string[
   // With `*`, the console chooses the key.
   if (groups !== '' && groups !== '*') {
     const keyName = findName(space.groups.keys, groups);
-    if (keyName === undefined) dropped.push(`grouping ${groups}`);
+    if (keyName === undefined) dropped.push(`grouping by ${quoteEnumValue(groups)}`);
     groups = keyName ?? '*';
   }
   if (measure !== '') {
     const [aggregate, requestedName = ''] = measure.split('-');
     const numberName = findName(space.groups.numbers, requestedName);
-    if (numberName === undefined) dropped.push(`measure ${measure}`);
+    if (numberName === undefined) dropped.push(`measure of ${quoteEnumValue(requestedName)}`);
     measure = numberName === undefined ? '' : `${aggregate}-${numberName}`;
   }
   return { groups, measure };
@@ -121,7 +128,7 @@ function updateColumns({ space, address }: ConsoleListRequest, dropped: string[]
   const presentNames: string[] = [];
   for (const name of address.columns.split(',')) {
     const field = findFieldByName(space, name);
-    if (field === undefined) dropped.push(`column ${name}`);
+    if (field === undefined) dropped.push(`column ${quoteName(name)}`);
     else presentNames.push(field.name);
   }
   return presentNames.join(',');

@@ -6,14 +6,15 @@ import type { FieldDescription, RelationDescription, SpaceDescription } from '..
  * box. A space is identified by `many`, its plural name. Lengths are in pixels.
  */
 
-export const boxWidth = 188;
+const minBoxWidth = 188;
+const maxBoxWidth = 260;
 export const titleHeight = 30;
 export const lineHeight = 18;
 const paddingBelowLines = 6;
 const columnGap = 56;
 /** How far an arrow within one column can reach into the gap on its right. */
 const maxLoopWidth = 0.75 * columnGap;
-const columnWidth = boxWidth + columnGap;
+const minColumnWidth = minBoxWidth + columnGap;
 const verticalGap = 18;
 /** The number of fields that a box shows. Keys and references are shown beyond that number too. */
 const maxFieldsPerBox = 20;
@@ -58,11 +59,11 @@ interface Route extends Omit<Arrow, 'path'> {
   readonly ports: readonly Port[];
 }
 
-export const getLeftEdge = ({ column }: Item): number => column * columnWidth;
+export const getLeftEdge = ({ column }: Item, boxWidth: number): number => column * (boxWidth + columnGap);
 
 /** Returns the number of columns that fit into a width. With fewer than three columns, most arrows would run beside each other. */
 export const countFittingColumns = (width: number): number =>
-  Math.max(3, Math.floor((width + columnGap / 4) / columnWidth));
+  Math.max(3, Math.floor((width + columnGap / 4) / minColumnWidth));
 
 /** Returns the positioned boxes and arrows, and the size of the diagram. */
 export function layOutRelations(spaces: readonly SpaceDescription[], maxColumns: number) {
@@ -75,10 +76,14 @@ export function layOutRelations(spaces: readonly SpaceDescription[], maxColumns:
   positionUnrelatedBoxes(unrelatedBoxes, connectedItems, maxColumns);
 
   const allItems = [...connectedItems, ...unrelatedBoxes];
+  // The boxes share the room of the unused columns, so that fewer names are shortened.
+  const usedColumns = Math.max(...allItems.map(({ column }) => column)) + 1;
+  const boxWidth = Math.min(maxBoxWidth, Math.floor((maxColumns * minColumnWidth) / usedColumns) - columnGap);
   return {
+    boxWidth,
     boxes: boxes.toSorted((a, b) => a.column - b.column || a.y - b.y),
-    arrows: routes.map(({ ports, ...arrow }): Arrow => ({ ...arrow, path: buildSvgPath(ports) })),
-    width: Math.max(...allItems.map(getLeftEdge)) + boxWidth + maxLoopWidth,
+    arrows: routes.map(({ ports, ...arrow }): Arrow => ({ ...arrow, path: buildSvgPath(ports, boxWidth) })),
+    width: Math.max(...allItems.map((item) => getLeftEdge(item, boxWidth))) + boxWidth + maxLoopWidth,
     height: Math.max(...allItems.map(({ y, height }) => y + height)),
   };
 }
@@ -253,19 +258,19 @@ function positionUnrelatedBoxes(
 }
 
 /** Returns a path of curves between the columns, joined by horizontal lines through the lanes. */
-function buildSvgPath(ports: readonly Port[]): string {
-  const curves = listSegments(ports).map(buildCurve);
+function buildSvgPath(ports: readonly Port[], boxWidth: number): string {
+  const curves = listSegments(ports).map((segment) => buildCurve(segment, boxWidth));
   return `M${curves.join(' L')}`;
 }
 
 /** Returns the start point of a segment and its Bézier curve. A reference within one column is a loop on the right of its boxes. */
-function buildCurve({ from, to }: Segment): string {
+function buildCurve({ from, to }: Segment, boxWidth: number): string {
   const pointsLeft = to.item.column < from.item.column;
   const pointsRight = to.item.column > from.item.column;
   const isLoop = !pointsLeft && !pointsRight;
 
-  const startX = getLeftEdge(from.item) + (pointsLeft ? 0 : boxWidth);
-  const endX = getLeftEdge(to.item) + (pointsRight ? 0 : boxWidth);
+  const startX = getLeftEdge(from.item, boxWidth) + (pointsLeft ? 0 : boxWidth);
+  const endX = getLeftEdge(to.item, boxWidth) + (pointsRight ? 0 : boxWidth);
   const startY = getPortY(from);
   const endY = getPortY(to);
   // A longer loop reaches further out, so that loops do not cover each other.

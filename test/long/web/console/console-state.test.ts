@@ -62,8 +62,8 @@ test.each([
 });
 
 test.each([
-  ['order=BONUS&direction=DESC', 'The sort order BONUS does not exist'],
-  ['bonus-gte=5', 'The filter bonus-gte does not exist'],
+  ['order=BONUS&direction=DESC', 'The sort order by “Bonus” does not exist'],
+  ['bonus-gte=5', 'The filter on “Bonus” does not exist'],
   ['after=cut', 'The page of this link no longer exists'],
 ])(
   'a link with %s opens the list with a notice, which stays until the next list',

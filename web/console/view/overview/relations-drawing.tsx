@@ -46,7 +46,7 @@ function useFittingColumns() {
 
 function Diagram({ spaces, address }: Props) {
   const { container, maxColumns } = useFittingColumns();
-  const { boxes, arrows, width, height } = useMemo(
+  const { boxes, boxWidth, arrows, width, height } = useMemo(
     () => layOutRelations(spaces, maxColumns),
     [spaces, maxColumns],
   );
@@ -90,7 +90,7 @@ function Diagram({ spaces, address }: Props) {
               onBlur={() => setHighlightedSpace(null)}
             >
               <title>{describeBox(box)}</title>
-              <SpaceBox box={box} />
+              <SpaceBox box={box} boxWidth={boxWidth} />
             </a>
           ))}
         </svg>
