@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { buildGatewaySchema } from '../../../src/graphql/build-schema.js';
 import { describeSpaces } from '../../../src/records/api/description.js';
 import { findChildLists } from '../../../web/console/state/child-forms.js';
-import { listOrphanedInput, renameDrafts } from '../../../web/console/state/outdated-drafts.js';
+import { listOrphanedInput } from '../../../web/console/state/orphaned-input.js';
+import { renameDrafts } from '../../../web/console/state/outdated-drafts.js';
 import { declare } from '../../support/spaces.js';
 
 const id = { name: 'id', type: 'unsigned' };

@@ -1,9 +1,9 @@
-import { camelCaseToTitle, type SpaceDescription } from '../../spaces.js';
+import type { SpaceDescription } from '../../spaces.js';
 import type { ApiRow } from '../graphql/records.js';
 import type { ChildChanges } from './child-changes.js';
-import { type ChildEdits, type FamilyForm, findChildLists } from './child-forms.js';
+import type { ChildEdits } from './child-forms.js';
 import { findFieldByName } from './outdated-address.js';
-import { type Edits, listSavedFields } from './record-form.js';
+import type { Edits } from './record-form.js';
 
 /* Adapts unsaved input to the spaces as they are today. A release can rename or remove a field while its text is unsaved. */
 
@@ -41,18 +41,20 @@ function renameCellKey(space: SpaceDescription, key: string): string {
 }
 
 function renameForm(space: SpaceDescription, spaces: Spaces, draft: DraftContent): DraftContent {
-  const lists = findChildLists(space, spaces);
-
   function renameLists<Child>(
     childrenByList: Readonly<Record<string, readonly Child[]>> | undefined,
     renameChild: (childSpace: SpaceDescription, child: Child) => Child,
   ): Record<string, readonly Child[]> {
     const renamed: Record<string, readonly Child[]> = {};
     for (const [name, children] of Object.entries(childrenByList ?? {})) {
+      // A list that is named after its space changes its name with that space.
       const list =
-        lists.find((each) => each.name === name) ?? lists.find((each) => each.space.formerMany === name);
-      if (list === undefined) renamed[name] = children;
-      else renamed[list.name] = children.map((child) => renameChild(list.space, child));
+        space.referrers.find((referrer) => referrer.name === name) ??
+        space.referrers.find((referrer) => referrer.name === findSpaceByName(spaces, name)?.many);
+      const childSpace = list && findSpaceByName(spaces, list.many);
+      renamed[list?.name ?? name] = children.map((child) =>
+        childSpace ? renameChild(childSpace, child) : child,
+      );
     }
     return renamed;
   }
@@ -93,22 +95,4 @@ export function renameDrafts<Draft extends DraftContent>(
     }
   }
   return renamed;
-}
-
-/** Returns the input that a form has no place for, such as `Price “12”`. For a list of children that is gone, returns its title. */
-export function listOrphanedInput({ space, form, lists, children, changes }: FamilyForm): readonly string[] {
-  const listUnknown = (edits: Edits, fields: SpaceDescription['fields']) =>
-    Object.entries(edits)
-      .filter(([name]) => !fields.some((field) => field.name === name))
-      .map(([name, { text }]) => `${camelCaseToTitle(name)} “${text}”`);
-
-  const orphans = listUnknown(form.edits, listSavedFields(space, form));
-  for (const name of Object.keys({ ...children, ...changes })) {
-    const childEdits = [...(children[name] ?? []), ...(changes[name] ?? []).map(({ edits }) => edits)];
-    const list = lists.find((each) => each.name === name);
-    if (list !== undefined)
-      orphans.push(...childEdits.flatMap((edits) => listUnknown(edits, list.space.fields)));
-    else if (childEdits.length > 0) orphans.push(camelCaseToTitle(name));
-  }
-  return orphans;
 }

@@ -4,7 +4,7 @@ import { camelCaseToWords } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import type { ConsoleAddress } from '../../state/address.js';
 import { listChildForms } from '../../state/child-forms.js';
-import { listOrphanedInput } from '../../state/outdated-drafts.js';
+import { listOrphanedInput } from '../../state/orphaned-input.js';
 import { type Edits, listEditableFields } from '../../state/record-form.js';
 import { formatRowName } from '../../state/values.js';
 import { Dialog, type RowDialogProps } from '../dialog.js';
