@@ -8,6 +8,8 @@ import { formatValue, formatRowLabel, formatRowName, formatReferenceText } from 
  */
 
 const maxDetailValues = 3;
+/** Matches a word that is too long for a person to read, such as an encoded picture or a hash. */
+const encodedData = /\S{60}/;
 
 /** The rows that were found for a text. */
 export interface ReferenceCandidates {
@@ -60,6 +62,7 @@ export function describeCandidateRow(space: SpaceDescription, row: ApiRow, text:
   const values = space.fields
     .filter(({ name }) => name !== 'id' && !space.labelFields.includes(name))
     .filter((field) => !['boolean', 'json'].includes(field.input) && getCellValue(row, field) !== null)
+    .filter((field) => !encodedData.test(String(getCellValue(row, field))))
     .map((field) => formatValue(row, field));
 
   const typedWords = text.toLowerCase().match(/\S+/g) ?? [];

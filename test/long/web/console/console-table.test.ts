@@ -144,6 +144,20 @@ describe('the layout', () => {
   });
 });
 
+test('a second tap edits a cell, and Enter accepts the only suggestion', async () => {
+  const page = await open();
+  const maker = cell(page, 3, 'makerId');
+  await maker.click();
+  await maker.click();
+  expect(await page.locator('.editor').count()).toBe(0);
+  await maker.dispatchEvent('pointerdown', { pointerType: 'touch' });
+  await maker.dispatchEvent('click');
+  await maker.getByRole('combobox').fill('Bol');
+  await poll(() => page.getByRole('listbox').getByRole('option').allTextContents()).toEqual(['2 · Bolt ']);
+  await press(page, 'Enter');
+  await poll(async () => (await stored('makerId', 3))[2]).toBe('2');
+});
+
 test('values that are typed beyond the end of a page do not overwrite its last row', async () => {
   const page = await open();
   await cell(page, 49, 'price').click();

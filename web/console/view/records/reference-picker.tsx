@@ -149,7 +149,9 @@ function handlePickerKey(event: KeyboardEvent, picker: PickerState): void {
     picker.choose(activeRow);
     event.preventDefault();
   } else if (key === 'Enter') {
-    picker.close();
+    const row = findOnlyCompletion(picker);
+    if (row === undefined) picker.close();
+    else picker.choose(row);
   }
 }
 

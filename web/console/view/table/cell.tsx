@@ -1,4 +1,4 @@
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { FieldDescription } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { canChangeValue, explainFixedValue } from '../../state/allowed-values.js';
@@ -47,6 +47,15 @@ export function Cell({ grid, row: listedRow, field }: Props) {
   /** Makes this cell the current cell of the table (the cursor). Also closes the editor, and unlocks the cell. */
   const moveCursorHere = () => grid.moveCursor(row.id, field.name);
 
+  // A tap moves the focus before its `click` event, so the earlier focus is noted when the finger comes down.
+  const isSecondTap = useRef(false);
+
+  function handleClick({ target }: MouseEvent): void {
+    const isOnControl = target instanceof Element && target.closest('a, button') !== null;
+    if (isSecondTap.current && !isOnControl && !isEditing) beginCellEdit(grid, cell, 'amend');
+    else if (isLocked) moveCursorHere();
+  }
+
   /** Only a refused or truncated cell has a tooltip. The style sheet shows its text while the cell has the focus, too. */
   function updateTooltip(element: HTMLElement): void {
     const isTruncated = isValueOverflowing(element) || text.endsWith('…');
@@ -75,9 +84,10 @@ export function Cell({ grid, row: listedRow, field }: Props) {
         updateTooltip(event.currentTarget);
         moveCursorHere();
       }}
-      onClick={() => {
-        if (isLocked) moveCursorHere();
+      onPointerDown={({ pointerType, currentTarget }) => {
+        isSecondTap.current = pointerType !== 'mouse' && currentTarget === document.activeElement;
       }}
+      onClick={handleClick}
       onPointerEnter={(event) => updateTooltip(event.currentTarget)}
       onDblClick={() => {
         if (!isEditing) beginCellEdit(grid, cell, 'amend');
