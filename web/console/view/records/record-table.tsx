@@ -3,7 +3,12 @@ import { camelCaseToTitle } from '../../../spaces.js';
 import type { ApiRow } from '../../graphql/records.js';
 import { copyCells } from '../table/copy-cells.js';
 import type { Grid, GridCursor } from '../table/grid.js';
-import { choosePinnedColumns, measurePinnedColumns, revealColumn } from '../table/pinned-columns.js';
+import {
+  choosePinnedColumns,
+  markScrolledEdges,
+  measurePinnedColumns,
+  revealColumn,
+} from '../table/pinned-columns.js';
 import { TableHead } from '../table/table-head.js';
 import { TableRow } from '../table/table-row.js';
 import type { HeldRows } from '../table/use-held-rows.js';
@@ -51,6 +56,7 @@ export function RecordTable({ space, address, columns, selection, records, held 
     if (element === null) return undefined;
     const observer = new ResizeObserver(() => measurePinnedColumns(element));
     for (const header of element.querySelectorAll('thead th')) observer.observe(header);
+    observer.observe(element);
     return () => observer.disconnect();
   }, [columns.map(({ name }) => name).join()]);
 
@@ -62,7 +68,13 @@ export function RecordTable({ space, address, columns, selection, records, held 
 
   return (
     // The container is no tab stop: keyboard users scroll it by moving between cells.
-    <div ref={scroller} class="scroll rows" tabIndex={-1} onFocusIn={revealKeyboardFocus}>
+    <div
+      ref={scroller}
+      class="scroll rows"
+      tabIndex={-1}
+      onFocusIn={revealKeyboardFocus}
+      onScroll={({ currentTarget }) => markScrolledEdges(currentTarget)}
+    >
       <table
         class="records"
         role="grid"

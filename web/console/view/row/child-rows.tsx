@@ -69,6 +69,8 @@ const getAlignmentClass = (field: FieldDescription) => (hasNumberInput(field) ? 
 
 function ChildTable({ list, rows, address }: ChildTableProps) {
   const columns = list.space.fields.filter((field) => field.name !== 'id' && field.isReadable);
+  // An id such as `10248:11` only repeats the parent and other columns.
+  const idClass = list.reference.isKey ? 'repeated-id' : undefined;
   return (
     <div class="scroll" tabIndex={0} role="group" aria-label={`First ${camelCaseToWords(list.name)}`}>
       <table>
@@ -85,8 +87,10 @@ function ChildTable({ list, rows, address }: ChildTableProps) {
         <tbody>
           {rows.map((row) => (
             <tr key={row.id}>
-              <th scope="row">
-                <a href={buildRelatedRowLink(address, list.space.many, row.id)}>{row.id}</a>
+              <th scope="row" class={idClass}>
+                <a href={buildRelatedRowLink(address, list.space.many, row.id)} aria-label={row.id}>
+                  <span>{row.id}</span>
+                </a>
               </th>
               {columns.map((field) => (
                 <td key={field.name} class={getAlignmentClass(field)}>

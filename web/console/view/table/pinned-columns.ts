@@ -10,10 +10,16 @@ import type { Grid } from './grid.js';
 /** Two columns are enough for a first and a last name. More would leave too little room for the other columns. */
 const pinClasses = ['pinned first-pin', 'pinned second-pin'];
 
-/** Returns the columns that tell which row this is: the label, or else the primary key. */
+/** A label that begins further right would stick to the right edge, and cover the columns before it. */
+const maxColumnsBeforeLabel = 2;
+
+/** Returns the columns that tell which row this is: the label if it is among the first columns, or else the primary key. */
 export function choosePinnedColumns({ space, columns }: Pick<Grid, 'space' | 'columns'>): Grid['columns'] {
   const labelColumns = columns.filter(({ name }) => space.labelFields.includes(name));
-  const namingColumns = labelColumns.length > 0 ? labelColumns : columns.filter(({ isKey }) => isKey);
+  const hasEarlyLabel = columns
+    .slice(0, maxColumnsBeforeLabel + 1)
+    .some((field) => labelColumns.includes(field));
+  const namingColumns = hasEarlyLabel ? labelColumns : columns.filter(({ isKey }) => isKey);
   return namingColumns.slice(0, pinClasses.length);
 }
 
@@ -38,6 +44,15 @@ export function measurePinnedColumns(scroller: HTMLElement): void {
     return { name, width };
   });
   for (const { name, width } of widths) scroller.style.setProperty(`--${name}-width`, `${width}px`);
+  markScrolledEdges(scroller);
+}
+
+/** Tells pinned.css on which sides the table has columns out of view. */
+export function markScrolledEdges(scroller: HTMLElement): void {
+  const { scrollLeft, scrollWidth, clientWidth } = scroller;
+  scroller.toggleAttribute('data-more-left', scrollLeft > 0);
+  // The widths are rounded, and `scrollLeft` is not.
+  scroller.toggleAttribute('data-more-right', scrollWidth - clientWidth - scrollLeft > 1);
 }
 
 /** Scrolls sideways until no pinned column covers the cell of this element. A browser takes a covered cell for visible. */
