@@ -24,12 +24,13 @@ const spaces = describeSpaces(
 );
 const edit = { text: '12', seen: '10' };
 
+const buildDraft = (total: string, items: string, price: string) => ({
+  edits: { [total]: edit, gone: edit },
+  children: { [items]: [{ [price]: edit }] },
+  changes: { [items]: [{ row: { id: '1', [price]: '10' }, edits: { [price]: edit }, isRemoved: false }] },
+});
+
 test('a form and its children follow the renames of spaces and fields', () => {
-  const buildDraft = (total: string, items: string, price: string) => ({
-    edits: { [total]: edit, gone: edit },
-    children: { [items]: [{ [price]: edit }] },
-    changes: { [items]: [{ row: { id: '1', [price]: '10' }, edits: { [price]: edit }, isRemoved: false }] },
-  });
   const renamed = renameDrafts({ 'sales edit 7': buildDraft('amount', 'lines', 'unitPrice') }, spaces);
   expect(renamed).toEqual({ 'orders edit 7': buildDraft('total', 'items', 'price') });
   expect(renameDrafts(renamed, spaces)).toEqual(renamed);

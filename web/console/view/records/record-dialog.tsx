@@ -89,7 +89,9 @@ export function RecordDialog(props: Props) {
 function OrphanedInput({ form }: { readonly form: RecordFormState }) {
   const orphans = listOrphanedInput(form.family).join(', ');
   const element = useRef<HTMLParagraphElement>(null);
-  useLayoutEffect(() => void element.current?.scrollIntoView({ block: 'nearest' }), [orphans]);
+  useLayoutEffect(() => {
+    element.current?.scrollIntoView({ block: 'nearest' });
+  }, [orphans]);
 
   if (orphans === '') return null;
   return (
