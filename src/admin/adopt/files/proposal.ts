@@ -12,7 +12,7 @@ import { declareReference, findReferences, type Reference, type Target } from '.
 import { draftFields, type TableFields, type TableReading } from './table-fields.js';
 
 /*
- * Proposes a declaration for the tables of a folder. Each table is read up to three times: for its types, its key, and its
+ * Proposes a declaration for the tables of a folder. Each table is read several times: for its types, its key, and its
  * references. Only the hashes of the ids stay in memory, as in an import.
  */
 
