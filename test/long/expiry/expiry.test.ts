@@ -114,6 +114,21 @@ test('rows that cannot be removed stop no other, and check names them until they
   expect(await listIds('holds')).toEqual([2, 3]);
 });
 
+test('removing the due rows waits for a leader that may not write for a moment', async () => {
+  const isStored = await lua(
+    `local leadership = require('replicaset.leadership')
+    box.space.holds:insert({500, time(...), 'old'})
+    local may_write = leadership.may_write
+    leadership.may_write = function() return false end
+    -- This fiber runs only when remove_due() waits.
+    require('fiber').new(function() leadership.may_write = may_write end)
+    require('records.expiry.expiry').remove_due()
+    return box.space.holds:get(500) ~= nil`,
+    past,
+  );
+  expect(isStored).toBe(false);
+});
+
 test('a row whose time is changed between the search and the removal stays', async () => {
   const status = await lua(
     `local space = require('records.expiry.eligibility').list().holds.space

@@ -142,6 +142,11 @@ local function scan_all()
     return removed, postponed
 end
 
+-- A leader may not write for a moment if its followers answer late, as on a busy machine. A scan then ends before its last row.
+local function is_leader_held_up()
+    return not box.info.ro and not leadership.may_write()
+end
+
 --- For the tests of a project: returns when all due rows that can be removed are gone. Does nothing on a follower, or during the pause
 --- after a restore. Raises an error if due rows stay although nothing refuses their removal.
 ---@return integer count The rows that this call has removed, without their dependents.
@@ -154,10 +159,10 @@ function expiry.remove_due()
         count = count + removed
         if removed > 0 then
             deadline = fiber.clock() + STALL_SECONDS
-        elseif postponed == 0 then
+        elseif postponed == 0 and not is_leader_held_up() then
             return count
         elseif fiber.clock() > deadline then
-            error(('%d expired rows could not be removed within %d s: see employee-gateway check'):format(postponed, STALL_SECONDS), 0)
+            error(('Expired rows could not be removed within %d s: see employee-gateway check'):format(STALL_SECONDS), 0)
         else
             fiber.sleep(STALL_PAUSE_SECONDS)
         end
