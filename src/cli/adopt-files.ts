@@ -8,7 +8,7 @@ import { alignColumns } from '../base/terminal.js';
 import { openFolder } from '../import-export/folder/folder.js';
 import { readOptionNames } from '../import-export/read/options.js';
 import type { CommandArguments, GivenOption } from './command-arguments.js';
-import { formatQuantity, renderProblem } from './import-export/import-text.js';
+import { formatQuantity, renderProblem, toPrintableLine } from './import-export/import-text.js';
 import {
   addOptions,
   assertPrefixesExist,
@@ -86,8 +86,7 @@ function renderReport({ spaces, leftOut }: FilesProposal): string {
   ]);
 
   const lines = [...(spaces.length > 0 ? table : []), ...warnings, ...problems];
-  // The name of a file must not move the cursor of the terminal.
-  return lines.map((line) => line.replaceAll(/\p{Cc}/gu, ' ')).join('\n');
+  return lines.map(toPrintableLine).join('\n');
 }
 
 function describeSpace({ name, survey, key, fields }: SpaceDraft): readonly string[] {

@@ -21,7 +21,7 @@ import {
 } from './import-attempt.js';
 import { ImportDisplay } from './import-display.js';
 import { prepareResumption } from './import-resumption.js';
-import { renderFolderSummary, renderImportSummary } from './import-text.js';
+import { renderFolderSummary, renderImportSummary, toPrintableLine } from './import-text.js';
 import { toParameters } from './parameters.js';
 import { refersTo, TableImport } from './table-import.js';
 
@@ -218,7 +218,6 @@ class FolderImport {
   }
 
   #say(line: string): void {
-    // The name of a file or a column must not move the cursor of the terminal.
-    this.#context.display.terminal.say(line.replaceAll(/\p{Cc}/gu, ' '));
+    this.#context.display.terminal.say(toPrintableLine(line));
   }
 }

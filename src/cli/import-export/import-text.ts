@@ -3,14 +3,14 @@ import { quoteExcerpt } from '../../import-export/read/row-file.js';
 
 /* The output of the command `import`. */
 
-const controlCharacters = /\p{Cc}/gu;
+/** A line can have the name of a file or a cell, which must not move the cursor of the terminal. */
+export const toPrintableLine = (line: string): string => line.replaceAll(/\p{Cc}/gu, ' ');
 
 /** Returns `file:line: column: message`, as compilers print it, so that editors find the line. */
 export function renderProblem(path: string, { line, column, message }: ImportProblem): string {
   const location = line === null ? path : `${path}:${line}`;
   const description = column === null ? message : `${column}: ${message}`;
-  // The message can quote a cell, which must not move the cursor of the terminal.
-  return `${location}: ${description}`.replaceAll(controlCharacters, ' ');
+  return toPrintableLine(`${location}: ${description}`);
 }
 
 /** Returns a phrase such as `1 row` or `1,500 rows`. */

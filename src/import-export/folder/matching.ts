@@ -33,8 +33,8 @@ export interface DerivedMapping {
 }
 
 /**
- * Maps the columns whose headers do not name their fields, such as `2019` for `column_2019`, and the columns of a file without a
- * header. Resolves to null if there is nothing to map, or if the import must ask the user.
+ * Maps the columns whose headers alone do not find their fields, such as a second `Price` for `price_2`, and the columns of a file
+ * without a header. Resolves to null if there is nothing to map, or if the import must ask the user.
  */
 export async function deriveMapping(
   source: ByteSource,

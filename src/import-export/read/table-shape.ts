@@ -77,10 +77,9 @@ function numbersColumns({ cells }: CsvRecord): boolean {
 function findMostFrequent(numbers: readonly number[]): { readonly value: number; readonly count: number } {
   const counts = new Map<number, number>();
   for (const number of numbers) counts.set(number, (counts.get(number) ?? 0) + 1);
-  const [[value, count] = [0, 0]] = [...counts].toSorted(
-    ([a, countA], [b, countB]) => countB - countA || b - a,
-  );
-  return { value, count };
+  const entries = Array.from(counts, ([value, count]) => ({ value, count }));
+  const [mostFrequent] = entries.toSorted((a, b) => b.count - a.count || b.value - a.value);
+  return mostFrequent ?? { value: 0, count: 0 };
 }
 
 /** Chooses the delimiter with which most records have the same number of cells. */
