@@ -110,12 +110,13 @@ local function carry_over_word_indexes(last_term)
     end
 end
 
--- Lists all buckets that this shard knows, as {id, status, generation}. vshard raises the generation with each attempt to move a bucket.
+-- Lists all buckets that this shard knows, as {id, status, generation, destination}. vshard raises the generation with each attempt to move
+-- a bucket.
 local function list_bucket_copies()
     local copies = {}
     for _, row in ipairs(box.space._bucket and box.space._bucket:pairs():totable() or {}) do
         local generation = row.opts ~= nil and row.opts.generation or 0
-        table.insert(copies, {id = row.id, status = row.status, generation = generation})
+        table.insert(copies, {id = row.id, status = row.status, generation = generation, destination = row.destination})
     end
     return copies
 end

@@ -11,9 +11,12 @@ export interface BucketCopy {
   readonly status: string;
   /** Rises with each attempt to move the bucket, on the sender and on the receiver. */
   readonly generation: number;
+  /** The name of the other shard of a move. */
+  readonly destination?: string | null | undefined;
 }
 
 export interface ShardCopies {
+  readonly name: string;
   readonly bucketCopies: readonly BucketCopy[];
 }
 
@@ -44,13 +47,30 @@ function rank({ status, generation }: BucketCopy): number | undefined {
   return statusRank === undefined ? undefined : 2 * generation + statusRank;
 }
 
-/** Decides for one of the shards. Equally new copies all stay: the cluster itself had that bucket twice. */
-export function decideSettlement(shard: ShardCopies, allShards: readonly ShardCopies[]): Settlement {
+/** Returns a function that tells whether no shard has a newer copy of a bucket. */
+function createNewestTest(allShards: readonly ShardCopies[]): (copy: BucketCopy) => boolean {
   const highestRanks = new Map<number, number>();
   for (const copy of allShards.flatMap(({ bucketCopies }) => bucketCopies))
     highestRanks.set(copy.id, Math.max(highestRanks.get(copy.id) ?? 0, rank(copy) ?? 0));
+  return (copy) => rank(copy) === highestRanks.get(copy.id);
+}
 
-  const isNewest = (copy: BucketCopy) => rank(copy) === highestRanks.get(copy.id);
+/**
+ * Returns the names of further shards to which buckets had been sent. Such a shard may have taken writes, so the copy that its sender has
+ * kept cannot stand in for it.
+ */
+export function findMissingReceivers(allShards: readonly ShardCopies[]): readonly string[] {
+  const isNewest = createNewestTest(allShards);
+  const receivers = allShards
+    .flatMap(({ bucketCopies }) => bucketCopies)
+    .filter((copy) => copy.status === 'sent' && isNewest(copy))
+    .flatMap(({ destination }) => destination ?? []);
+  return [...new Set(receivers)].filter((receiver) => !allShards.some(({ name }) => name === receiver));
+}
+
+/** Decides for one of the shards. Equally new copies all stay: the cluster itself had that bucket twice. */
+export function decideSettlement(shard: ShardCopies, allShards: readonly ShardCopies[]): Settlement {
+  const isNewest = createNewestTest(allShards);
   const newest = shard.bucketCopies.filter(isNewest);
   const outdated = shard.bucketCopies.filter((copy) => !isNewest(copy));
   return {

@@ -5,7 +5,7 @@ import type { Terminal } from '../../../base/terminal.js';
 import { findBucketProblems, measureFile, type ShardBackup, writeManifest } from '../manifest.js';
 import { assertSameMajorVersion, type OpenBackupOptions } from '../scratch-copy.js';
 import { describeMoment, formatTime } from './archive-text.js';
-import { decideSettlement } from './bucket-owners.js';
+import { decideSettlement, findMissingReceivers } from './bucket-owners.js';
 import { chooseIntactRoutes, getTime, type ShardRoute } from './choose-routes.js';
 import { getReplicaFolder, readArchiveManifest } from './layout.js';
 import {
@@ -63,6 +63,12 @@ export async function extractBackup(options: ExtractOptions): Promise<ExtractedS
   const shortShards = replayedShards.filter(({ hasReachedMoment }) => !hasReachedMoment);
   if (shortShards.length > 0)
     throw refuse(shortShards.map(({ name }) => `the log of ${name} ends without reaching it`));
+  const missingReceivers = findMissingReceivers(replayedShards);
+  if (missingReceivers.length > 0)
+    throw new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
+      `buckets had been sent to ${missingReceivers.join(', ')}, which the archive lacks at that time`,
+      'choose a time before that move, or after the buckets had left that shard again',
+    ]);
 
   const shards: ShardBackup[] = [];
   for (const shard of replayedShards) shards.push(await completeShard(shard, replayedShards, options));

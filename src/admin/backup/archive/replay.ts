@@ -11,6 +11,13 @@ import { findShardPosition, type Moment } from './moment.js';
 
 const filesSchema = z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles);
 
+const bucketCopySchema = z.object({
+  id: z.number(),
+  status: z.string(),
+  generation: z.number(),
+  destination: z.string().nullish(),
+});
+
 /** What archive/replay.lua prints now and then. */
 const progressSchema = z.object({ logs: z.number(), transactions: z.number() });
 
@@ -27,7 +34,7 @@ const outputSchema = z.object({
     declaration: z.string().optional(),
     /** Absent if the replica set was no shard at that moment. */
     bucketCount: z.number().optional(),
-    bucketCopies: z.array(z.object({ id: z.number(), status: z.string(), generation: z.number() })),
+    bucketCopies: z.array(bucketCopySchema),
     files: filesSchema,
   }),
 });

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
-import { readShardLists } from '../../../../src/admin/backup/archive/shard-lists.js';
+import { readShardLists, writeShardList } from '../../../../src/admin/backup/archive/shard-lists.js';
 import { type Adjust, sectionOf } from '../../../../tools/testkit/private-config.js';
 import { startShardNodes, usesVshard } from '../../../../tools/testkit/sharded-nodes.js';
 import { evaluateInShards } from '../../../../tools/testkit/archive/read-restored.js';
@@ -158,6 +158,8 @@ describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
       await reloadNodes();
       await moveBucket(6, 'shard-c');
       timeWithThreeShards = Date.now();
+      // The archive looks at the shards once a second, and both moves together take less.
+      await catchUp();
       await moveBucket(6, 'shard-a');
     }, 3);
     weightOfThirdShard = 0;
@@ -173,5 +175,18 @@ describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
     expect(await readIdsAt({ kind: 'time', timeMs: timeWithThreeShards })).toHaveProperty('shard-c');
     expect(Object.keys(await readIdsAt({ kind: 'newest' }))).toEqual(['shard-a', 'shard-b']);
     expect(await expectExit(run('backup', '--verify', folder()), 0)).toMatch(/restored\n.* to .*\nVerified/);
+  });
+
+  test('refuses a time at which a bucket had been sent to a shard that it lacks', async () => {
+    const archive = startArchive(cluster().nodes, folder());
+    await catchUp();
+    const completeMove = await cluster().pauseMove(7, 'shard-b', 'arrived');
+    const timeMs = Date.now();
+    await catchUp();
+    await stopArchive(archive);
+    await completeMove();
+
+    await writeShardList(folder(), { sinceMs: timeMs, shards: ['shard-a'] });
+    await expect(readIdsAt({ kind: 'time', timeMs })).rejects.toThrow(/buckets had been sent to shard-b/);
   });
 });

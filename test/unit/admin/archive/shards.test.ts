@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest';
-import { decideSettlement } from '../../../../src/admin/backup/archive/bucket-owners.js';
+import {
+  decideSettlement,
+  findMissingReceivers,
+} from '../../../../src/admin/backup/archive/bucket-owners.js';
 import { listRestorablePeriods } from '../../../../src/admin/backup/archive/contents.js';
 import type { Generation } from '../../../../src/admin/backup/archive/layout.js';
 import { decideNewLists } from '../../../../src/admin/backup/archive/shard-lists.js';
 
 /** Takes the copy of bucket 7 in each shard, such as `sent 2`. Returns what happens to each. */
 function settle(copies: string): string {
-  const shards = copies.split(', ').map((copy) => {
+  const shards = copies.split(', ').map((copy, index) => {
     const [status = '', generation] = copy.split(' ');
-    return { bucketCopies: [{ id: 7, status, generation: Number(generation) }] };
+    return { name: `shard-${index}`, bucketCopies: [{ id: 7, status, generation: Number(generation) }] };
   });
   const outcomes = shards.map((shard) => {
     const { owned, activate, discard } = decideSettlement(shard, shards);
@@ -32,6 +35,22 @@ test.each([
 ])('the copies of a bucket, %s, are %s', (copies, outcomes) => {
   expect(settle(copies)).toBe(outcomes);
 });
+
+test.each([
+  { status: 'sent', destination: 'c', generationInB: 0, missing: ['c'] },
+  { status: 'sent', destination: 'c', generationInB: 2, missing: [] },
+  { status: 'sent', destination: 'b', generationInB: 0, missing: [] },
+  { status: 'sending', destination: 'c', generationInB: 0, missing: [] },
+])(
+  'a bucket that is $status to $destination, and has the generation $generationInB in b, needs the further shards $missing',
+  ({ status, destination, generationInB, missing }) => {
+    const shards = [
+      { name: 'a', bucketCopies: [{ id: 7, status, generation: 1, destination }] },
+      { name: 'b', bucketCopies: [{ id: 7, status: 'active', generation: generationInB }] },
+    ];
+    expect(findMissingReceivers(shards)).toEqual(missing);
+  },
+);
 
 const decideAfter = (shards: string[], weights: Record<string, number>, hasBuckets = {}) =>
   decideNewLists(
