@@ -4,6 +4,7 @@ import { proposeFromFiles, type FilesProposal } from '../admin/adopt/files/propo
 import { renderSpaces } from '../admin/adopt/files/spaces-text.js';
 import { DisposeStack } from '../base/dispose-stack.js';
 import { BadInputError, OperatorError } from '../base/errors.js';
+import { quoteForShell } from '../base/shell-words.js';
 import { alignColumns } from '../base/terminal.js';
 import { openFolder } from '../import-export/folder/folder.js';
 import { readOptionNames } from '../import-export/read/options.js';
@@ -14,7 +15,6 @@ import {
   assertPrefixesExist,
   formatOption,
   parseTableOptions,
-  quoteForShell,
   selectTableArguments,
 } from './import-export/table-options.js';
 import { buildProjectConfigText } from './project-config-text.js';

@@ -1,3 +1,4 @@
+import { quoteForShell } from '../../base/shell-words.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import type { FolderTable } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
@@ -7,7 +8,7 @@ import type { CommandArguments, GivenOption } from '../command-arguments.js';
 import { chooseFileFormat } from './file-format.js';
 import type { MatchedTable } from './folder-tables.js';
 import { formatQuantity, renderProblem } from './import-text.js';
-import { addOptions, quoteForShell } from './table-options.js';
+import { addOptions } from './table-options.js';
 
 /* Collects the questions of all files of a folder, so that one more command can answer them all. */
 

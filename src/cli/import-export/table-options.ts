@@ -1,4 +1,5 @@
 import { OperatorError } from '../../base/errors.js';
+import { quoteForShell } from '../../base/shell-words.js';
 import { tableEndings, type FolderTable } from '../../import-export/folder/folder.js';
 import type { ContentOptions } from '../../import-export/read/content.js';
 import { parseReadOptions } from '../../import-export/read/options.js';
@@ -71,10 +72,6 @@ export function parseTableOptions(args: CommandArguments, table: FolderTable): C
   const parameters = toParameters(args);
   return { ...parseReadOptions((name) => parameters.get(name)), format: chooseFileFormat(table.path, args) };
 }
-
-/** Returns a word that a POSIX shell reads as this text. */
-export const quoteForShell = (text: string): string =>
-  /^[\w.,:=/+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
 export const formatOption = ({ name, value }: GivenOption): string =>
   value === undefined ? name : `${name} ${quoteForShell(value)}`;

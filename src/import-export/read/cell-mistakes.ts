@@ -1,7 +1,8 @@
+import { quoteForShell } from '../../base/shell-words.js';
 import { hasDefault, type SpaceField } from '../../records/model/space.js';
 import { idLimits } from '../../records/values/number-types.js';
 import { askUnlessSkipped, type CellSettings } from './cell-settings.js';
-import { doubtfulMarkers, formatNullFlag, listNamedMarkers } from './null-markers.js';
+import { doubtfulMarkers, listNamedMarkers } from './null-markers.js';
 import { CellMistake, idAdvice, type LabelTarget, type OptionQuestion } from './row-file.js';
 
 /* Finds the most helpful explanation for a cell that its field has refused. */
@@ -74,7 +75,7 @@ function reconsiderMarker(marker: string, { field, settings }: CellColumn): Cell
   if (namedMarkers.includes(marker)) return null;
   if (!isOptionalInNewRow(field)) return valueRequired;
 
-  const reason = `is no valid value: if it stands for no value, use ${formatNullFlag(marker)}`;
+  const reason = `is no valid value: if it stands for no value, use --null ${quoteForShell(marker)}`;
   const hasDeclined = namedMarkers.includes('');
   if (hasDeclined) return new CellMistake(reason);
   return askUnlessSkipped(reason, { option: 'null', choices: [marker, ''] }, settings);

@@ -1,3 +1,4 @@
+import { quoteForShell } from '../../base/shell-words.js';
 import { CellMistake, type FileReadOptions } from './row-file.js';
 
 /** The cells that database dumps write for null. `None` and `NA` are left out, because they are too often real strings. */
@@ -25,14 +26,10 @@ export const nullMarkerSeparator = '\n';
 export const listNamedMarkers = (options: FileReadOptions): readonly string[] =>
   options.null?.split(nullMarkerSeparator) ?? [];
 
-/** Returns the flag that names a marker, with the quotes that a shell needs. */
-export const formatNullFlag = (marker: string): string =>
-  /^[\w-]+$/.test(marker) ? `--null ${marker}` : `--null '${marker}'`;
-
 /** Returns the mistake that asks the user whether a cell such as `NULL` means null, or is a string. */
 export function askAboutNull(marker: string): CellMistake {
   return new CellMistake(
-    `can stand for no value: use ${formatNullFlag(marker)} if it does, or --null '' to store it`,
+    `can stand for no value: use --null ${quoteForShell(marker)} if it does, or --null '' to store it`,
     { option: 'null', choices: [marker, ''] },
   );
 }
