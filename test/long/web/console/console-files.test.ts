@@ -172,12 +172,58 @@ test.each([
     await untilText(page, 'Imported 3 rows');
 
     await choose('Desk;internal;7;0.5\n');
-    await untilText(page, 'as in your last import');
+    await untilText(page, 'remembered from your import of delivery.txt');
     await press(page, 'Import 1 row');
     await untilText(page, 'Imported 1 row');
     expect(await stored('orders.csv?columns=partId,amount,discount')).toMatch(
       /\n1,3,0.125\r\n3,,0.05\r\n1,,0.00\r\n3,7,0.5\r\n$/,
     );
+  },
+);
+
+test.each([
+  { width: 1440, colorScheme: 'dark' },
+  { width: 390, colorScheme: 'light' },
+] as const)(
+  'an unrelated file with as many columns is told whose mapping it got, and can discard it ($width px)',
+  async (look) => {
+    const page = await visit('#space=orders', look);
+    const fieldFor = (column: number) => dialog(page).getByLabel(`Field for column ${column}`);
+    async function choose(name: string, text: string): Promise<void> {
+      await begin(page, 'Import');
+      await dialog(page)
+        .getByLabel('A CSV, JSON or .xlsx file')
+        .setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
+    }
+    await choose('march.csv', '1,2\n');
+    await fieldFor(1).selectOption('partId');
+    await fieldFor(2).selectOption('discount');
+    await press(page, 'Import 1 row');
+    await untilText(page, 'Imported 1 row');
+
+    await choose('returns.csv', '3,1\n2,1\n');
+    await untilText(page, '2 rows: 2 to add');
+    const notice = dialog(page).getByRole('alert');
+    expect(await notice.innerText()).toMatch(/your import of march\.csv.*only the number of columns/);
+    await savePicture(page, `remembered-${look.width}`);
+
+    // The answer about the first line confirms no field, so the notice stays.
+    await dialog(page).getByLabel('The first line is a header').check();
+    await untilText(page, '1 row: 1 to add');
+    expect(await notice.count()).toBe(1);
+
+    await press(page, 'Discard mapping');
+    await dialog(page).getByLabel('Problems', { exact: true }).waitFor();
+    expect(await notice.count()).toBe(0);
+    expect([await fieldFor(1).inputValue(), await fieldFor(2).inputValue()]).toEqual(['', '']);
+    expect(await page.locator(':focus').getAttribute('aria-label')).toBe('Field for column 1');
+    await savePicture(page, `discarded-${look.width}`);
+
+    await fieldFor(1).selectOption('discount');
+    await fieldFor(2).selectOption('partId');
+    await press(page, 'Import 2 rows');
+    await untilText(page, 'Imported 2 rows');
+    expect(await stored('orders.csv?columns=partId,discount')).toMatch(/\n1,2\r\n1,3\r\n1,2\r\n$/);
   },
 );
 

@@ -1,5 +1,6 @@
 import { camelCaseToWords, type SpaceDescription } from '../../../spaces.js';
 import { formatFieldTitle } from '../../state/values.js';
+import { Button } from '../button.js';
 import { Select, type DropDownOptions } from '../select.js';
 import type { ColumnMapping } from './use-column-mapping.js';
 
@@ -10,7 +11,7 @@ interface Props {
 
 /** Lets the user choose the field of each column of a file, beside the first cells of that column. */
 export function ColumnMappingForm({ space, mapping }: Props) {
-  const { layout, targets, isRemembered, hasHeader, onTarget, onHeader } = mapping;
+  const { layout, targets, hasHeader, onTarget, onHeader } = mapping;
   const options: DropDownOptions = [
     ['', 'Choose…'],
     ['-', 'Skip'],
@@ -19,7 +20,8 @@ export function ColumnMappingForm({ space, mapping }: Props) {
 
   return (
     <fieldset class="column-mapping">
-      <legend>{isRemembered ? 'Columns, as in your last import of such a file' : 'Columns'}</legend>
+      <legend>Columns</legend>
+      <RememberedNotice mapping={mapping} />
       {layout.names !== 'keys' && (
         <label class="option">
           <input
@@ -55,6 +57,33 @@ export function ColumnMappingForm({ space, mapping }: Props) {
         })}
       </div>
     </fieldset>
+  );
+}
+
+/** Says which earlier import the mapping comes from, and offers to discard the mapping. */
+function RememberedNotice({ mapping }: { readonly mapping: ColumnMapping }) {
+  const { layout, remembered, onDiscard } = mapping;
+  if (remembered === undefined) return null;
+
+  // Without a header, an unrelated file can get the mapping, and its values can fit the wrong fields without any problem.
+  const isUncertain = layout.names === 'none';
+
+  function discard(): void {
+    // The button disappears, so the focus moves to the control for the next step.
+    document.querySelector<HTMLElement>('.column-mapping select')?.focus();
+    onDiscard();
+  }
+
+  return (
+    <div class={isUncertain ? 'notice uncertain' : 'notice'}>
+      <span role="alert">
+        This mapping is remembered from your import of {remembered.fileName ?? 'an earlier file'}.{' '}
+        {isUncertain
+          ? 'Without a header, only the number of columns was compared. Check the field of each column.'
+          : 'The columns have the same names.'}
+      </span>
+      <Button onPress={discard}>Discard mapping</Button>
+    </div>
   );
 }
 

@@ -9,6 +9,8 @@ export interface SavedMapping {
   readonly targets: ColumnTargets;
   /** The answer for the option `header`, or the empty string. */
   readonly header: string;
+  /** The name of the file that was imported with this mapping, if known. */
+  readonly fileName?: string | undefined;
 }
 
 interface Entry extends SavedMapping {
@@ -31,7 +33,9 @@ function isEntry(value: unknown): value is Entry {
     'targets' in value &&
     Array.isArray(value.targets) &&
     value.targets.every((target) => typeof target === 'string');
-  return hasTargets && 'layoutKey' in value && 'header' in value && typeof value.header === 'string';
+  const hasHeader = 'header' in value && typeof value.header === 'string';
+  const isFileNameValid = !('fileName' in value) || typeof value.fileName === 'string';
+  return hasTargets && hasHeader && isFileNameValid && 'layoutKey' in value;
 }
 
 /** The latest entry comes first. The list is empty if storage is blocked, or holds something else. */

@@ -1,19 +1,21 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ImportLayout } from '../../../../src/import-export/import/report.js';
 import type { ImportAnswers } from './import-answers.js';
-import { findSavedMapping, saveMapping, type ColumnTargets } from './saved-mappings.js';
+import { findSavedMapping, saveMapping, type ColumnTargets, type SavedMapping } from './saved-mappings.js';
 import type { ImportSession, UploadSource } from './use-import.js';
 
 /** The state of the form that maps the columns of a file to fields. */
 export interface ColumnMapping {
   readonly layout: ImportLayout;
   readonly targets: ColumnTargets;
-  /** True if the targets are those of an earlier import, unchanged. */
-  readonly isRemembered: boolean;
+  /** The mapping of an earlier import with which the form began. Undefined if there was none, or the user has discarded it. */
+  readonly remembered: SavedMapping | undefined;
   /** True if the first line is read as a header. Null while the gateway asks the user about that. */
   readonly hasHeader: boolean | null;
   readonly onTarget: (index: number, target: string) => void;
   readonly onHeader: (hasHeader: boolean) => void;
+  /** Starts over as if nothing were remembered. The saved mapping stays in storage, for the files that it fits. */
+  readonly onDiscard: () => void;
 }
 
 interface FormState {
@@ -22,7 +24,9 @@ interface FormState {
   readonly sheet: string;
   readonly layout: ImportLayout;
   readonly targets: ColumnTargets;
-  readonly isRemembered: boolean;
+  /** The targets that the gateway has found without any mapping. */
+  readonly detectedTargets: ColumnTargets;
+  readonly remembered: SavedMapping | undefined;
 }
 
 interface MappingOptions {
@@ -68,8 +72,9 @@ export function useColumnMapping(
     }
 
     const saved = findSavedMapping(spaceName, askedLayout);
-    const targets = saved?.targets ?? askedLayout.columns.map(({ target }) => target ?? '');
-    const newForm = { file, sheet, layout: askedLayout, targets, isRemembered: saved !== undefined };
+    const detectedTargets = askedLayout.columns.map(({ target }) => target ?? '');
+    const targets = saved?.targets ?? detectedTargets;
+    const newForm = { file, sheet, layout: askedLayout, targets, detectedTargets, remembered: saved };
     if (saved === undefined) setForm(newForm);
     // Without names, the saved mapping was found by the number of columns, which says nothing about the first line of this file.
     else apply(newForm, askedLayout.names === 'none' ? '' : saved.header);
@@ -84,12 +89,13 @@ export function useColumnMapping(
   }, [sheet]);
 
   useEffect(() => {
-    if (session.mayHaveWritten && form !== null)
-      saveMapping(spaceName, form.layout, { targets: form.targets, header: answers['header'] ?? '' });
+    if (!session.mayHaveWritten || form === null) return;
+    const fileName = form.file.body instanceof File ? form.file.body.name : undefined;
+    saveMapping(spaceName, form.layout, { targets: form.targets, header: answers['header'] ?? '', fileName });
   }, [session.mayHaveWritten]);
 
   if (form === null) return null;
-  const { layout, targets, isRemembered } = form;
+  const { layout, targets, remembered } = form;
   // Only the user answers whether the first line is a header. Until then, the gateway detects that or asks.
   const header = answers['header'] ?? '';
   const isHeaderAsked = session.problems.some(({ question }) => question?.option === 'header');
@@ -97,14 +103,18 @@ export function useColumnMapping(
   return {
     layout,
     targets,
-    isRemembered,
+    remembered,
     hasHeader: header === '' ? detectedHeader : header === 'yes',
     onTarget(index, target) {
       const nextTargets = layout.columns.map((_, other) =>
         other === index ? target : (targets[other] ?? ''),
       );
-      apply({ ...form, targets: nextTargets, isRemembered: false }, header);
+      apply({ ...form, targets: nextTargets }, header);
     },
-    onHeader: (hasHeader) => apply({ ...form, isRemembered: false }, hasHeader ? 'yes' : 'no'),
+    onHeader: (hasHeader) => apply(form, hasHeader ? 'yes' : 'no'),
+    onDiscard() {
+      setForm({ ...form, targets: form.detectedTargets, remembered: undefined });
+      onAnswer({ ...answers, header: '', columns: '' });
+    },
   };
 }
