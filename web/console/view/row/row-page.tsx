@@ -1,5 +1,5 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { camelCaseToWords } from '../../../spaces.js';
+import { camelCaseToTitle, camelCaseToWords } from '../../../spaces.js';
 import { followQuery } from '../../api/follow-page.js';
 import { readFamily } from '../../api/read-family.js';
 import type { ApiRow } from '../../graphql/records.js';
@@ -10,7 +10,7 @@ import { findChildLists } from '../../state/child-forms.js';
 import type { ConsoleListRequest } from '../../state/list-request.js';
 import type { LiveState } from '../../state/live-state.js';
 import { describeError } from '../../state/messages.js';
-import { formatFieldTitle, formatRowName } from '../../state/values.js';
+import { formatFieldTitle, formatRowLabel } from '../../state/values.js';
 import { Button } from '../button.js';
 import { navigate } from '../navigation.js';
 import { PendingNotice } from '../pending-notice.js';
@@ -80,12 +80,12 @@ function RowHeader({ space, address, row }: ConsoleListRequest & { readonly row:
     if (isFocusLost) heading.current?.focus();
   }, []);
 
+  const label = row === null ? null : formatRowLabel(space, row);
+  const id = row?.id ?? unescapeRowId(address.row);
   return (
     <header>
       <h3 id="row-title" ref={heading} tabIndex={-1}>
-        {row === null
-          ? `${camelCaseToWords(space.one)} ${unescapeRowId(address.row)}`
-          : formatRowName(space, row)}
+        {label ?? `${camelCaseToTitle(space.one)} ${id}`}
       </h3>
       <a href={formatConsoleAddress({ ...address, row: '' })}>Back to {camelCaseToWords(space.many)}</a>
       {row !== null && space.can.update && (
