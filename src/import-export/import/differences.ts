@@ -1,8 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import { fitsDeclaredType, Row } from '../../records/model/row.js';
 import type { SpaceField } from '../../records/model/space.js';
 import { toEqualityKey, normalizeFieldValue, toStored } from '../../records/model/values.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
+import { getFieldType } from '../../records/values/field-types.js';
+import { jsonScalar, parseStoredJson } from '../../records/values/json.js';
 import type { StoredValue } from '../../records/values/stored-value.js';
 import type { FileRow } from '../read/row-file.js';
 import type { FileJob } from '../file-job.js';
@@ -86,6 +89,9 @@ export function changesStoredValue({ values }: FileRow, target: UpdateTarget, fi
   if (field.type === 'datetime' && String(newValue).replace('.000Z', 'Z') === oldValue) return false;
 
   if (newValue === null || oldValue == null) return true;
+  // The nodes do not keep the order of the keys in a map.
+  if (getFieldType(field).scalar === jsonScalar)
+    return !isDeepStrictEqual(parseStoredJson(String(newValue)), parseStoredJson(String(oldValue)));
   return toEqualityKey(newValue, field) !== toEqualityKey(oldValue, field);
 }
 
