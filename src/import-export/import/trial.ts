@@ -137,7 +137,14 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
 
   const takenKey = findTakenKey(plan, mistake);
   if (takenKey !== undefined) return explainTakenKey(plan, row, takenKey);
-  return plan.createProblem(row, mistake.fields, mistake.reason);
+
+  // A constraint can refuse the missing value of a deferred reference, although the cell has a value.
+  const isDeferred = field !== undefined && plan.listDeferredReferences(row).includes(field);
+  const explanation =
+    mistake.code === 'VIOLATED' && isDeferred
+      ? '. The row is first written without this reference, because the referenced row is written later'
+      : '';
+  return plan.createProblem(row, mistake.fields, mistake.reason + explanation);
 }
 
 function explainMissingRow(plan: ImportPlan, row: FileRow, field: SpaceField, target: string): FileProblem {

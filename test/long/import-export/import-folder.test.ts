@@ -20,6 +20,11 @@ const cluster = useCluster({
       sales: { fields: fieldsOf('id:unsigned staff_id:unsigned', { staff_id: { references: 'staff' } }) },
       hens: { fields: fieldsOf('id:unsigned egg_id:unsigned', { egg_id: { references: 'eggs' } }) },
       eggs: { fields: fieldsOf('id:unsigned hen_id:unsigned', { hen_id: { references: 'hens' } }) },
+      shops: {
+        checks: { has_boss: { boss_id: { is_null: false } } },
+        fields: fieldsOf('id:unsigned boss_id:unsigned?', { boss_id: { references: 'clerks' } }),
+      },
+      clerks: { fields: fieldsOf('id:unsigned shop_id:unsigned', { shop_id: { references: 'shops' } }) },
       events: { fields: fieldsOf('id:unsigned at:datetime note:string?') },
       visits: {
         fields: fieldsOf('id:unsigned event_id:unsigned day:date', { event_id: { references: 'events' } }),
@@ -129,6 +134,16 @@ test('a cycle of required references is refused with the way out', async () => {
   expect(output).toContain('required/eggs.csv:2: hen: 1 is in hens.csv, which is imported later');
   expect(output).toContain('declare hen_id with is_nullable: true');
   expect(await countRows('hens', 'eggs')).toEqual([0, 0]);
+});
+
+test('a check that requires the reference of a cycle is refused with the reason', async () => {
+  const folder = await createFolder('checked', {
+    'shops.csv': 'id,boss\n1,1\n',
+    'clerks.csv': 'id,shop\n1,1\n',
+  });
+  const { output } = await run(folder);
+  expect(output).toContain('bossId is not null. The row is first written without this reference');
+  expect(await countRows('shops', 'clerks')).toEqual([0, 0]);
 });
 
 describe('stores and staff that refer to each other', () => {
