@@ -117,6 +117,9 @@ export const fileCommands: CommandDefinitions = {
         default: 'FILE.SPACE.import',
       },
       '--restart': { description: 'Discard the recorded progress, and start over' },
+      '--force-resume': {
+        description: 'Continue even if rows that were imported so far are changed or gone',
+      },
       '--resume-at': {
         placeholder: 'line',
         description:

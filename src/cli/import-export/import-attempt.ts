@@ -6,9 +6,10 @@ import { formatFailure } from '../../import-export/failure.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import type { ImportCommandHooks } from '../../import-export/import/import.js';
 import type { ImportJournal } from '../../import-export/import/journal.js';
+import { readLastId } from '../../import-export/import/lost-writes.js';
 import { RepeatedRowGuard } from '../../import-export/import/repeats/repeats.js';
 import type { ByteSource } from '../../import-export/read/row-file.js';
-import { assertStillStored, readLastId, type ImportInvocation, readImportState } from './import-state.js';
+import { assertStillStored, type ImportInvocation, readImportState } from './import-state.js';
 import { renderChangedColumns, formatQuantity } from './import-text.js';
 import { warnBeforeWriting } from './import-warnings.js';
 

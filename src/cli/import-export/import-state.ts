@@ -6,12 +6,11 @@ import type { ClusterDefinition } from '../../config/cluster-config.js';
 import type { FileJob } from '../../import-export/file-job.js';
 import type { Importer } from '../../import-export/import/import.js';
 import { ImportJournal } from '../../import-export/import/journal.js';
+import { isIdStored } from '../../import-export/import/lost-writes.js';
 import type { PreviousImport } from '../../import-export/import/repeats/repeats.js';
-import { readNewestRows } from '../../import-export/import/repeats/stored-twins.js';
 import { StoredRows } from '../../import-export/import/stored-rows.js';
 import type { ByteSource } from '../../import-export/read/row-file.js';
 import { listSpaceNames } from '../../records/model/former-names.js';
-import { Row } from '../../records/model/row.js';
 
 /*
  * What the command `import` knows about its earlier runs. Each run records its progress in a journal, a file beside the imported
@@ -131,26 +130,12 @@ function findNewestNeighbor(journal: ImportJournal, { space, context }: FileJob)
   }
 }
 
-/** Resolves to the parts of the highest stored id; to undefined if the space is empty, or its ids have no order. */
-export async function readLastId(job: FileJob): Promise<PreviousImport['lastId']> {
-  for await (const row of readNewestRows(job, 1)) {
-    const parts = job.space.key.map((field) => Row.idPart(row, field));
-    if (parts.every((part) => typeof part === 'string' || typeof part === 'number')) return parts;
-  }
-  return undefined;
-}
-
 /** Rejects with OperatorError if the last row of the previous import is gone: a restore or an undo can have taken the import back. */
 export async function assertStillStored({ lastId, path }: PreviousImport, job: FileJob): Promise<void> {
-  if (lastId === undefined) return;
-
-  const { space } = job;
-  const storedRows = await openStoredRows(job);
-  const [row] = await storedRows.find(space.key, [lastId]);
-  if (row !== null) return;
+  if (lastId === undefined || (await isIdStored(lastId, job))) return;
 
   throw new OperatorError(
-    `This file was imported, as ${path} records, but the last row of that time is gone: ${space.name} ${lastId.join(', ')}`,
+    `This file was imported, as ${path} records, but the last row of that time is gone: ${job.space.name} ${lastId.join(', ')}`,
     [
       'if a restore or an undo has taken back the import, use --restart to add all rows again',
       'otherwise the other rows are still stored, and there is nothing to import',
@@ -159,13 +144,8 @@ export async function assertStillStored({ lastId, path }: PreviousImport, job: F
 }
 
 async function isSpaceEmpty(job: FileJob): Promise<boolean> {
-  const storedRows = await openStoredRows(job);
-  return storedRows.isEmpty();
-}
-
-async function openStoredRows(job: FileJob): Promise<StoredRows> {
   const store = await job.beginBatch();
-  return new StoredRows(store, job.space);
+  return new StoredRows(store, job.space).isEmpty();
 }
 
 function listNodeAddresses({ nodes }: ClusterDefinition): readonly string[] {

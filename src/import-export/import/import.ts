@@ -7,6 +7,7 @@ import { preserveStoredValues } from './kept-values.js';
 import { openFileWithLabels } from './labels/labels.js';
 import type { LabelFallback } from './labels/stored-labels.js';
 import { UnresolvedLines } from './labels/unresolved-lines.js';
+import { assertNoWriteIsLost } from './lost-writes.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
@@ -133,9 +134,11 @@ export class Importer {
     return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
   }
 
-  /** Writes no row yet. */
+  /** Writes no row yet. Rejects with OperatorError if the writes of an earlier attempt were taken back. */
   async prepareWriting(check: ImportCheck, run: ImportRun): Promise<FileWriter> {
     if (!run.hasBegun) await this.#commandHooks?.onChecked(check);
+    if (!this.#job.parameters.has('force-resume'))
+      await assertNoWriteIsLost(check, run.checkpoints ?? [], this.#job);
     await run.keepUnresolvedLines(this.#unresolvedLines.list());
     return new FileWriter(check, { job: this.#job, run });
   }

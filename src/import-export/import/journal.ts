@@ -9,6 +9,8 @@ import { writePasses, type ImportBatch, type ImportCheckpoint, type ImportRun } 
 
 const batchSchema = z.object({ pass: z.enum(writePasses), from: z.number(), to: z.number() });
 
+const idPartsSchema = z.array(z.union([z.string(), z.number()]));
+
 const importedRowsSchema = z.object({
   /** The digest of the imported file's bytes. */
   content: z.string(),
@@ -22,7 +24,7 @@ const importedRowsSchema = z.object({
    * The highest id after the import, with one value per key field. If that row is gone, a restore or an undo may have
    * reverted the import.
    */
-  lastId: z.array(z.union([z.string(), z.number()])).optional(),
+  lastId: idPartsSchema.optional(),
 });
 
 /** One line of a journal. The order is `begun`, then `sent` and `written` for each batch of rows, then `complete`. */
@@ -40,6 +42,7 @@ const entrySchema = z.discriminatedUnion('is', [
     added: z.number(),
     updated: z.number(),
     refused: z.array(z.number()),
+    lastId: idPartsSchema.optional(),
   }),
   // A journal of version 0.5 lacks `rows`.
   z.object({ is: z.literal('complete'), rows: importedRowsSchema.optional() }),

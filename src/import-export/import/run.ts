@@ -28,10 +28,15 @@ export interface ImportBatch {
   readonly to: number;
 }
 
+/** An id as a journal stores it, with one value per key field. */
+export type StoredIdParts = (string | number)[];
+
 /** The outcome of a batch that is finished. */
 export interface ImportCheckpoint extends ImportBatch, Omit<ImportCounts, 'skipped'> {
   /** The lines that the nodes have refused. */
   readonly refused: readonly number[];
+  /** The highest stored id after a batch that has generated ids. If that row is gone, the batch may have been taken back. */
+  readonly lastId?: StoredIdParts | undefined;
 }
 
 /**

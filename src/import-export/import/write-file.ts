@@ -3,6 +3,7 @@ import type { FileJob } from '../file-job.js';
 import { BatchWriter } from './batch-writer.js';
 import { readBatches } from './batches.js';
 import type { BatchReport, ImportCheck } from './check.js';
+import { readLastId } from './lost-writes.js';
 import type { ImportCounts, ImportProgress } from './report.js';
 import {
   isWrittenInPass,
@@ -74,7 +75,9 @@ export class FileWriter {
       const { added, updated, problems } = await writer.write(rows);
 
       const refusedLines = new Set(problems.map(({ line }) => line ?? 0));
-      const checkpoint = { ...batch, added, updated, refused: [...refusedLines] };
+      const needsLastId = run.isByOperator && pass === 'withoutIds' && added > 0;
+      const lastId = needsLastId ? await readLastId(this.#job) : undefined;
+      const checkpoint = { ...batch, added, updated, refused: [...refusedLines], lastId };
       run.onWritten?.(checkpoint);
       tracker.record(checkpoint);
       yield { problems, progress: tracker.progress };

@@ -56,3 +56,26 @@ export async function holdReplies(cluster: TestCluster, node: string, count: num
     allow: (more: number) => cluster.evaluate(node, 'gate.allowed = gate.allowed + ...', more),
   };
 }
+
+/** Has a node neither apply nor answer the next sending of a batch. `batch` is its pass and its first line, such as `withIds:502`. */
+export async function holdBatch(cluster: TestCluster, node: string, batch: string) {
+  await cluster.evaluate(
+    node,
+    `local write, batch, gate = require('records.write.write').write, ..., {is_holding = false}
+     rawset(_G, 'gate', gate)
+     records.write = function(request, ...)
+       if gate.is_holding or not request.request_id:find(':' .. batch .. ':', 1, true) then
+         return write(request, ...)
+       end
+       gate.is_holding = true
+       require('fiber').sleep(math.huge)
+     end`,
+    batch,
+  );
+  return {
+    isHolding: () =>
+      waitFor('the batch is held', () => cluster.evaluate(node, 'return gate.is_holding'), {
+        timeoutMs: 60_000,
+      }),
+  };
+}
