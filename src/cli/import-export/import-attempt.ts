@@ -75,6 +75,9 @@ export async function readAttempt(
     }
   }
 
+  if (isDryRun && journal.hasBegun)
+    terminal.say(`${path}: warning: A dry run ignores the unfinished import that ${journal.path} records`);
+
   // A foreign journal belongs to a run with other contents, options or nodes, and says nothing about these rows.
   if (journal.isForeign) return { journal, repeats: undefined };
 
@@ -103,8 +106,18 @@ export async function closeJournals(
   for (const journal of needlessJournals) journal.remove();
 }
 
+interface StoppedCommand {
+  readonly signal: AbortSignal;
+  /** True if the command has the option `--restart`. */
+  readonly isRestart: boolean;
+}
+
 /** Returns an error that says how far the import has come. `progress` is null before the first write. */
-export function explainStop(cause: unknown, progress: string | null, signal: AbortSignal): unknown {
+export function explainStop(
+  cause: unknown,
+  progress: string | null,
+  { signal, isRestart }: StoppedCommand,
+): unknown {
   if (progress === null) {
     const isInterrupted = signal.aborted && !(cause instanceof OperatorError);
     return isInterrupted ? new OperatorError('Interrupted before a row was written', []) : cause;
@@ -114,5 +127,6 @@ export function explainStop(cause: unknown, progress: string | null, signal: Abo
   if (isInternalError) return cause;
 
   const reason = signal.aborted ? 'Interrupted' : formatFailure(cause).message;
-  return new OperatorError(`${reason}. ${progress}`, ['the same command goes on from there'], { cause });
+  const command = isRestart ? 'without --restart, the same command' : 'the same command';
+  return new OperatorError(`${reason}. ${progress}`, [`${command} goes on from there`], { cause });
 }

@@ -4,6 +4,7 @@ import { createFileJobFactory, type FileJobFactory } from '../../admin/command-f
 import { DisposeStack } from '../../base/dispose-stack.js';
 import { openFolder } from '../../import-export/folder/folder.js';
 import { Importer } from '../../import-export/import/import.js';
+import { assertNoLosses } from '../../import-export/import/lost-writes.js';
 import type { ImportSummary } from '../../import-export/import/report.js';
 import type { FileWriter } from '../../import-export/import/write-file.js';
 import type { CommandArguments } from '../command-arguments.js';
@@ -44,11 +45,21 @@ export function importFolder(folder: string, args: CommandArguments, signal: Abo
         : exitCodes.failure;
     } catch (error) {
       display.printSums();
-      throw explainStop(error, folderImport.progress, signal);
+      throw explainStop(error, folderImport.progress, { signal, isRestart: args.has('--restart') });
     } finally {
       await resources.releaseAll();
     }
   });
+}
+
+/** Names the losses of all tables at once, because `--force-resume` accepts them all. Rejects with OperatorError. */
+async function assertNoTableHasLosses(imports: readonly TableImport[]): Promise<void> {
+  const losses: string[] = [];
+  for (const { importer, check, journal, path } of imports) {
+    const lossesOfTable = check === null ? [] : await importer.listLosses(check, journal);
+    losses.push(...lossesOfTable.map((loss) => toPrintableLine(`${path}: ${loss}`)));
+  }
+  assertNoLosses(losses);
 }
 
 interface FolderContext {
@@ -176,6 +187,8 @@ class FolderImport {
   }
 
   async #writeAll(imports: readonly TableImport[]): Promise<readonly ImportSummary[]> {
+    await assertNoTableHasLosses(imports);
+
     // The warnings about all tables are printed before the first write.
     const writers = new Map<TableImport, FileWriter>();
     for (const current of imports) {

@@ -23,7 +23,7 @@ export function prepareResumption(
     throw new OperatorError(
       `${journal.path} records an unfinished import with other contents, options or nodes. ${describeImportProgress(journal)}`,
       [
-        'repeat that command with the file as it was; or remove the stored rows from the file, and use --restart',
+        'repeat that command with the same options, and the file as it was; or remove the stored rows from the file, and use --restart',
       ],
     );
 

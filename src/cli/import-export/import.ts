@@ -60,7 +60,7 @@ function importFile(path: string, args: CommandArguments, signal: AbortSignal): 
       return summary.problemCount === 0 ? exitCodes.success : exitCodes.failure;
     } catch (error) {
       display.printSums();
-      throw explainStop(error, null, signal);
+      throw explainStop(error, null, { signal, isRestart: args.has('--restart') });
     } finally {
       await resources.releaseAll();
     }
@@ -87,6 +87,7 @@ async function importOrResume(
     if (summary.outcome === 'imported') await closeJournals([{ ...attempt, job }]);
     return summary;
   } catch (cause) {
-    throw explainStop(cause, journal.hasBegun ? describeImportProgress(journal) : null, job.signal);
+    const progress = journal.hasBegun ? describeImportProgress(journal) : null;
+    throw explainStop(cause, progress, { signal: job.signal, isRestart: job.parameters.has('restart') });
   }
 }

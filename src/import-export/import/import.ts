@@ -7,7 +7,7 @@ import { preserveStoredValues } from './kept-values.js';
 import { openFileWithLabels } from './labels/labels.js';
 import type { LabelFallback } from './labels/stored-labels.js';
 import { UnresolvedLines } from './labels/unresolved-lines.js';
-import { assertNoWriteIsLost } from './lost-writes.js';
+import { assertNoLosses, describeLostWrites } from './lost-writes.js';
 import { parseImportOptions, type ImportOptions } from './options.js';
 import { authorizeImport, type ForbiddenFields } from './permissions.js';
 import { ImportPlan } from './plan.js';
@@ -103,6 +103,7 @@ export class Importer {
     if (check !== null) await this.runCheck(check, run);
     if (check === null || !this.canWrite) return this.summarize('refused', check);
 
+    assertNoLosses(await this.listLosses(check, run));
     const writer = await this.prepareWriting(check, run);
     await this.writeRows(writer);
     return this.finishWriting(writer, repeats);
@@ -134,11 +135,20 @@ export class Importer {
     return { ...summary, ...check.counts, unchanged: check.unchangedCount, preview: check.preview };
   }
 
-  /** Writes no row yet. Rejects with OperatorError if the writes of an earlier attempt were taken back. */
+  /** Describes the writes of earlier attempts that were taken back. With `--force-resume`, they are only warnings, and the list is empty. */
+  async listLosses(check: ImportCheck, run: ImportRun): Promise<readonly string[]> {
+    const losses = await describeLostWrites(check, run.checkpoints ?? [], this.#job);
+    if (!this.#job.parameters.has('force-resume')) return losses;
+
+    this.#findings.reportWarnings(
+      losses.map((loss) => `${loss}. The summary still counts these as imported`),
+    );
+    return [];
+  }
+
+  /** Writes no row yet. */
   async prepareWriting(check: ImportCheck, run: ImportRun): Promise<FileWriter> {
     if (!run.hasBegun) await this.#commandHooks?.onChecked(check);
-    if (!this.#job.parameters.has('force-resume'))
-      await assertNoWriteIsLost(check, run.checkpoints ?? [], this.#job);
     await run.keepUnresolvedLines(this.#unresolvedLines.list());
     return new FileWriter(check, { job: this.#job, run });
   }

@@ -31,31 +31,49 @@ export async function isIdStored(id: StoredIdParts, job: FileJob): Promise<boole
   return row !== null;
 }
 
-/** Rejects with OperatorError if a row that the checkpoints record is gone, or lacks the values that the import has set. */
-export async function assertNoWriteIsLost(
+/** Resolves to a sentence for each kind of row that the checkpoints record, but that is gone, or lacks the values of its update. */
+export async function describeLostWrites(
   check: ImportCheck,
   checkpoints: readonly ImportCheckpoint[],
   job: FileJob,
-): Promise<void> {
-  if (checkpoints.length === 0) return;
+): Promise<readonly string[]> {
+  if (checkpoints.length === 0) return [];
 
-  const loss = (await describeLostLines(check, checkpoints, job)) ?? (await describeLostId(checkpoints, job));
-  if (loss === null) return;
-
-  throw new OperatorError(`The import cannot continue, because ${job.space.name} ${loss}`, [
-    'after a restore or an undo, start over with --restart, and add --upsert if some imported rows are still stored',
-    'if these rows were changed or removed on purpose, use --force-resume',
-  ]);
+  const losses = [await describeLostLines(check, checkpoints, job), await describeLostIds(checkpoints, job)];
+  return losses.filter((loss) => loss !== null).map((loss) => `${job.space.name} ${loss}`);
 }
 
-/** A row with a generated id cannot be looked up. The highest id after the last batch of such rows stands for all of them. */
-async function describeLostId(
+/** @throws OperatorError, which names the ways to go on, if there are losses */
+export function assertNoLosses(losses: readonly string[]): void {
+  if (losses.length === 0) return;
+
+  throw new OperatorError(
+    'The import cannot continue, because rows that it has written are gone or changed',
+    [
+      ...losses,
+      'if that was on purpose, use --force-resume. It leaves these rows as they are',
+      'to start over, take back the remaining rows with `undo SPACE --operation import --since TIME`, and use --restart',
+      'if all rows have ids, --restart --upsert needs no undo, but overwrites later changes to them',
+    ],
+  );
+}
+
+/** A row with a generated id cannot be looked up. The highest id after a batch of such rows stands for that batch. */
+async function describeLostIds(
   checkpoints: readonly ImportCheckpoint[],
   job: FileJob,
 ): Promise<string | null> {
-  const lastId = checkpoints.findLast((checkpoint) => checkpoint.lastId !== undefined)?.lastId;
-  if (lastId === undefined || (await isIdStored(lastId, job))) return null;
-  return `no longer has the row ${lastId.join(', ')}, which was its last row when the import was interrupted`;
+  let firstLostId: StoredIdParts | null = null;
+  let doubtfulCount = 0;
+  for (const { lastId, added } of checkpoints) {
+    if (lastId === undefined || (await isIdStored(lastId, job))) continue;
+    firstLostId ??= lastId;
+    doubtfulCount += added;
+  }
+
+  if (firstLostId === null) return null;
+  const count = doubtfulCount.toLocaleString('en-US');
+  return `no longer has the row ${firstLostId.join(', ')}, and may lack up to ${count} of the rows without an id`;
 }
 
 async function describeLostLines(
@@ -69,19 +87,20 @@ async function describeLostLines(
   const isVerifiable = (row: FileRow) =>
     !invalidLines.has(row.line) && written.has(row) && written.getLookup(row) !== null;
   let lostCount = 0;
-  let firstLostLine: number | null = null;
+  let firstLostRow: FileRow | undefined;
   for await (const rows of readBatches(file, isVerifiable)) {
     const store = await job.beginBatch(batchTimeoutMs);
     const lookups = rows.map((row) => written.getLookup(row));
     const storedRows = await new StoredRows(store, plan.space).find(written.key, lookups);
     const lostRows = rows.filter((row, index) => !written.isIntact(row, storedRows[index] ?? null));
     lostCount += lostRows.length;
-    firstLostLine ??= lostRows[0]?.line ?? null;
+    firstLostRow ??= lostRows[0];
   }
 
-  if (firstLostLine === null) return null;
-  if (lostCount === 1) return `no longer has line ${firstLostLine} as it was imported`;
-  return `no longer has ${lostCount.toLocaleString('en-US')} lines as they were imported, such as line ${firstLostLine}`;
+  if (firstLostRow === undefined) return null;
+  const example = `line ${firstLostRow.line} (${written.describeKey(firstLostRow)})`;
+  if (lostCount === 1) return `no longer has ${example} as it was imported`;
+  return `no longer has ${lostCount.toLocaleString('en-US')} lines as they were imported, such as ${example}`;
 }
 
 /** What the finished batches have stored for the rows of a file. */
@@ -119,6 +138,12 @@ class WrittenRows {
     // The generated id of a row with pending references is known from its label.
     const canUseStoredId = this.key === this.#plan.space.key;
     return canUseStoredId && row.storedId !== undefined ? [row.storedId] : null;
+  }
+
+  /** Returns a text such as `sku "A-1"`. */
+  describeKey(row: FileRow): string {
+    const parts = this.getLookup(row) ?? [];
+    return this.key.map(({ name }, index) => `${name} ${JSON.stringify(String(parts[index]))}`).join(', ');
   }
 
   isIntact(row: FileRow, stored: Row | null): boolean {

@@ -76,10 +76,14 @@ beforeAll(async () => {
   await waitForSpaces();
 }, 120_000);
 
-test('the references of a cycle that the restore took away are not skipped', async () => {
+test('the references of a cycle that the restore took away are not skipped, and all files name their losses', async () => {
+  await evaluate('box.space.staff:delete(7)');
   const output = await expectExit(launchImport('cycle'), 1);
-  expect(output).toContain('stores no longer has 500 lines as they were imported, such as line 2');
-  expect(output).toContain('start over with --restart');
+  expect(output).toContain(
+    'stores.csv: stores no longer has 500 lines as they were imported, such as line 2',
+  );
+  expect(output).toContain('staff.csv: staff no longer has line 8 (id "7") as it was imported');
+  expect(output).toContain('--restart --upsert');
 
   await expectExit(launchImport('cycle', '--restart', '--upsert'), 0);
   const haveManagers =
@@ -90,7 +94,9 @@ test('the references of a cycle that the restore took away are not skipped', asy
 test('rows without ids that the restore took away are not skipped', async () => {
   const single = commandFor(cluster(), ['import', 'notes', pathOf('notes/notes.csv')]);
   const output = await expectExit(single, 1);
-  expect(output).toContain('notes no longer has the row 501');
+  expect(output).toContain(
+    'notes no longer has the row 501, and may lack up to 500 of the rows without an id',
+  );
   expect(output).not.toContain('the same command goes on');
 
   await expectExit(launchImport('notes', '--restart'), 0);
@@ -105,6 +111,7 @@ test('rows with ids that are gone are skipped only with --force-resume', async (
   expect(await expectExit(launchImport('towns'), 1)).toContain('towns no longer has 500 lines');
   expect(await evaluate('return box.space.towns:count()')).toBe(1);
 
-  await expectExit(launchImport('towns', '--force-resume'), 0);
+  const output = await expectExit(launchImport('towns', '--force-resume'), 0);
+  expect(output).toContain('warning: towns no longer has 500 lines');
   expect(await evaluate('return box.space.towns:count()')).toBe(101);
 });
