@@ -24,6 +24,8 @@ export interface RowStep {
 export type RowRefusal = RowStep & ({ readonly mistake: RowMistake } | { readonly limitError: Error });
 
 export interface RowMistake extends Pick<InputError, 'code' | 'reason'> {
+  /** The name of the violated constraint, if there is one. */
+  readonly constraint?: string | undefined;
   /** Empty if the mistake concerns the whole row. */
   readonly fields: readonly SpaceField[];
 }
@@ -117,9 +119,9 @@ function groupByStepPath(errors: readonly InputError[]): ReadonlyMap<string, rea
 }
 
 function toRefusals({ row, step }: RowStep, rowErrors: readonly InputError[]): readonly RowRefusal[] {
-  return rowErrors.map(({ field: path, code, reason }) => {
+  return rowErrors.map(({ field: path, code, reason, constraint }) => {
     const fields = step.space.fields.filter(({ graphqlName }) => path === `${step.path}.${graphqlName}`);
-    return { row, step, mistake: { fields, code, reason } };
+    return { row, step, mistake: { fields, code, reason, constraint } };
   });
 }
 

@@ -138,10 +138,11 @@ function explainRefusal(plan: ImportPlan, refusal: RowRefusal): FileProblem {
   const takenKey = findTakenKey(plan, mistake);
   if (takenKey !== undefined) return explainTakenKey(plan, row, takenKey);
 
-  // A constraint can refuse the missing value of a deferred reference, although the cell has a value.
+  // A check can refuse the missing value of a deferred reference, although the cell has a value.
+  const constraint = plan.space.constraints.find(({ name }) => name === mistake.constraint);
   const isDeferred = field !== undefined && plan.listDeferredReferences(row).includes(field);
   const explanation =
-    mistake.code === 'VIOLATED' && isDeferred
+    constraint?.kind === 'check' && isDeferred
       ? '. The row is first written without this reference, because the referenced row is written later'
       : '';
   return plan.createProblem(row, mistake.fields, mistake.reason + explanation);
