@@ -42,6 +42,10 @@ test('older rows get the time once, and so do those of another program', async (
     150,
   );
 
+  // A new leader also looks once for the rows of other programs, and would fill this row if it came earlier.
+  await waitFor('the leader has looked at all rows', () =>
+    cluster().evaluate('a1', "return require('records.schema.schema').is_ensured()"),
+  );
   await cluster().evaluate('a1', 'box.space.notes:insert({151})');
   await expect(gateway.ask('{ note(id: 151) { updatedAt } }')).rejects.toMatchObject({
     extensions: { code: 'INVALID_STORED_VALUE' },
