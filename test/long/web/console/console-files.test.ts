@@ -71,6 +71,15 @@ const untilText = (page: Page, text: string) => page.getByText(text).waitFor();
 const stored = async (file: string) =>
   (await fetch(caller.url.replace('graphql', `export/${file}`), { headers: caller.headers })).text();
 
+/** Opens the dialog of the import, and chooses a file in it. */
+async function chooseFile(page: Page, name: string, content: string | Buffer): Promise<void> {
+  const mimeType = name.endsWith('.csv') ? 'text/csv' : 'text/plain';
+  await begin(page, 'Import');
+  await dialog(page)
+    .getByLabel('A CSV, JSON or .xlsx file')
+    .setInputFiles({ name, mimeType, buffer: Buffer.from(content) });
+}
+
 test('an export has the filter, the order and the columns of the list, and no token in its URL', async () => {
   const page = await visit('#space=parts&price-lt=100&direction=DESC&columns=title,price');
   await begin(page, 'Export');
@@ -93,12 +102,9 @@ test('an export has the filter, the order and the columns of the list, and no to
 
 test('an import asks what is ambiguous, lists errors by line and column, and updates by a unique field', async () => {
   const page = await visit('#space=tools', { colorScheme: 'dark' });
-  await begin(page, 'Import');
   const text =
     'Prices\n\nTitle;Price;Due;Remark\nLamp;13,5;03/04/2025;x\nStühle;40;;\nSofa;cheap;;\nDesk;200;;\n';
-  await dialog(page)
-    .getByLabel('A CSV, JSON or .xlsx file')
-    .setInputFiles({ name: 'tools.csv', mimeType: 'text/csv', buffer: Buffer.from(text, 'latin1') });
+  await chooseFile(page, 'tools.csv', Buffer.from(text, 'latin1'));
   await dialog(page).getByLabel('Field for Remark').selectOption({ label: 'Skip' });
   await dialog(page).getByLabel('Order in dates').waitFor();
   await savePicture(page, 'question');
@@ -132,10 +138,7 @@ test('children before their parents are summed up, by the console and by the rou
   expect(response.problems).toHaveLength(600);
 
   const page = await visit('#space=orders');
-  await begin(page, 'Import');
-  await dialog(page)
-    .getByLabel('A CSV, JSON or .xlsx file')
-    .setInputFiles({ name: 'orders.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
+  await chooseFile(page, 'orders.csv', text);
   await untilText(page, advice);
   await savePicture(page, 'sums');
   const problemRows = dialog(page).getByLabel('Problems', { exact: true }).locator('tbody tr');
@@ -152,13 +155,11 @@ test.each([
   'a file without a header is mapped once, and the next needs no question ($width px)',
   async (look) => {
     const page = await visit('#space=orders', look);
-    async function choose(text: string): Promise<void> {
-      await begin(page, 'Import');
-      await dialog(page)
-        .getByLabel('A CSV, JSON or .xlsx file')
-        .setInputFiles({ name: 'delivery.txt', mimeType: 'text/plain', buffer: Buffer.from(text) });
-    }
-    await choose('Lamp;internal;3;12.5%\nDesk;internal;-;5%\nLamp;internal;#N/A;0%\n');
+    await chooseFile(
+      page,
+      'delivery.txt',
+      'Lamp;internal;3;12.5%\nDesk;internal;-;5%\nLamp;internal;#N/A;0%\n',
+    );
     await dialog(page).getByLabel('Field for column 1').selectOption({ label: 'Part, by title' });
     await savePicture(page, `mapping-${look.width}`);
     await dialog(page).getByLabel('Field for column 2').selectOption({ label: 'Skip' });
@@ -171,7 +172,7 @@ test.each([
     await press(page, 'Import 3 rows');
     await untilText(page, 'Imported 3 rows');
 
-    await choose('Desk;internal;7;0.5\n');
+    await chooseFile(page, 'delivery.txt', 'Desk;internal;7;0.5\n');
     await untilText(page, 'remembered from your import of delivery.txt');
     await press(page, 'Import 1 row');
     await untilText(page, 'Imported 1 row');
@@ -189,19 +190,13 @@ test.each([
   async (look) => {
     const page = await visit('#space=orders', look);
     const fieldFor = (column: number) => dialog(page).getByLabel(`Field for column ${column}`);
-    async function choose(name: string, text: string): Promise<void> {
-      await begin(page, 'Import');
-      await dialog(page)
-        .getByLabel('A CSV, JSON or .xlsx file')
-        .setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
-    }
-    await choose('march.csv', '1,2\n');
+    await chooseFile(page, 'march.csv', '1,2\n');
     await fieldFor(1).selectOption('partId');
     await fieldFor(2).selectOption('discount');
     await press(page, 'Import 1 row');
     await untilText(page, 'Imported 1 row');
 
-    await choose('returns.csv', '3,1\n2,1\n');
+    await chooseFile(page, 'returns.csv', '3,1\n2,1\n');
     await untilText(page, '2 rows: 2 to add');
     const notice = dialog(page).getByRole('alert');
     expect(await notice.innerText()).toMatch(/your import of march\.csv.*only the number of columns/);
@@ -229,10 +224,7 @@ test.each([
 
 test('only the user says whether a first line of words is a header', async () => {
   const page = await visit('#space=towns');
-  await begin(page, 'Import');
-  await dialog(page)
-    .getByLabel('A CSV, JSON or .xlsx file')
-    .setInputFiles({ name: 'towns.csv', mimeType: 'text/csv', buffer: Buffer.from('Oslo\nRome\n') });
+  await chooseFile(page, 'towns.csv', 'Oslo\nRome\n');
   await dialog(page).getByLabel('Field for Oslo').selectOption('name');
   await untilText(page, 'can be a header or a row');
   await dialog(page).locator('input:indeterminate').waitFor();
@@ -240,11 +232,8 @@ test('only the user says whether a first line of words is a header', async () =>
 
 test('a guessed encoding can be corrected, and NULL and a lost zero are questions', async () => {
   const page = await visit('#space=towns');
-  await begin(page, 'Import');
   const buffer = Buffer.from('id,name,zip,note\n1,W\xEAgry,1581,NULL\n', 'latin1');
-  await dialog(page)
-    .getByLabel('A CSV, JSON or .xlsx file')
-    .setInputFiles({ name: 'towns.csv', mimeType: 'text/csv', buffer });
+  await chooseFile(page, 'towns.csv', buffer);
   await untilText(
     page,
     'The file is read as Windows-1252, so line 2 has "Wêgry". If that is wrong, choose above',
