@@ -1,5 +1,5 @@
 import { beforeAll } from 'vitest';
-import { waitFor } from '../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../tools/testkit/wait-for-schema.js';
 import { type TestCluster, useCluster, withSettings } from './cluster.js';
 import { type WriteRequest, writeRequest } from './writes.js';
 
@@ -39,9 +39,7 @@ export function useExistingSpaces(spaces: object, create: string) {
   const cluster = useCluster({ names: ['instance001'], adjust: withSettings({ spaces }) });
   const calls = callsTo(cluster, () => 'instance001');
   beforeAll(async () => {
-    await waitFor('the leader has made its spaces', () =>
-      calls.run(`return require('records.schema.schema').is_ensured()`),
-    );
+    await waitForSchema(cluster());
     await calls.run(create);
   });
   return calls;

@@ -6,7 +6,7 @@ import { prepareStepCall, stepRefusalCodes } from '../../../src/admin/steps/step
 import { stepTable, type NodeStepArguments, type NodeStepName } from '../../../src/admin/steps/step-table.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 
@@ -62,8 +62,7 @@ describe.each(versions)('a node of the %s version', (version) => {
       cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
     }
     await cluster.restart(node);
-    await cluster.waitForLeader();
-    await waitFor('the space exists', () => lua(`return require('records.schema.schema').is_ensured()`));
+    await waitForSchema(cluster);
   });
   afterAll(() => cluster.stop());
 

@@ -61,7 +61,7 @@ const startNode = async (spaces: Spaces, keep: Keep): Promise<TestCluster> =>
 
 const schemaState = z.object({ version: z.number(), stored: z.unknown(), problems: z.array(z.string()) });
 
-const waitForSchema = (cluster: TestCluster, isReady: (state: z.infer<typeof schemaState>) => boolean) =>
+const waitForDiagnosis = (cluster: TestCluster, isReady: (state: z.infer<typeof schemaState>) => boolean) =>
   waitFor('the node has updated its schema', async () => {
     const state = schemaState.parse((await cluster.call('a1', 'records.diagnosis'))['schema']);
     if (!isReady(state)) throw new Error(JSON.stringify(state));
@@ -71,9 +71,9 @@ const waitForSchema = (cluster: TestCluster, isReady: (state: z.infer<typeof sch
 async function startExisting(given: Spaces, keep: Keep, options: { engine?: 'vinyl' }): Promise<TestCluster> {
   const spaces = mapSpaces(given, unsharded);
   const cluster = await startNode(mapSpaces(spaces, existing), keep);
-  await waitForSchema(cluster, ({ stored, version }) => stored === version);
+  await waitForDiagnosis(cluster, ({ stored, version }) => stored === version);
   await cluster.evaluate('a1', creationOf(spaces, options));
-  await waitForSchema(cluster, ({ problems }) => problems.length === 0);
+  await waitForDiagnosis(cluster, ({ problems }) => problems.length === 0);
   return cluster;
 }
 

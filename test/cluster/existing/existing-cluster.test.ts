@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
@@ -60,7 +61,7 @@ async function startNode(adjust: Adjust) {
     () => node,
   );
   await waitFor('the node is writable', () => calls.run('return not box.info.ro').catch(() => false));
-  return { ...calls, edit };
+  return { ...calls, cluster, edit };
 }
 
 async function adoptShop(adjust?: Adjust) {
@@ -140,12 +141,10 @@ test.runIf(isTarantool3).each<[string, Adjust]>([
 
 test('a node starts with an invalid declaration and serves the rest; a reload cannot add a mistake', async () => {
   const rooms = { fields: fieldsOf('id:unsigned title:text') };
-  const { add, edit, problems, run } = await startNode(
+  const { add, cluster, edit, problems, run } = await startNode(
     withSettings({ spaces: { rooms, notes: spaces.notes } }),
   );
-  await waitFor('the leader has made its spaces', () =>
-    run(`return require('records.schema.schema').is_ensured()`),
-  );
+  await waitForSchema(cluster);
   const message = 'spaces.rooms.fields[1].type: must be string, not text';
   expect(await problems()).toEqual([message]);
   await expect(add('rooms', [1, 'Blue'])).rejects.toMatchObject({ message });

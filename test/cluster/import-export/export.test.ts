@@ -1,6 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
@@ -53,11 +54,7 @@ const patience = { timeoutMs: 30_000 };
 const lineOfShelf = (shelf: number) => `Köln,${shelf}`;
 
 beforeAll(async () => {
-  await waitFor(
-    'the leader has made its spaces',
-    () => onLeader(`return require('records.schema.schema').is_ensured()`),
-    patience,
-  );
+  await waitForSchema(cluster());
   await onLeader(`
     local racks = box.schema.space.create('racks', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'label', 'any'}}})
     racks:create_index('primary', {parts = {'city', 'shelf'}})

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -57,7 +58,7 @@ const run = (chunk: string) => cluster().evaluate('instance001', chunk);
 const rowsIn = async (file: string, caller = ann) => linesOf(await download(caller, file));
 
 beforeAll(async () => {
-  await waitFor('the spaces exist', () => run(`return require('records.schema.schema').is_ensured()`));
+  await waitForSchema(cluster());
   await run(`
     local tickets = box.schema.space.create('tickets', {engine = 'vinyl', format = {{'id', 'unsigned'}, {'name', 'string'}}})
     tickets:create_index('primary', {sequence = true})`);

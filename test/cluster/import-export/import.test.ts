@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -50,7 +51,7 @@ const rowsOf = async (space: string, caller = bob) => linesOf(await download(cal
 
 beforeAll(async () => {
   const run = (chunk: string) => cluster().evaluate('instance001', chunk);
-  await waitFor('the spaces exist', () => run(`return require('records.schema.schema').is_ensured()`));
+  await waitForSchema(cluster());
   await run(`
     local format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'count', 'unsigned'}}
     local stock = box.schema.space.create('stock', {format = format})

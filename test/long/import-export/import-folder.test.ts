@@ -2,7 +2,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { csvOf, holdReplies } from '../../cluster/import-export/imports.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -56,7 +56,7 @@ async function evaluate(code: string) {
 }
 
 async function createFolder(name: string, files: Readonly<Record<string, string>>): Promise<string> {
-  await waitFor('the spaces exist', () => evaluate(`return require('records.schema.schema').is_ensured()`));
+  await waitForSchema(cluster());
   const folder = join(cluster().directory, name);
   await mkdir(folder);
   for (const [fileName, text] of Object.entries(files)) await writeFile(join(folder, fileName), text);

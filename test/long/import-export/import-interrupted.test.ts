@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { maxFileBytes } from '../../../src/import-export/import/options.js';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { Launched } from '../../support/processes/launched.js';
@@ -39,9 +39,7 @@ async function run(...args: readonly string[]) {
 /** Its rows have no id, so nothing but the import keeps them from being doubled. */
 async function prepare(name: string, count: number) {
   const [path, leader] = [join(cluster().directory, `${name}.csv`), await cluster().waitForLeader()];
-  await waitFor('the spaces exist', () =>
-    cluster().evaluate(leader, `return require('records.schema.schema').is_ensured()`),
-  );
+  await waitForSchema(cluster());
   await writeFile(path, csvOf('text', count, String));
   return { path, leader, texts: Array.from({ length: count }, (_, at) => at + 1).join() };
 }

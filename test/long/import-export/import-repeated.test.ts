@@ -2,7 +2,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { csvOf } from '../../cluster/import-export/imports.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -37,9 +37,7 @@ const evaluate = (chunk: string, ...args: readonly unknown[]) =>
   cluster().evaluate('instance001', chunk, ...args);
 let folder = '';
 
-beforeAll(() =>
-  waitFor('the spaces exist', () => evaluate(`return require('records.schema.schema').is_ensured()`)),
-);
+beforeAll(() => waitForSchema(cluster()));
 beforeEach(async () => {
   folder = await mkdtemp(join(cluster().directory, 'files-'));
 });

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { csvOf, holdBatch } from '../../cluster/import-export/imports.js';
 import { commandFor, expectExit } from '../../support/backups.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -29,11 +29,6 @@ const evaluate = (code: string) => cluster().evaluate('n1', code);
 const launchImport = (folder: string, ...options: string[]) =>
   commandFor(cluster(), ['import', pathOf(folder), ...options]);
 
-async function waitForSpaces(): Promise<void> {
-  await cluster().waitForLeader();
-  await waitFor('the spaces exist', () => evaluate(`return require('records.schema.schema').is_ensured()`));
-}
-
 async function createFolder(name: string, files: Readonly<Record<string, string>>): Promise<void> {
   await mkdir(pathOf(name));
   for (const [fileName, text] of Object.entries(files)) await writeFile(join(pathOf(name), fileName), text);
@@ -49,7 +44,7 @@ async function interruptAt(batch: string, folder: string, ...options: string[]):
 }
 
 beforeAll(async () => {
-  await waitForSpaces();
+  await waitForSchema(cluster());
   await createFolder('cycle', {
     'stores.csv': csvOf('id,manager', 600, (id) => `${id},${601 - id}`),
     'staff.csv': csvOf('id,store', 600, (id) => `${id},${id}`),
@@ -73,7 +68,7 @@ beforeAll(async () => {
   await cluster().wipe('n1');
   await expectExit(commandFor(cluster(), ['restore', pathOf('backup')]), 0);
   await cluster().restart('n1');
-  await waitForSpaces();
+  await waitForSchema(cluster());
 }, 120_000);
 
 test('the references of a cycle that the restore took away are not skipped, and all files name their losses', async () => {

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
@@ -46,9 +47,7 @@ const createRows = `
 const cluster = useCluster({ names: ['a1'], adjust: withSettings({ spaces }) });
 let gateway: TestGateway;
 beforeAll(async () => {
-  await waitFor('the leader has made its spaces', () =>
-    cluster().evaluate('a1', `return require('records.schema.schema').is_ensured()`),
-  );
+  await waitForSchema(cluster());
   await cluster().evaluate('a1', createRows);
   gateway = await startGateway(cluster());
 });

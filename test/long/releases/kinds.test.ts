@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
@@ -32,9 +33,7 @@ let gateway: GatewayProcess;
 
 beforeAll(async () => {
   const leader = await cluster().waitForLeader();
-  await waitFor('the space exists', () =>
-    cluster().evaluate(leader, "return require('records.schema.schema').is_ensured()"),
-  );
+  await waitForSchema(cluster());
   const insert = `box.atomic(function(last)
     require('records.catalog.triggers').skip_transaction()
     for id = last - 999, last do box.space.books:replace({id, 'Book ' .. id, id, 'NEW', '2026-01-31 12:00:00Z', 'Note'}) end

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens } from '../../support/callers.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
@@ -52,13 +53,12 @@ async function askAsAnn(query: string) {
   }
 }
 
-const isAgreed = () => lua(`return box.info.uptime > 3 and require('records.schema.schema').is_ensured()`);
-
 async function restartNode(): Promise<void> {
   await cluster().kill('instance001');
   await cluster().restart('instance001');
   // From then on, a leader can forget the earlier declaration.
-  await waitFor('the node has run for a while', isAgreed, patience);
+  await waitFor('the node has run for a while', () => lua('return box.info.uptime > 3'), patience);
+  await waitForSchema(cluster());
 }
 
 describe('the list of a reference without inverse', () => {

@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -26,10 +26,7 @@ describe.runIf(archive.status === 0)('a release reaches nodes of version 0.5.0',
     cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
     await cluster.restart(...cluster.names);
     await waitForLinks(cluster);
-    const leader = await cluster.waitForLeader();
-    await waitFor('the space exists', () =>
-      cluster.evaluate(leader, `return require('records.schema.schema').is_ensured()`),
-    );
+    await waitForSchema(cluster);
     cluster.setApplication(bundledApplicationDir);
     await cluster.kill(upgraded, 'SIGTERM');
     await cluster.restart(upgraded);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { commandFor, expectExit } from '../../support/backups.js';
 import { type Caller, callerOf } from '../../support/callers.js';
@@ -51,8 +52,7 @@ beforeAll(async () => {
     JWT_ROLE_PERMISSIONS: 'editor=labels:write',
     ANONYMOUS_PERMISSIONS: 'none',
   };
-  const isEnsured = () => onLeader(cluster(), `return require('records.schema.schema').is_ensured()`);
-  await waitFor('the leader has made its spaces', isEnsured);
+  await waitForSchema(cluster());
   gateway = await GatewayProcess.start(cluster().definition.path, environment);
   visitor = callerOf(gateway.url);
   user = callerOf(gateway.url, await tokens.token({ claims: { roles: [] } }));

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect } from 'vitest';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { run } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
 import { onLeader } from '../../support/changes.js';
@@ -14,10 +14,9 @@ export function useProject(firstSpaces: object, options: ClusterOptions = {}) {
   let released = firstSpaces;
   let gateway: GatewayProcess;
   const lua = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
-  const isEnsured = () => lua(`return require('records.schema.schema').is_ensured()`);
 
   beforeAll(async () => {
-    await waitFor('the leader has made its spaces', isEnsured, patience);
+    await waitForSchema(cluster());
     gateway = await GatewayProcess.start(cluster().definition.path);
   });
   afterAll(() => gateway.end('SIGKILL'));

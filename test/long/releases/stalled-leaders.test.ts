@@ -5,6 +5,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { findLeader } from '../../../tools/testkit/direct-connections.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { usesVshard } from '../../../tools/testkit/sharded-nodes.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
@@ -78,18 +79,6 @@ async function withStalls(cluster: TestCluster, work: () => Promise<unknown>): P
   return writes.map((write) => write.split(' ')[1] ?? '');
 }
 
-async function waitForSchema(cluster: TestCluster): Promise<void> {
-  const chunk = `return not box.info.ro and require('records.schema.schema').is_ensured()`;
-  for (const { name, nodes } of cluster.definition.replicaSets) {
-    const isEnsured = async () => {
-      const statuses = await cluster.truth(nodes.map((node) => node.name));
-      const leader = findLeader(statuses, nodes.length);
-      return leader !== null && cluster.evaluate(leader, chunk);
-    };
-    await waitFor(`${name} has its spaces`, isEnsured, patience);
-  }
-}
-
 describe.runIf(tarantool.engine !== 'tarantool2')(
   'a stalled leader rejoins',
   { timeout: 3 * patience.timeoutMs },
@@ -99,7 +88,7 @@ describe.runIf(tarantool.engine !== 'tarantool2')(
       onTestFinished(() => cluster.stop());
       const stalls = await withStalls(cluster, async () => {
         await startWithStalls(cluster);
-        await waitForSchema(cluster);
+        await waitForSchema(cluster, patience);
       });
       expect(stalls).toEqual(expect.arrayContaining(['_func', '_index', '_priv', '_sequence', '_space']));
     });
@@ -108,7 +97,7 @@ describe.runIf(tarantool.engine !== 'tarantool2')(
       const cluster = await TestCluster.prepare({ adjust: withSettings({ spaces: firstSpaces }) });
       onTestFinished(() => cluster.stop());
       await startWithStalls(cluster);
-      await waitForSchema(cluster);
+      await waitForSchema(cluster, patience);
       await waitForLinks(cluster);
       await cluster.reconfigure(withSettings({ spaces: secondSpaces }));
       const stalls = await withStalls(cluster, async () => {
@@ -128,7 +117,7 @@ describe.runIf(tarantool.engine !== 'tarantool2')(
         onTestFinished(() => cluster.stop());
         const stalls = await withStalls(cluster, async () => {
           await startWithStalls(cluster);
-          await waitForSchema(cluster);
+          await waitForSchema(cluster, patience);
         });
         expect(stalls).toContain('_bucket');
       },

@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
-import { groupByShard, startShardNodes, withSharding } from '../../../tools/testkit/sharded-nodes.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import {
+  groupByShard,
+  startShardNodes,
+  withSharding,
+  shardOf,
+} from '../../../tools/testkit/sharded-nodes.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
@@ -42,7 +47,7 @@ async function restart(adjust: Adjust, names = ['b1']): Promise<void> {
   await cluster.nodes.reconfigure(adjust);
   for (const name of names) await cluster.nodes.kill(name);
   await cluster.nodes.restart(...names);
-  await Promise.all(names.map(waitForSchema));
+  await waitForSchema(cluster.nodes, { replicaSets: names.map(shardOf) });
 }
 
 async function ask(query: string): Promise<unknown> {
@@ -54,10 +59,6 @@ async function ask(query: string): Promise<unknown> {
   }
 }
 
-const waitForSchema = (node: string) =>
-  waitFor(`${node} has its schema`, () =>
-    cluster.nodes.evaluate(node, "return require('records.schema.schema').is_ensured()"),
-  );
 const eventually = (read: () => Promise<unknown>) => expect.poll(read, { timeout: 20_000 });
 const stored = (node: string, space = 'orders') =>
   cluster.nodes.evaluate(node, 'return box.space[...]:select()', space);
@@ -70,7 +71,7 @@ beforeAll(async () => {
     await TestCluster.prepare({ names: ['b1'], adjust: configuration({ orders: plain }, null) }),
   );
   await startShardNodes(cluster.nodes, ['b1']);
-  await waitForSchema('b1');
+  await waitForSchema(cluster.nodes, { replicaSets: ['shard-b'] });
 });
 afterAll(() => cluster.nodes.stop());
 
@@ -116,7 +117,7 @@ test('a new shard creates neither buckets nor first rows, and stores later field
   await nodes.kill('a1');
   await nodes.wipe('a1');
   await nodes.restart('a1');
-  await waitForSchema('a1');
+  await waitForSchema(cluster.nodes, { replicaSets: ['shard-a'] });
   await cluster.moveBucket(3, 'shard-a');
   await eventually(() => stored('a1')).toEqual([[2, 1, 3, 'fresh']]);
 });
@@ -141,7 +142,7 @@ test('a later field is written, read and sorted on all shards', async () => {
 test('a later reference is not reported for a row on another shard', async () => {
   const parent = { ...fields[1], references: 'orders' };
   await reload(configuration({ orders: { ...orders, fields: [id, parent, state] } }));
-  await Promise.all(cluster.nodes.names.map(waitForSchema));
+  await waitForSchema(cluster.nodes);
   expect(await problemsOn('a1')).toEqual([]);
   expect(await problemsOn('b1')).toEqual(['parent_id of row 3 refers to no row of orders']);
   await cluster.nodes.evaluate('b1', 'box.space.orders:delete(3)');
@@ -157,7 +158,7 @@ test.each([
   ],
 ])('a sharding key that is %s is a problem, and no bucket leaves', async (_, spaces, problem) => {
   await reload(configuration(spaces), ['b1']);
-  await waitForSchema('b1');
+  await waitForSchema(cluster.nodes, { replicaSets: ['shard-b'] });
   expect(await problemsOn('b1')).toEqual([expect.stringContaining(problem)]);
   expect(await cluster.trySending(2, 'shard-a')).toContain('Bucket 2 cannot move now');
 });
@@ -203,7 +204,7 @@ test('no bucket leaves while a space of another program has the index of vshard,
 test('the rows of a space with a field bucket_id stay, also those of a bucket that has just left', async () => {
   const finish = await cluster.pauseMove(5, 'shard-a', 'arrived');
   await reload(configuration({ ...sharded, files }));
-  await Promise.all(cluster.nodes.names.map(waitForSchema));
+  await waitForSchema(cluster.nodes);
   await onHome('box.space.files:insert({8, 5}) box.space.files:insert({9, 2})');
   await onHome('vshard.storage.internal.errinj.ERRINJ_BUCKET_GC_PAUSE = false');
   await eventually(() => cluster.nodes.readLogs()).toMatch(/(garbage|not moved).*the rows of files/);

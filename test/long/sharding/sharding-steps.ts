@@ -4,7 +4,7 @@ import { type ConfigMap, mergeScopes } from '../../../src/config/scopes.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import type { Adjust } from '../../../tools/testkit/private-config.js';
 import { waitForShardLeader } from '../../../tools/testkit/sharded-nodes.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import type { TestCluster } from '../../support/cluster.js';
 
 export const isFullSize = process.env['FULL_SIZE'] !== undefined;
@@ -32,9 +32,7 @@ export const withBlocks =
 
 export async function fill(cluster: TestCluster): Promise<void> {
   const leader = await cluster.waitForLeader();
-  await waitFor('the schema is created', () =>
-    cluster.evaluate(leader, "return require('records.schema.schema').is_ensured()"),
-  );
+  await waitForSchema(cluster);
   const insert = `box.atomic(function(last)
     for id = last - 999, last do box.space.employees:replace({id, 'Employee ' .. id, 'First', id}) end
   end, ...)`;

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { callerOf } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
@@ -33,9 +33,7 @@ let gateway: GatewayProcess;
 
 beforeAll(async () => {
   leader = await cluster().waitForLeader();
-  await waitFor('the space exists', () =>
-    cluster().evaluate(leader, "return require('records.schema.schema').is_ensured()"),
-  );
+  await waitForSchema(cluster());
   await cluster().evaluate(leader, 'box.space.buyers:insert({1})');
   gateway = await GatewayProcess.start(cluster().definition.path, { RATE_LIMIT: '0' });
 });

@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
@@ -43,9 +44,7 @@ test('older rows get the time once, and so do those of another program', async (
   );
 
   // A new leader also looks once for the rows of other programs, and would fill this row if it came earlier.
-  await waitFor('the leader has looked at all rows', () =>
-    cluster().evaluate('a1', "return require('records.schema.schema').is_ensured()"),
-  );
+  await waitForSchema(cluster());
   await cluster().evaluate('a1', 'box.space.notes:insert({151})');
   await expect(gateway.ask('{ note(id: 151) { updatedAt } }')).rejects.toMatchObject({
     extensions: { code: 'INVALID_STORED_VALUE' },

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
@@ -60,9 +60,7 @@ let role: TestGateway;
 let plain: TestGateway;
 
 beforeAll(async () => {
-  await waitFor('the leader has made its spaces', () =>
-    run(`return require('records.schema.schema').is_ensured()`),
-  );
+  await waitForSchema(cluster());
   await run(await readFile(new URL('stored-forms.lua', import.meta.url), 'utf8'));
   const path = join(cluster().directory, 'plain.yaml');
   await writeFile(

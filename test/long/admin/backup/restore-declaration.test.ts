@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { readManifest, writeManifest } from '../../../../src/admin/backup/manifest.js';
+import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { commandFor, expectExit } from '../../../support/backups.js';
 import { TestCluster, useCluster, withSettings } from '../../../support/cluster.js';
@@ -174,9 +175,7 @@ test('the plan names what more users can read than in the backup', async () => {
   const spaces = { notes: { fields: [id, text], read: { text: { claim: 'sub' } } } };
   const ruled = await TestCluster.start({ names: ['n1'], adjust: withSettings({ spaces }) });
   onTestFinished(() => ruled.stop());
-  await waitFor('the space exists', () =>
-    ruled.evaluate('n1', `return require('records.schema.schema').is_ensured()`),
-  );
+  await waitForSchema(ruled);
   const backup = join(ruled.directory, 'backup');
   await expectExit(commandFor(ruled, ['backup', backup]), 0);
 

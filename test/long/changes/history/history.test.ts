@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { onLeader } from '../../../support/changes.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
@@ -34,11 +35,7 @@ const spaces = {
 const cluster = useCluster({ adjust: withSettings({ spaces }) });
 const lua = (chunk: string, ...args: readonly unknown[]) => onLeader(cluster(), chunk, ...args);
 beforeAll(async () => {
-  await waitFor(
-    'the leader has made its spaces',
-    () => lua(`return require('records.schema.schema').is_ensured()`),
-    patience,
-  );
+  await waitForSchema(cluster());
   await lua(`
     local create = require('records.storage.internal_spaces').create
     create('racks', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'load', 'double'}}}):create_index('primary', {parts = {'city', 'shelf'}})

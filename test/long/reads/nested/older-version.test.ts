@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { packageRoot } from '../../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
+import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { run } from '../../../support/adopted.js';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
@@ -15,7 +16,7 @@ import { seed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
 import { Dice } from './dice.js';
 import { generateWorld } from './generate-world.js';
-import { firstNode, startWorld, waitForSchema } from './world-cluster.js';
+import { firstNode, startWorld } from './world-cluster.js';
 
 /* The gateway and the nodes of version 0.5.0, which must be in the Git history, beside those of this version. */
 

@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
 import { startShardNodes } from '../../../../tools/testkit/sharded-nodes.js';
-import { waitFor } from '../../../../tools/testkit/wait-for.js';
+import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { TestCluster, withSettings } from '../../../support/cluster.js';
 import { startGateway } from '../../../support/gateway.js';
 import { ShardedCluster } from '../../../support/sharded-cluster.js';
@@ -42,12 +42,6 @@ async function startShards(world: World): Promise<TestCluster> {
   await addRows(nodes, world);
   await sharded.spreadBuckets();
   return nodes;
-}
-
-export async function waitForSchema(cluster: TestCluster): Promise<void> {
-  await waitFor('the spaces exist', () =>
-    cluster.evaluate(firstNode, `return require('records.schema.schema').is_ensured()`),
-  );
 }
 
 async function createVinylSpace(cluster: TestCluster, space: Space): Promise<void> {

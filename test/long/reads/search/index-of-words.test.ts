@@ -5,6 +5,7 @@ import { bundledApplicationDir } from '../../../../src/node-setup/node-command.j
 import { packageRoot } from '../../../../src/base/package-root.js';
 import type { Adjust } from '../../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../../tools/testkit/repeat-until-aborted.js';
+import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { run } from '../../../support/adopted.js';
 import { callerOf } from '../../../support/callers.js';
@@ -61,9 +62,7 @@ async function restart(name: string): Promise<void> {
 }
 
 test('a release adds search to a filled space while clients write', async () => {
-  await waitFor('the space exists', () =>
-    onLeader(cluster(), "return require('records.schema.schema').is_ensured()"),
-  );
+  await waitForSchema(cluster());
   const insert = `box.atomic(function(last)
     require('records.catalog.triggers').skip_transaction()
     for id = last - 999, last do box.space.articles:insert({id, 'Story n' .. id}) end
