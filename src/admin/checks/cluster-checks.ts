@@ -1,3 +1,4 @@
+import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { findRequiredUpgrade } from '../../config/options/versions.js';
 import { computeQuorum } from '../../replicaset/leadership.js';
@@ -9,7 +10,6 @@ import {
   type ClusterFacts,
   type ReachableNode,
   listDiagnosedNodes,
-  groupNodesBy,
   deriveLeadership,
   listReachableNodes,
 } from './cluster-facts.js';
@@ -208,7 +208,7 @@ function computeClockLeadSeconds(node: ReachableNode, peer: ReachableNode): numb
 }
 
 function checkNodeVersions(facts: ClusterFacts): readonly CheckVerdict[] {
-  const nodesByVersion = groupNodesBy(listReachableNodes(facts), ({ status }) =>
+  const nodesByVersion = groupBy(listReachableNodes(facts), ({ status }) =>
     removeBuildSuffix(status.version),
   );
   const findings = [...nodesByVersion.keys()].map(checkVersion);

@@ -112,20 +112,6 @@ function toNodeView({ name, uri, isAnonymous, result }: NodeFacts): NodeView {
   };
 }
 
-export function groupNodesBy<Node>(
-  nodes: readonly Node[],
-  getKey: (node: Node) => string,
-): ReadonlyMap<string, readonly Node[]> {
-  const groups = new Map<string, Node[]>();
-  for (const node of nodes) {
-    const key = getKey(node);
-    const group = groups.get(key) ?? [];
-    group.push(node);
-    groups.set(key, group);
-  }
-  return groups;
-}
-
 /** A healthy node replies in milliseconds, over a slow network in some hundreds. */
 const timeoutMs = 3_000;
 /** How often the diagnosis is requested. The call with the shortest round trip measures the node's clock best. */

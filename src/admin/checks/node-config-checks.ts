@@ -1,3 +1,4 @@
+import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
 import type { NodeDiagnosis, PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
@@ -5,7 +6,6 @@ import {
   type ClusterFacts,
   type DiagnosedNode,
   listDiagnosedNodes,
-  groupNodesBy,
   listReachableNodes,
 } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
@@ -87,10 +87,7 @@ function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerd
 }
 
 function checkFencing(facts: ClusterFacts): readonly CheckVerdict[] {
-  const nodesByMode = groupNodesBy(
-    listDiagnosedNodes(facts),
-    ({ diagnosis }) => diagnosis.fencing ?? 'unknown',
-  );
+  const nodesByMode = groupBy(listDiagnosedNodes(facts), ({ diagnosis }) => diagnosis.fencing ?? 'unknown');
   return [...nodesByMode].map(([mode, nodes]) => {
     const text = `${mode} on ${joinItemNames(nodes)}`;
     if (mode === 'strict') return ok(text);
@@ -150,7 +147,7 @@ function groupByDefects(
   nodes: readonly DiagnosedNode[],
   listDefects: (diagnosis: NodeDiagnosis) => readonly string[],
 ): readonly { defects: string; nodeNames: string }[] {
-  const groups = groupNodesBy(nodes, ({ diagnosis }) => listDefects(diagnosis).join(', '));
+  const groups = groupBy(nodes, ({ diagnosis }) => listDefects(diagnosis).join(', '));
   return [...groups]
     .filter(([defects]) => defects !== '')
     .map(([defects, group]) => ({ defects, nodeNames: joinItemNames(group) }));
@@ -175,7 +172,7 @@ function checkSchemaVersion(nodes: readonly DiagnosedNode[]): CheckVerdict {
   const storedVersion = Math.max(...nodes.map(({ diagnosis }) => diagnosis.schema.stored ?? 0));
   const storedText = `schema version ${storedVersion || 'none'}`;
 
-  const nodesByCodeVersion = groupNodesBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
+  const nodesByCodeVersion = groupBy(nodes, ({ diagnosis }) => String(diagnosis.schema.version));
   if (nodesByCodeVersion.size > 1) {
     const versions = [...nodesByCodeVersion].map(
       ([version, group]) => `${version} on ${joinItemNames(group)}`,

@@ -1,5 +1,6 @@
+import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
-import { type ClusterFacts, type ReachableNode, groupNodesBy, listReachableNodes } from './cluster-facts.js';
+import { type ClusterFacts, type ReachableNode, listReachableNodes } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
 /** The time within which a release is expected to finish. The alert DeclarationsDiffer waits just as long. */
@@ -35,7 +36,7 @@ const describeGroups = (groups: ReadonlyMap<string, readonly ReachableNode[]>): 
   [...groups].map(([value, nodes]) => `${value} on ${joinItemNames(nodes)}`).join('; ');
 
 function findDifferentPackages(nodes: readonly ReachableNode[]): readonly CheckVerdict[] {
-  const nodesByVersion = groupNodesBy(nodes, ({ status }) => status.packageVersion ?? 'an older one');
+  const nodesByVersion = groupBy(nodes, ({ status }) => status.packageVersion ?? 'an older one');
   if (nodesByVersion.size <= 1) return [];
   return [
     warning(
@@ -53,7 +54,7 @@ function findDifferentDeclarations(nodes: readonly ReachableNode[]): readonly Ch
     mayBeReleasing ? warning(`${text} (a release can be in progress)`, fix) : error(text, fix);
   const findings: CheckVerdict[] = [];
 
-  const nodesByHash = groupNodesBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
+  const nodesByHash = groupBy(nodes, ({ status }) => status.declaration?.hash ?? 'none reported');
   if (nodesByHash.size > 1) {
     const hasOutdatedNodes = declarations.length < nodes.length;
     const fix = hasOutdatedNodes ? `upgrade the nodes that report none, ${releaseAdvice}` : releaseAdvice;

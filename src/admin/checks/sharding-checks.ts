@@ -1,3 +1,4 @@
+import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { findKeyConflict, sameConfigAdvice } from '../../records/store/sharded/sharding-conflict.js';
 import { type BucketReport, reportBuckets } from '../../shards/bucket-report.js';
@@ -7,7 +8,6 @@ import {
   type ClusterFacts,
   listDiagnosedNodes,
   splitFactsByShard,
-  groupNodesBy,
   deriveLeadership,
   listReachableNodes,
 } from './cluster-facts.js';
@@ -22,7 +22,7 @@ export const shardingChecks: Readonly<Record<string, DeploymentCheck<ClusterFact
     rule: 'Nodes and gateway have the same `sharding.bucket_count`, or none.',
     run: (facts) => {
       const configuredCount = describeBucketCount(facts.cluster.bucketCount);
-      const nodesByCount = groupNodesBy(listReachableNodes(facts), ({ status }) =>
+      const nodesByCount = groupBy(listReachableNodes(facts), ({ status }) =>
         describeBucketCount(status.buckets?.count ?? null),
       );
       return [...nodesByCount]

@@ -1,7 +1,8 @@
+import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import type { NodeMemory } from '../../tarantool/node-status.js';
 import { archiveCheck } from './archive-check.js';
-import { type ClusterFacts, listDiagnosedNodes, groupNodesBy, listReachableNodes } from './cluster-facts.js';
+import { type ClusterFacts, listDiagnosedNodes, listReachableNodes } from './cluster-facts.js';
 import { expiryCheck } from './expiry-checks.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
@@ -23,7 +24,7 @@ export const storageChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts
   durability: {
     rule: 'Acknowledged writes survive a power failure of all hosts: `wal.mode: fsync`.',
     run: (facts) => {
-      const nodesByMode = groupNodesBy(
+      const nodesByMode = groupBy(
         listDiagnosedNodes(facts),
         ({ diagnosis }) => diagnosis.walMode ?? 'unknown',
       );
