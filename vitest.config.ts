@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { SkipReporter } from './tools/gate/skip-reporter.js';
 
 // type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
 const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];
@@ -42,6 +43,12 @@ const project = (
     setupFiles: ['test/support/setup/seed.ts'],
     include: [`test/${folder}/**/*.test.ts`],
     exclude,
+    tags: [
+      {
+        name: 'tarantool-2',
+        description: 'The gate runs this long test on Tarantool 2, even if it has Tarantool 3.',
+      },
+    ],
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
     pool: 'forks' as const,
@@ -53,10 +60,15 @@ const project = (
 const main = { stage: 'main', timeoutMs: 120_000 } as const;
 const long = { timeoutMs: 300_000, globalSetup: [tarantool, build, haproxy, browser] };
 
+/** This file tests nothing: test/compatibility/README.md. */
+const releaseRecorder = 'test/compatibility/record.test.ts';
+const isRecordingRelease = process.env['RELEASE'] !== undefined;
+
 export default defineConfig({
   test: {
     // Otherwise each project compiles the sources again.
     experimental: { fsModuleCache: true, fsModuleCachePath: 'dist/.test-modules' },
+    reporters: ['default', new SkipReporter(process.env['TEST_RESULTS'])],
     projects: [
       project('unit', { stage: 'unit', timeoutMs: 5_000 }),
       // The longest file, which must start first.
@@ -64,7 +76,7 @@ export default defineConfig({
       project('main', {
         ...main,
         folder: '{browser,cluster,compatibility,contract}',
-        exclude: ['test/cluster/cases/**'],
+        exclude: ['test/cluster/cases/**', ...(isRecordingRelease ? [] : [releaseRecorder])],
         globalSetup: [tarantool, build, browser],
       }),
       // Only in `npm run test:all`.

@@ -1,14 +1,12 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../support/cluster.js';
+import { needs } from '../support/needs.js';
 import { waitForReplication } from '../support/replication.js';
-import { findTestTarantool } from '../support/tarantool.js';
 import { withConfigOf } from './releases.js';
 
 /* During an upgrade, nodes of version 0.1 call functions that have other names and replies today. Tarantool 2.6 elects by others. */
 
-const { engine } = await findTestTarantool();
-
-describe.runIf(engine === 'tarantool3')('a node of version 0.1', () => {
+describe('a node of version 0.1', needs('Tarantool 3'), () => {
   const cluster = useCluster({ adjust: withConfigOf('0.1.0', 'tarantool3') });
   let leader: string;
   let term: number;

@@ -66,7 +66,7 @@ async function copyData(from: string, to: string): Promise<void> {
   for (const name of names.filter(isNeeded)) await cp(join(from, name), join(to, name));
 }
 
-test.runIf(version !== '')('this version is recorded', async () => {
+test('this version is recorded', async () => {
   const { engine } = await findTestTarantool();
   const directory = releasedFile(version, engine);
   await mkdir(directory, { recursive: true });

@@ -45,9 +45,8 @@ describe.each(releases)('version %s', (version) => {
       expect(await stage.gateway.ask(query, variables)).toEqual(data);
   });
 
-  test.runIf(existsSync(releasedFile(version, 'tarantool3', 'changes.json')))(
-    'its cursor of changes resumes, with the same events and cursors, and then with new ones',
-    async () => {
+  if (existsSync(releasedFile(version, 'tarantool3', 'changes.json')))
+    test('its cursor of changes resumes, with the same events and cursors, and then with new ones', async () => {
       const { list, changes }: RecordedChanges = JSON.parse(readReleased(version, engine, 'changes.json'));
       const live = await follow([stage.gateway], employees, list);
       await stage.gateway.ask('mutation { updateEmployee(input: {id: 1, salary: 1}) { bookmark } }');
@@ -55,8 +54,7 @@ describe.each(releases)('version %s', (version) => {
         ...changes,
         expect.objectContaining({ kind: 'UPDATED', id: '1' }),
       ]);
-    },
-  );
+    });
 
   test('its idempotency keys are not free for other mutations', async () => {
     const input = '{name: "Other", position: "Other", salary: 1, idempotencyKey: "Employee-0"}';

@@ -2,9 +2,6 @@ import { readFile } from 'node:fs/promises';
 import type { PrivateCluster } from '../../tools/testkit/private-cluster.js';
 import { waitFor } from '../../tools/testkit/wait-for.js';
 import { waitForLinks } from './replication.js';
-import { findTestTarantool } from './tarantool.js';
-
-export const isTarantool3 = (await findTestTarantool()).engine === 'tarantool3';
 
 /** Resolves when all nodes replicate, and none counts as sick. */
 export async function waitForHealth(cluster: PrivateCluster): Promise<void> {

@@ -11,6 +11,7 @@ import {
 } from '../../support/browser/console-page.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 
 const cluster = useCluster();
 const open = useBrowser();
@@ -31,7 +32,7 @@ async function openLoaded() {
   return opened;
 }
 
-describe('the page', () => {
+describe('the page', needs('Chromium'), () => {
   test('loads without errors or requests to other hosts, under a strict Content-Security-Policy', async () => {
     const { page } = await openLoaded();
     await page.locator('[data-testid=link]', { hasText: 'Live' }).waitFor();
@@ -56,7 +57,7 @@ describe('the page', () => {
   });
 });
 
-describe('when the leader is lost', () => {
+describe('when the leader is lost', needs('Chromium'), () => {
   test('the page shows the next leader without a reload', async () => {
     const { page } = await openLoaded();
     await page.evaluate('window.loadedOnce = true');
@@ -89,7 +90,7 @@ describe('when the leader is lost', () => {
   });
 });
 
-describe('employees', () => {
+describe('employees', needs('Chromium'), () => {
   test('are added, changed and removed; errors are displayed at their field', async () => {
     const { page } = await openLoaded();
     await page.getByRole('button', { name: 'Add employee' }).click();

@@ -1,4 +1,3 @@
-import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, readdirSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -9,6 +8,8 @@ import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 
 /* Compares the table of steps with the Lua of a real node: of this version, and of version 0.5.0 if the Git history has it. */
 
@@ -26,11 +27,12 @@ const helperModules = [
   'steps',
   'undo_rows',
 ];
-const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
-const versions = archive.status === 0 ? ['current', '0.5.0'] : ['current'];
 const declareBooks = (fields: string) => ({ books: { fields: fieldsOf(fields) } });
 
-describe.each(versions)('a node of the %s version', (version) => {
+describe('a node of the current version', () => testSteps('current'));
+describe('a node of version 0.5.0', needs('the Git history'), () => testSteps('0.5.0'));
+
+function testSteps(version: 'current' | '0.5.0'): void {
   const isCurrent = version === 'current';
   const calledSteps = new Set<string>();
   let cluster: TestCluster;
@@ -58,36 +60,36 @@ describe.each(versions)('a node of the %s version', (version) => {
       adjust: withSettings({ spaces: declareBooks('id:unsigned') }),
     });
     if (!isCurrent) {
-      execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-      cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
+      cluster.setApplication(extractOlderApplication('0.5.0', cluster.directory));
     }
     await cluster.restart(node);
     await waitForSchema(cluster);
   });
   afterAll(() => cluster.stop());
 
-  test.runIf(isCurrent)('has exactly the steps and the codes that the commands know', async () => {
-    const files = readdirSync(join(bundledApplicationDir, 'records/operator'));
-    const modules = files
-      .map((file) => basename(file, '.lua'))
-      .filter((name) => !helperModules.includes(name));
-    for (const module of modules)
-      expect(
-        await lua(`return package.loaded['records.operator.${module}'] ~= nil`),
-        `${module} is loaded at the start`,
-      ).toBe(true);
+  if (isCurrent)
+    test('has exactly the steps and the codes that the commands know', async () => {
+      const files = readdirSync(join(bundledApplicationDir, 'records/operator'));
+      const modules = files
+        .map((file) => basename(file, '.lua'))
+        .filter((name) => !helperModules.includes(name));
+      for (const module of modules)
+        expect(
+          await lua(`return package.loaded['records.operator.${module}'] ~= nil`),
+          `${module} is loaded at the start`,
+        ).toBe(true);
 
-    const listSteps = `local names = {}
+      const listSteps = `local names = {}
       for _, module in ipairs({...}) do
         for name in pairs(require('records.operator.' .. module)) do table.insert(names, module .. '.' .. name) end
       end
       table.sort(names)
       return names`;
-    expect(await lua(listSteps, ...modules)).toEqual(stepNames);
+      expect(await lua(listSteps, ...modules)).toEqual(stepNames);
 
-    const codes = Object.fromEntries(stepRefusalCodes.map((code) => [code, code]));
-    expect(await lua(`return require('records.operator.steps').CODES`)).toEqual(codes);
-  });
+      const codes = Object.fromEntries(stepRefusalCodes.map((code) => [code, code]));
+      expect(await lua(`return require('records.operator.steps').CODES`)).toEqual(codes);
+    });
 
   test('takes the argument of each step, and returns a result that the table parses', async () => {
     const { hash } = cluster.definition.declaration;
@@ -182,18 +184,18 @@ describe.each(versions)('a node of the %s version', (version) => {
     });
   });
 
-  test.runIf(isCurrent)('refuses a reload during another reload with RELOADING', async () => {
-    await replaceFunction(
-      'config',
-      'info',
-      `function() return {status = 'reload_in_progress', alerts = {}} end`,
-    );
-    await expect(run('release.reload')).rejects.toMatchObject({ code: 'RELOADING' });
-  });
+  if (isCurrent)
+    test('refuses a reload during another reload with RELOADING', async () => {
+      await replaceFunction(
+        'config',
+        'info',
+        `function() return {status = 'reload_in_progress', alerts = {}} end`,
+      );
+      await expect(run('release.reload')).rejects.toMatchObject({ code: 'RELOADING' });
+    });
 
-  test.runIf(!isCurrent)(
-    'whose files were upgraded can be backed up, and otherwise asks for a restart',
-    async () => {
+  if (!isCurrent)
+    test('whose files were upgraded can be backed up, and otherwise asks for a restart', async () => {
       await cluster.kill(node);
       await cluster.restart(node);
       await cluster.waitForLeader();
@@ -213,6 +215,5 @@ describe.each(versions)('a node of the %s version', (version) => {
       const chunk = await run('backup.read', { ...backup, name: snapshot?.files[0] ?? '', offset: 0 });
       await run('backup.finish', backup);
       expect(Buffer.from(chunk ?? '', 'base64url').toString()).toMatch(/^SNAP/);
-    },
-  );
-});
+    });
+}

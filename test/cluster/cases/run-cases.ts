@@ -6,6 +6,7 @@ import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { audience, issuer, TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import type { Keep, Kind } from './kinds.js';
 import { response, runCase, type Send } from './steps.js';
@@ -98,12 +99,10 @@ function describeKind({ traits, start }: Kind): void {
     };
 
   for (const subject of subjects) {
-    describe.runIf(canHave(traits, subject) && !traits.some((trait) => trait === subject.without))(
-      subject.file,
-      () => {
-        for (const [name, steps] of Object.entries(subject.cases))
-          test(name, () => runCase(steps, traits, sendAs));
-      },
-    );
+    if (traits.some((trait) => trait === subject.without)) continue;
+    describe(subject.file, canHave(traits, subject) ? {} : needs('Tarantool 3'), () => {
+      for (const [name, steps] of Object.entries(subject.cases))
+        test(name, () => runCase(steps, traits, sendAs));
+    });
   }
 }

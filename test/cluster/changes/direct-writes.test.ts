@@ -2,12 +2,11 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'v
 import { follow, onLeader, summaryOf, textsOf, withTextSpaces } from '../../support/changes.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { waitForReplication } from '../../support/replication.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 
 /* What other programs write to Tarantool. */
 
-const hasMvcc = (await findTestTarantool()).engine === 'tarantool3';
 const cluster = useCluster({ adjust: withTextSpaces(['notes', 'tags']) });
 const notes = textsOf('note');
 let gateway: TestGateway;
@@ -101,8 +100,9 @@ test('100 writers on few rows, with conflicts and rollbacks: an event for each c
   await live.expectComplete({ writes: { field: 'text', acknowledged, rejected } });
 });
 
-test.runIf(hasMvcc).each(['best-effort', 'read-committed', 'read-confirmed'])(
+test.each(['best-effort', 'read-committed', 'read-confirmed'])(
   'streams with the isolation %s have the order of their commits, and conflict only on the same row',
+  needs('Tarantool 3'),
   async (isolation) => {
     const live = await follow([gateway], notes);
     const commits = await run(`

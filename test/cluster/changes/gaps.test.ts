@@ -12,6 +12,7 @@ import { withConfigOf } from '../../compatibility/releases.js';
 import { startStage } from '../../compatibility/stage.js';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 
 /* Changes of the schema and of the configuration. A subscriber never passes a write that is not recorded. */
 
@@ -116,23 +117,25 @@ test.each([
   await followNotes();
 });
 
-test('writes are recorded while a shutdown stops the role, as Tarantool 3.4 and later do', async ({
-  skip,
-}) => {
-  skip(cluster().tarantool.engine !== 'tarantool3', 'Tarantool 2.6 never stops a role');
-  const live = await followNotes();
-  // Without roles.failover, the leader stays writable.
-  await run(`
+// Tarantool 2.6 never stops a role.
+test(
+  'writes are recorded while a shutdown stops the role, as Tarantool 3.4 and later do',
+  needs('Tarantool 3'),
+  async () => {
+    const live = await followNotes();
+    // Without roles.failover, the leader stays writable.
+    await run(`
     require('roles.failover').stop()
     box.ctl.on_shutdown(function()
       require('roles.records').stop()
       notes:auto_increment({'last'})
     end)`);
-  await cluster().kill(node, 'SIGTERM');
-  await cluster().restart(node);
-  await addNote();
-  expect((await live.expectComplete()).map(({ row }) => row?.['text'])).toEqual(['new', 'last', 'new']);
-});
+    await cluster().kill(node, 'SIGTERM');
+    await cluster().restart(node);
+    await addNote();
+    expect((await live.expectComplete()).map(({ row }) => row?.['text'])).toEqual(['new', 'last', 'new']);
+  },
+);
 
 test('a role that is stopped without a shutdown ends the recording', async () => {
   const live = await followNotes();

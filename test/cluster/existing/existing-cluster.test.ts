@@ -6,6 +6,7 @@ import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The roles arrive on a node that another program has used before. */
@@ -114,7 +115,7 @@ test('nothing that exists is changed, nor planned for a release; what is missing
   ]);
 });
 
-test.runIf(isTarantool3).each<[string, Adjust]>([
+test.each<[string, Adjust]>([
   ['database.use_mvcc_engine: true', (config) => Object.assign(config, { database: {} })],
   [
     'replication.failover: election',
@@ -125,6 +126,7 @@ test.runIf(isTarantool3).each<[string, Adjust]>([
   ],
 ])(
   'without %s, the roles add only their functions, read existing spaces, and say what they need',
+  needs('Tarantool 3'),
   async (line, adjust) => {
     const { add, call, expectUnchanged, problems } = await adoptShop(adjust);
     const refusal = { code: 'NOT_AVAILABLE', message: expect.stringContaining(line) };

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { existing, fieldsOf, useExistingSpaces } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Writes to the spaces of another program, which has rules of its own. */
@@ -167,7 +168,7 @@ test('a trigger that refuses or skips a row rejects the whole write, here in a t
   expect(await write('remove', 'caches', { id: 1 })).toMatchObject({ code: 'INVALID_WRITE' });
 });
 
-test.runIf(isTarantool3)('a foreign key of the owner holds in both directions', async () => {
+test('a foreign key of the owner holds in both directions', needs('Tarantool 3'), async () => {
   await run(
     `box.space.shards:format({{'id', 'unsigned', foreign_key = {user = {space = 'users', field = 1}}}})`,
   );
@@ -188,7 +189,7 @@ test('a space with bucket_id is read only on a storage of vshard', async () => {
 
 const readChanges = (changes = {}) => call('records.get', { space: 'orders', changes });
 
-test.runIf(isTarantool3)('a space is recorded only while it is synchronous', async () => {
+test('a space is recorded only while it is synchronous', needs('Tarantool 3'), async () => {
   expect(
     await run(
       `return box.space['records.changes']:pairs('orders'):any(function(e) return e.kind == 'change' end)`,

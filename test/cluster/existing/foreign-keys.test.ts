@@ -2,10 +2,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { adopt, withRelations } from '../../support/adopted.js';
+import { needs } from '../../support/needs.js';
 import { RealTarantool } from '../../support/node/real-tarantool.js';
-import { findTestTarantool } from '../../support/tarantool.js';
-
-const { engine } = await findTestTarantool();
 
 const script = `
   local function create(name, format, foreign_key)
@@ -39,26 +37,23 @@ const script = `
   end
   box.schema.user.grant('guest', 'read', 'universe')`;
 
-test.skipIf(engine === 'tarantool2')(
-  'adopt proposes the foreign keys, whatever the names suggest',
-  async () => {
-    const node = await RealTarantool.start(script);
-    onTestFinished(() => node.stop());
-    const { stdout, stderr } = await adopt([node.port], { user: 'guest', password: '' });
-    const proposed = [...stdout.matchAll(/name: (\w+).* # references: (.*)/g)];
-    expect(Object.fromEntries(proposed.map(([, name, target]) => [name, target]))).toEqual({
-      owner_id: 'people',
-      team_id: 'people',
-      parent_id: 'tasks',
-      author: 'people (name must end in _id: it refers to a space)',
-      payer_id: 'people (type must be unsigned, as the primary key that it refers to)',
-      tester_id: 'people (needs an index)',
-    });
-    expect(stderr.match(/\S+(?=: its foreign key cannot become a relation)/g)).toEqual([
-      'person_id',
-      expect.stringMatching(/^signer_\w+:signer_\w+$/),
-    ]);
-    const { spaces } = parse(withRelations(stdout)).roles_cfg['roles.records'];
-    expect(parseDeclaration(spaces).problems).toEqual([]);
-  },
-);
+test('adopt proposes the foreign keys, whatever the names suggest', needs('Tarantool 3'), async () => {
+  const node = await RealTarantool.start(script);
+  onTestFinished(() => node.stop());
+  const { stdout, stderr } = await adopt([node.port], { user: 'guest', password: '' });
+  const proposed = [...stdout.matchAll(/name: (\w+).* # references: (.*)/g)];
+  expect(Object.fromEntries(proposed.map(([, name, target]) => [name, target]))).toEqual({
+    owner_id: 'people',
+    team_id: 'people',
+    parent_id: 'tasks',
+    author: 'people (name must end in _id: it refers to a space)',
+    payer_id: 'people (type must be unsigned, as the primary key that it refers to)',
+    tester_id: 'people (needs an index)',
+  });
+  expect(stderr.match(/\S+(?=: its foreign key cannot become a relation)/g)).toEqual([
+    'person_id',
+    expect.stringMatching(/^signer_\w+:signer_\w+$/),
+  ]);
+  const { spaces } = parse(withRelations(stdout)).roles_cfg['roles.records'];
+  expect(parseDeclaration(spaces).problems).toEqual([]);
+});

@@ -3,6 +3,7 @@ import type { NodeStatus } from '../../../src/tarantool/node-status.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
+import { needs } from '../../support/needs.js';
 import { readRows } from '../../support/reads.js';
 import { employeesOn, expectNothingLost, waitForReplication } from '../../support/replication.js';
 import { add, write, writeRequest } from '../../support/writes.js';
@@ -121,11 +122,8 @@ test('a leader whose followers are frozen neither acknowledges a write or its re
   expect(withRow).toEqual([]);
 });
 
-test('a node that has missed writes is not elected', async ({ skip }) => {
-  skip(
-    cluster().tarantool.engine === 'tarantool3',
-    'Tarantool 3 compares logs itself, and a node that starts alone waits for the others before it responds',
-  );
+// Tarantool 3 compares logs itself, and a node that starts alone waits for the others before it responds.
+test('a node that has missed writes is not elected', needs('Tarantool 2'), async () => {
   for (let round = 1; round <= 5; round += 1) {
     const first = await cluster().waitForLeader();
     const [late = '', other = ''] = others(first);

@@ -8,6 +8,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { useCluster } from '../../support/cluster.js';
 import { expectCleanLogs } from '../../support/final-checks.js';
+import { needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 
 /* The fibers of a node outlive their errors, but not their cancellation: Tarantool 3 exits when all have ended. */
@@ -39,11 +40,11 @@ test('only the supervisor starts fibers, unless the caller joins them', async ()
   expect(starters.map(([file]) => file)).toEqual(['replicaset/fibers.lua']);
 });
 
+// Tarantool 2.6 reads without a transaction.
 test.for([
   ['its transaction times out, as on a busy machine', 'require("fiber").sleep(2 * options.timeout)', 'ok'],
   ['it fails', 'box.rollback = function() box.rollback = rollback error("provoked") end', 'TRY_AGAIN'],
-])('linearizable reads go on after one of which %s', async ([, fault, outcome], { skip }) => {
-  skip(cluster().tarantool.engine !== 'tarantool3', 'Tarantool 2.6 reads without a transaction');
+])('linearizable reads go on after one of which %s', needs('Tarantool 3'), async ([, fault, outcome]) => {
   const leader = await cluster().waitForLeader();
   await cluster().evaluate(
     leader,
@@ -100,8 +101,8 @@ test('a fiber continues after an error, which is logged once and counted each ti
   await expect(expectCleanLogs(cluster())).rejects.toThrow('to deeply equal []');
 });
 
-test('Tarantool 2.6: a leader that cannot begin its term resigns', async ({ skip }) => {
-  skip(cluster().tarantool.engine !== 'tarantool2', 'Tarantool 3 promotes its leaders itself');
+// Tarantool 3 promotes its leaders itself.
+test('Tarantool 2.6: a leader that cannot begin its term resigns', needs('Tarantool 2'), async () => {
   const leader = await cluster().waitForLeader();
   const followers = cluster().names.filter((name) => name !== leader);
   const failOnce = `

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Load } from '../../support/load/load.js';
+import { needs } from '../../support/needs.js';
 import { expectNothingLost, waitForReplication } from '../../support/replication.js';
 
 const cluster = useCluster();
@@ -17,33 +18,37 @@ const openManyFiles = `
   for _ = 1, 1100 do require('fio').open('/dev/null') end
 `;
 
-test('a node restarts in place to recover its synchronous queue, once in a term', async ({ skip }) => {
-  skip(cluster().tarantool.engine === 'tarantool2', 'Tarantool 2.6 has no such queue');
-  const leader = await cluster().waitForLeader();
-  await waitForReplication(cluster());
-  const [follower = ''] = cluster().names.filter((name) => name !== leader);
-  const load = Load.start(cluster());
-  await load.waitForProgress(100);
+// Tarantool 2.6 has no such queue.
+test(
+  'a node restarts in place to recover its synchronous queue, once in a term',
+  needs('Tarantool 3'),
+  async () => {
+    const leader = await cluster().waitForLeader();
+    await waitForReplication(cluster());
+    const [follower = ''] = cluster().names.filter((name) => name !== leader);
+    const load = Load.start(cluster());
+    await load.waitForProgress(100);
 
-  await cluster().evaluate(follower, openManyFiles);
-  const node = cluster().definition.nodes.find(({ name }) => name === follower);
-  const client = connect(node?.port ?? 0, node?.host);
-  await once(client, 'data');
-  const { bootId } = await cluster().status(follower);
-  await cluster().evaluate(follower, startRestart);
-  // Its descriptor has a high number, and the new program must not keep it open.
-  await once(client, 'close');
-  await waitFor('it has restarted', async () => (await cluster().status(follower)).bootId !== bootId);
-  expect(cluster().process(follower).hasExited()).toBe(false);
-  await load.waitForProgress(100);
-  await waitFor('it follows', async () => (await cluster().status(follower)).leader === leader);
+    await cluster().evaluate(follower, openManyFiles);
+    const node = cluster().definition.nodes.find(({ name }) => name === follower);
+    const client = connect(node?.port ?? 0, node?.host);
+    await once(client, 'data');
+    const { bootId } = await cluster().status(follower);
+    await cluster().evaluate(follower, startRestart);
+    // Its descriptor has a high number, and the new program must not keep it open.
+    await once(client, 'close');
+    await waitFor('it has restarted', async () => (await cluster().status(follower)).bootId !== bootId);
+    expect(cluster().process(follower).hasExited()).toBe(false);
+    await load.waitForProgress(100);
+    await waitFor('it follows', async () => (await cluster().status(follower)).leader === leader);
 
-  const again = (await cluster().status(follower)).bootId;
-  await cluster().evaluate(
-    follower,
-    "require('replicaset.replication_recovery').restart('started by a test')",
-  );
-  expect((await cluster().status(follower)).bootId).toBe(again);
-  await load.stop();
-  await expectNothingLost(cluster(), load.ledger);
-});
+    const again = (await cluster().status(follower)).bootId;
+    await cluster().evaluate(
+      follower,
+      "require('replicaset.replication_recovery').restart('started by a test')",
+    );
+    expect((await cluster().status(follower)).bootId).toBe(again);
+    await load.stop();
+    await expectNothingLost(cluster(), load.ledger);
+  },
+);

@@ -1,13 +1,11 @@
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
-import { findTestTarantool } from '../../support/tarantool.js';
+import { needs } from '../../support/needs.js';
 
 /* The rules for votes (Raft 5.2 and 5.4.1). One node runs, and the test sends the requests of the other two. */
 
-const { engine } = await findTestTarantool();
-
-describe.runIf(engine === 'tarantool2')('a node of Tarantool 2.6', () => {
+describe('a node of Tarantool 2.6', needs('Tarantool 2'), () => {
   const cluster = useCluster();
   let voter: string;
   let first: string;

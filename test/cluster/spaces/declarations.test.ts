@@ -10,6 +10,7 @@ import { parseDeclaration } from '../../../src/records/declaration/declaration.j
 import { typeNames } from '../../../src/records/values/field-types.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* The nodes and the gateway read the same declaration. Both must report every problem of it at once, in the same words. */
@@ -19,7 +20,7 @@ const nameRule = 'must have letters, digits and single underscores, and begin wi
 const id = '{name: id, type: unsigned}';
 const title = '{name: title, type: string}';
 
-const { path, engine } = await findTestTarantool();
+const { path } = await findTestTarantool();
 
 type Story = readonly [what: string, yaml: string, problems: readonly string[]];
 
@@ -650,8 +651,9 @@ async function problemsOnNode(texts: readonly string[]): Promise<readonly unknow
   return JSON.parse(stdout);
 }
 
-test.runIf(engine === 'tarantool2')(
+test(
   'for the times of another program, a node names the version that has them',
+  needs('Tarantool 2'),
   async () => {
     const yaml = `rooms: {existing: true, fields: [${id}, {name: since, type: datetime}]}`;
     expect(await problemsOnNode([yaml])).toEqual([

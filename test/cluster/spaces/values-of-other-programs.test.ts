@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Rows that another program, or version 0.3.0, has stored as the gateway would not: they are found, compared, changed and removed. */
@@ -102,8 +103,9 @@ describe('a text in another form', () => {
   });
 });
 
-test.runIf(hasTimes)(
+test(
   'a time with microseconds and a time zone is found and compared as it was read',
+  needs('Tarantool 3'),
   async () => {
     const [note] = await find({ title: { eq: 'Ann' } });
     const { id = '', at = '' } = note ?? {};

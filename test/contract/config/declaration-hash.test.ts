@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import {
   type Arbitrary,
   array,
@@ -17,12 +17,11 @@ import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { asObject } from '../../../src/base/json.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { hashDeclaration } from '../../../src/records/declaration/hash.js';
+import { findTestTarantool } from '../../support/tarantool.js';
 
-/* Random declarations, which the gateway and each installed Tarantool parse and hash on their own. */
+/* Random declarations, which the gateway and Tarantool parse and hash on their own. */
 
-const binaries = [...new Set([process.env['TARANTOOL'] ?? 'tarantool', 'tarantool3'])].filter(
-  (binary, index) => index === 0 || spawnSync(binary, ['--version']).status === 0,
-);
+const tarantool = await findTestTarantool();
 
 const script = `
 local hash = require('records.declaration.hash')
@@ -84,8 +83,8 @@ const texts = [
   ...sample(declaration, 300),
 ];
 
-test.each(binaries)('%s and the gateway compute the same hash', (binary) => {
-  const hashes = execFileSync(binary, ['-e', script], {
+test('Tarantool and the gateway compute the same hash', () => {
+  const hashes = execFileSync(tarantool.path, ['-e', script], {
     cwd: `${packageRoot}cluster/instances.enabled/employees`,
     input: JSON.stringify(texts),
     encoding: 'utf8',
@@ -109,7 +108,7 @@ function hashWithAccess(text: string): string {
   return hashDeclaration(spaces, access);
 }
 
-test.each(binaries)('%s and the gateway compute the same hash with access', (binary) => {
+test('Tarantool and the gateway compute the same hash with access', () => {
   const written = [
     '',
     'null',
@@ -120,7 +119,7 @@ test.each(binaries)('%s and the gateway compute the same hash with access', (bin
     "{roles: {'1': ['*:read'], é: }}",
   ];
   const files = [...written, ...sample(mapOf(value), 50)].map(withAccess);
-  const hashes = execFileSync(binary, ['-e', accessScript], {
+  const hashes = execFileSync(tarantool.path, ['-e', accessScript], {
     cwd: `${packageRoot}cluster/instances.enabled/employees`,
     input: JSON.stringify(files),
     encoding: 'utf8',

@@ -1,13 +1,13 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { checkOptions } from '../../../src/admin/checks/option-checks.js';
 import { findDoubtfulOptions } from '../../../src/config/options/doubtful-options.js';
 import { asMap } from '../../../src/config/scopes.js';
+import { needs } from '../../support/needs.js';
+import { findTestTarantool } from '../../support/tarantool.js';
 
-const binary = [process.env['TARANTOOL'] ?? 'tarantool', 'tarantool3'].find((name) =>
-  (spawnSync(name, ['--version'], { encoding: 'utf8' }).stdout ?? '').startsWith('Tarantool 3.'),
-);
+const tarantool = await findTestTarantool();
 
 /** Prints a config.yaml with every option in every scope, and one without those of Tarantool Enterprise. */
 const script = `
@@ -27,10 +27,10 @@ print(require('json').encode({version = _TARANTOOL, all = all, community = commu
 os.exit(0)
 `;
 
-test.runIf(binary !== undefined)('the list has every option of the installed Tarantool 3', () => {
+test('the list has every option of the installed Tarantool 3', needs('Tarantool 3'), () => {
   const { version, all, community } = z
     .object({ version: z.string(), all: z.unknown(), community: z.unknown() })
-    .parse(JSON.parse(execFileSync(binary ?? '', ['-e', script], { encoding: 'utf8' })));
+    .parse(JSON.parse(execFileSync(tarantool.path, ['-e', script], { encoding: 'utf8' })));
   const findingsOf = (document: unknown) =>
     checkOptions({ doubtfulOptions: findDoubtfulOptions(asMap(document)), isSelectOnly: false }, [version]);
   expect(community).toHaveProperty('groups.any.replicasets.any.instances.any.memtx.memory');

@@ -1,19 +1,17 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { withConfigOf } from '../../compatibility/releases.js';
 import { employees, follow } from '../../support/changes.js';
 import { TestCluster } from '../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 import { waitForReplication } from '../../support/replication.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Nodes of version 0.3.0 record no changes. The tests build on each other, and need that version in the Git history. */
 
-const archive = spawnSync('git', ['archive', 'd20669e', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 const [first, second, third] = ['instance001', 'instance002', 'instance003'];
 let cluster: TestCluster;
 let gateway: TestGateway;
@@ -38,13 +36,12 @@ async function writeOn(to: string): Promise<void> {
   await write();
 }
 
-describe.runIf(archive.status === 0)('a rolling upgrade from version 0.3.0, with its config.yaml', () => {
+describe('a rolling upgrade from version 0.3.0, with its config.yaml', needs('the Git history'), () => {
   beforeAll(async () => {
     cluster = await TestCluster.prepare({
       adjust: withConfigOf('0.3.0', (await findTestTarantool()).engine),
     });
-    execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-    cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
+    cluster.setApplication(extractOlderApplication('0.3.0', cluster.directory));
     await cluster.restart(...cluster.names);
     await waitForReplication(cluster);
     cluster.setApplication(bundledApplicationDir);

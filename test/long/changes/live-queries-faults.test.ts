@@ -1,6 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { join, relative } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -8,7 +6,6 @@ import { WebSocket } from 'ws';
 import { readConfiguration } from '../../../src/config/configuration.js';
 import { createGateway, type Gateway } from '../../../src/gateway.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { getFirstShard } from '../../../src/shards/shards.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -16,6 +13,8 @@ import { run as runCommand } from '../../support/adopted.js';
 import { callerOf } from '../../support/callers.js';
 import { onLeader, withTextSpaces } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { openLive, patience } from './live-queries.js';
 
@@ -141,13 +140,9 @@ test('a gateway exits on SIGTERM with open queries, also with some that wait for
   expect(other.output).not.toMatch(/"level":(50|60|"error")|ERROR/);
 });
 
-const archive = spawnSync('git', ['archive', '0e0f0142', 'cluster'], {
-  cwd: packageRoot,
-  maxBuffer: 2 ** 24,
-});
-
-test.runIf(archive.status === 0)(
+test(
   'a leader of version 0.4.0 refuses a new query, and pauses an open one',
+  needs('the Git history'),
   async () => {
     const restartWith = async (application: string) => {
       await cluster().kill(node);
@@ -160,8 +155,7 @@ test.runIf(archive.status === 0)(
     });
     const open = liveNote(10);
     await open.expectLast({ note: null });
-    execFileSync('tar', ['-x'], { cwd: cluster().directory, input: archive.stdout });
-    await restartWith(join(cluster().directory, relative(packageRoot, bundledApplicationDir)));
+    await restartWith(extractOlderApplication('0.4.0 before live queries', cluster().directory));
     await write(10, 'of 0.4.0');
     for (const selection of ['note(id: 11) { id }', 'employees { nodes { id } }', 'employees { totalCount }'])
       await openLive(served, selection).expectLast('NODE_OUTDATED');

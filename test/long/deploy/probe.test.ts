@@ -6,8 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { needs } from '../../support/needs.js';
+import { findTestTarantool } from '../../support/tarantool.js';
 
-const tarantool = process.env['TARANTOOL'] ?? 'tarantool';
+const { path: tarantool } = await findTestTarantool();
 const script = join(packageRoot, 'cluster/instances.enabled/employees/container/probe.lua');
 const env = { ...process.env, TT_INSTANCE_NAME: 'instance-0' };
 let cwd: string;
@@ -46,7 +48,7 @@ test.each([
   expect(await probe().finally(() => server.close())).toBe(result);
 });
 
-test.runIf(tarantool.endsWith('tarantool3'))('a real node is ready only while it runs', async () => {
+test('a real node is ready only while it runs', needs('Tarantool 3'), async () => {
   const config = {
     replication: { failover: 'election' },
     iproto: { listen: [{ uri: 'unix/:./node.sock' }] },

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { BootedHosts } from '../../support/hosts/booted-hosts.js';
+import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -14,7 +15,6 @@ import { findTestTarantool } from '../../support/tarantool.js';
 const hostNames = ['db1', 'db2', 'db3', 'web1', 'web2'];
 const packageFiles = ['package.json', 'dist/bundled', 'dist/api', 'cluster', 'deploy', 'examples'];
 const tarantool = await findTestTarantool();
-const obstacle = tarantool.engine === 'tarantool3' ? await BootedHosts.obstacle() : 'it needs Tarantool 3';
 
 async function listPackedDependencies(): Promise<readonly string[]> {
   const lockSchema = z.object({
@@ -26,117 +26,110 @@ async function listPackedDependencies(): Promise<readonly string[]> {
   return Object.keys(packages).filter((path) => packages[path]?.inBundle === true);
 }
 
-describe.skipIf(obstacle !== null)(
-  `setup on hosts${obstacle === null ? '' : ` (skipped: ${obstacle})`}`,
-  () => {
-    let root: string;
-    let hosts: BootedHosts;
-    const inProject = (path: string): string => join(root, 'my project', path);
+describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd with cgroup v2'), () => {
+  let root: string;
+  let hosts: BootedHosts;
+  const inProject = (path: string): string => join(root, 'my project', path);
 
-    beforeAll(async () => {
-      root = await mkdtemp(join(tmpdir(), 'setup-'));
-      hosts = new BootedHosts(root);
-      await hosts.start(hostNames, tarantool.path);
-      await installPackage();
-      await run('node_modules/.bin/employee-gateway init');
-    });
-    afterAll(async () => {
-      await hosts.stop();
-      await rm(root, { recursive: true });
-    });
+  beforeAll(async () => {
+    root = await mkdtemp(join(tmpdir(), 'setup-'));
+    hosts = new BootedHosts(root);
+    await hosts.start(hostNames, tarantool.path);
+    await installPackage();
+    await run('node_modules/.bin/employee-gateway init');
+  });
+  afterAll(async () => {
+    await hosts.stop();
+    await rm(root, { recursive: true });
+  });
 
-    /** Puts the files of the package where npm would. */
-    async function installPackage(): Promise<void> {
-      const program = 'employee-gateway/dist/bundled/employee-gateway.js';
-      for (const path of [...packageFiles, ...(await listPackedDependencies())])
-        await cp(join(packageRoot, path), inProject(`node_modules/employee-gateway/${path}`), {
-          recursive: true,
-        });
-      await mkdir(inProject('node_modules/.bin'));
-      await symlink(`../${program}`, inProject('node_modules/.bin/employee-gateway'));
-      await chmod(inProject(`node_modules/${program}`), 0o755);
-    }
-
-    /** Runs a shell command in the project. Resolves to its output; rejects with the output and the logs if it fails. */
-    async function run(command: string): Promise<string> {
-      const environment = { PATH: `${hosts.programs}:${process.env['PATH']}`, NO_COLOR: '1' };
-      const shell = new Launched(['timeout', '100', 'sh', '-ec', command], environment, inProject('.'));
-      if ((await shell.exit()) === 0) return shell.output;
-      const logs = await Promise.all(
-        hostNames.map(async (name) => (await hosts.readLog(name)).slice(-1_500)),
-      );
-      throw new Error([shell.output, ...logs].join('\n---\n'));
-    }
-
-    /** Sends a request through the proxy on web2, from another host. */
-    async function query(text: string): Promise<unknown> {
-      const request = {
-        method: 'POST',
-        headers: { 'content-type': 'application/json' },
-        body: JSON.stringify({ query: text }),
-      };
-      const script = `fetch("http://web2:8080/graphql", ${JSON.stringify(request)}).then((response) => response.text()).then(console.log)`;
-      return JSON.parse(await hosts.run('db3', `node -e '${script}'`));
-    }
-
-    test('three steps start three nodes, two gateways and their proxies', async () => {
-      await run('node_modules/.bin/employee-gateway setup db1 db2 db3 --gateway web1 --gateway web2');
-      await appendFile(
-        inProject('deploy/systemd/gateway.env'),
-        'ANONYMOUS_PERMISSIONS=employees:read,employees:write\n',
-      );
-      expect(await run('deploy/systemd/deploy.sh install')).toContain('Passed: 0 errors');
-
-      expect(
-        await query('mutation { updateEmployee(input: {id: 1, name: "Ann"}) { employee { name } } }'),
-      ).toEqual({
-        data: { updateEmployee: { employee: { name: 'Ann' } } },
+  /** Puts the files of the package where npm would. */
+  async function installPackage(): Promise<void> {
+    const program = 'employee-gateway/dist/bundled/employee-gateway.js';
+    for (const path of [...packageFiles, ...(await listPackedDependencies())])
+      await cp(join(packageRoot, path), inProject(`node_modules/employee-gateway/${path}`), {
+        recursive: true,
       });
-    });
+    await mkdir(inProject('node_modules/.bin'));
+    await symlink(`../${program}`, inProject('node_modules/.bin/employee-gateway'));
+    await chmod(inProject(`node_modules/${program}`), 0o755);
+  }
 
-    test('the archive makes its first base', async () => {
-      const hasBase = async () => (await hosts.readLog('db3')).includes('New base of');
-      await waitFor('the archive has a base', hasBase, { timeoutMs: 60_000 });
-      expect(await hosts.run('db3', 'systemd-analyze verify --man=no employee-archive.service 2>&1')).toBe(
-        '',
-      );
-    });
+  /** Runs a shell command in the project. Resolves to its output; rejects with the output and the logs if it fails. */
+  async function run(command: string): Promise<string> {
+    const environment = { PATH: `${hosts.programs}:${process.env['PATH']}`, NO_COLOR: '1' };
+    const shell = new Launched(['timeout', '100', 'sh', '-ec', command], environment, inProject('.'));
+    if ((await shell.exit()) === 0) return shell.output;
+    const logs = await Promise.all(hostNames.map(async (name) => (await hosts.readLog(name)).slice(-1_500)));
+    throw new Error([shell.output, ...logs].join('\n---\n'));
+  }
 
-    test('systemd accepts every line of the units', async () => {
-      const verify = 'systemd-analyze verify --man=no';
-      expect(await hosts.run('db1', `${verify} employee-node@instance001.service 2>&1`)).toBe('');
-      expect(await hosts.run('web1', `${verify} employee-gateway.service employee-proxy.service 2>&1`)).toBe(
-        '',
-      );
-    });
+  /** Sends a request through the proxy on web2, from another host. */
+  async function query(text: string): Promise<unknown> {
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ query: text }),
+    };
+    const script = `fetch("http://web2:8080/graphql", ${JSON.stringify(request)}).then((response) => response.text()).then(console.log)`;
+    return JSON.parse(await hosts.run('db3', `node -e '${script}'`));
+  }
 
-    test('only root reads a password, and the host of a gateway lacks that of admin', async () => {
-      const passwords = await readFile(inProject('deploy/systemd/passwords.env'), 'utf8');
-      const [, password = ''] = /^ADMIN_PASSWORD=(\w+)$/m.exec(passwords) ?? [];
-      const listFiles = `grep -rl ${password} /etc/employees /opt/employees | sort | xargs -r stat -c '%U %a %n'`;
-      expect(await hosts.run('web1', listFiles)).toBe('');
-      expect(await hosts.run('db1', listFiles)).toBe(
-        'root 600 /etc/employees/node.env\nroot 600 /etc/employees/operator.env\n',
-      );
-    });
+  test('three steps start three nodes, two gateways and their proxies', async () => {
+    await run('node_modules/.bin/employee-gateway setup db1 db2 db3 --gateway web1 --gateway web2');
+    await appendFile(
+      inProject('deploy/systemd/gateway.env'),
+      'ANONYMOUS_PERMISSIONS=employees:read,employees:write\n',
+    );
+    expect(await run('deploy/systemd/deploy.sh install')).toContain('Passed: 0 errors');
 
-    test('one command releases a field that was added to the config.yaml of the project', async () => {
-      const config = await readFile(inProject('config.yaml'), 'utf8');
-      const field = '          - { name: city, type: string, default: Oslo }\n';
-      await writeFile(inProject('config.yaml'), config.replace(/^ +rows:\n(?: +- .*\n)+/m, field));
-
-      expect(await run('deploy/systemd/deploy.sh release')).toMatch(/^Released \w+$/m);
-      expect(await query('{ employee(id: 1) { name city } }')).toEqual({
-        data: { employee: { name: 'Ann', city: 'Oslo' } },
-      });
+    expect(
+      await query('mutation { updateEmployee(input: {id: 1, name: "Ann"}) { employee { name } } }'),
+    ).toEqual({
+      data: { updateEmployee: { employee: { name: 'Ann' } } },
     });
+  });
 
-    test('the arguments of run reach the command as they are', async () => {
-      const folder = `/var/it's a $HOME; "backup"`;
-      await writeFile(join(root, 'folder'), folder);
-      expect(await run('deploy/systemd/deploy.sh run backup "$(cat ../folder)"')).toContain(
-        `Verified ${folder}\n`,
-      );
+  test('the archive makes its first base', async () => {
+    const hasBase = async () => (await hosts.readLog('db3')).includes('New base of');
+    await waitFor('the archive has a base', hasBase, { timeoutMs: 60_000 });
+    expect(await hosts.run('db3', 'systemd-analyze verify --man=no employee-archive.service 2>&1')).toBe('');
+  });
+
+  test('systemd accepts every line of the units', async () => {
+    const verify = 'systemd-analyze verify --man=no';
+    expect(await hosts.run('db1', `${verify} employee-node@instance001.service 2>&1`)).toBe('');
+    expect(await hosts.run('web1', `${verify} employee-gateway.service employee-proxy.service 2>&1`)).toBe(
+      '',
+    );
+  });
+
+  test('only root reads a password, and the host of a gateway lacks that of admin', async () => {
+    const passwords = await readFile(inProject('deploy/systemd/passwords.env'), 'utf8');
+    const [, password = ''] = /^ADMIN_PASSWORD=(\w+)$/m.exec(passwords) ?? [];
+    const listFiles = `grep -rl ${password} /etc/employees /opt/employees | sort | xargs -r stat -c '%U %a %n'`;
+    expect(await hosts.run('web1', listFiles)).toBe('');
+    expect(await hosts.run('db1', listFiles)).toBe(
+      'root 600 /etc/employees/node.env\nroot 600 /etc/employees/operator.env\n',
+    );
+  });
+
+  test('one command releases a field that was added to the config.yaml of the project', async () => {
+    const config = await readFile(inProject('config.yaml'), 'utf8');
+    const field = '          - { name: city, type: string, default: Oslo }\n';
+    await writeFile(inProject('config.yaml'), config.replace(/^ +rows:\n(?: +- .*\n)+/m, field));
+
+    expect(await run('deploy/systemd/deploy.sh release')).toMatch(/^Released \w+$/m);
+    expect(await query('{ employee(id: 1) { name city } }')).toEqual({
+      data: { employee: { name: 'Ann', city: 'Oslo' } },
     });
-  },
-);
+  });
+
+  test('the arguments of run reach the command as they are', async () => {
+    const folder = `/var/it's a $HOME; "backup"`;
+    await writeFile(join(root, 'folder'), folder);
+    expect(await run('deploy/systemd/deploy.sh run backup "$(cat ../folder)"')).toContain(
+      `Verified ${folder}\n`,
+    );
+  });
+});

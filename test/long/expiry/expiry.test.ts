@@ -4,6 +4,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
 import { setClockOffset } from '../tasks/project.js';
 import { defineTime, past, patience, removeDue, runCommand } from './project.js';
@@ -248,10 +249,13 @@ test('a release begins an expires, follows a rename, and erases a removed field 
   expect(await readTasks()).not.toContain('FAX-3');
 });
 
-test('a space of another program needs an index, and must not be in vinyl', async ({ skip }) => {
-  skip(cluster().tarantool.engine === 'tarantool2', 'Tarantool 2.6 has no datetime');
-  await lua(
-    `for name, engine in pairs({tokens = 'memtx', files = 'vinyl'}) do
+// Tarantool 2.6 has no datetime.
+test(
+  'a space of another program needs an index, and must not be in vinyl',
+  needs('Tarantool 3'),
+  async () => {
+    await lua(
+      `for name, engine in pairs({tokens = 'memtx', files = 'vinyl'}) do
       local format = {{'id', 'string'}, {'until', 'datetime', is_nullable = true}}
       local space = box.schema.space.create(name, {engine = engine, is_sync = true, format = format})
       space:create_index('id')
@@ -261,19 +265,20 @@ test('a space of another program needs an index, and must not be in vinyl', asyn
     box.space.tokens:insert({'forever'})
     box.commit()
     box.space.tokens:before_replace(function(old) return old and old.id == 't1' and old or nil end)`,
-    past,
-  );
-  const existing = { existing: true, expires: 'until', fields: fieldsOf('id:string until:datetime?') };
-  await declare({ ...releasedSpaces, tokens: existing, files: existing });
-  const { output } = await command('plan');
-  expect(output).toContain('spaces.files: expires is not for a space in vinyl');
-  expect(output).toContain('spaces.tokens: expires needs an index: box.space.tokens:create_index(');
+      past,
+    );
+    const existing = { existing: true, expires: 'until', fields: fieldsOf('id:string until:datetime?') };
+    await declare({ ...releasedSpaces, tokens: existing, files: existing });
+    const { output } = await command('plan');
+    expect(output).toContain('spaces.files: expires is not for a space in vinyl');
+    expect(output).toContain('spaces.tokens: expires needs an index: box.space.tokens:create_index(');
 
-  await lua(
-    `box.space.tokens:create_index('until', {unique = false, parts = {{2, 'datetime', is_nullable = true}}})`,
-  );
-  await declare({ ...releasedSpaces, tokens: existing });
-  expect(await command('release')).toEqual({ code: 0, output: expect.stringContaining('Released') });
-  await lua(removeDue);
-  expect(await listIds('tokens')).toEqual(['forever', 't1']);
-});
+    await lua(
+      `box.space.tokens:create_index('until', {unique = false, parts = {{2, 'datetime', is_nullable = true}}})`,
+    );
+    await declare({ ...releasedSpaces, tokens: existing });
+    expect(await command('release')).toEqual({ code: 0, output: expect.stringContaining('Released') });
+    await lua(removeDue);
+    expect(await listIds('tokens')).toEqual(['forever', 't1']);
+  },
+);

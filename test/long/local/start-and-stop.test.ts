@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
-import { hasIPv6 } from '../../support/hosts/ipv6.js';
+import { needs } from '../../support/needs.js';
 import { Place } from '../../support/processes/launched.js';
 
 let place: Place;
@@ -17,7 +17,7 @@ const isUp = /Ctrl-C stops everything/;
 const names = '{ employees { nodes { name } } }';
 
 describe('npm start', () => {
-  test.runIf(hasIPv6)('runs on IPv6, with settings from .env below those of the environment', async () => {
+  test('runs on IPv6, with settings from .env below those of the environment', needs('IPv6'), async () => {
     await writeFile(
       place.configPath,
       (await readFile(place.configPath, 'utf8')).replaceAll(

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,6 +11,7 @@ import { expectCleanLogs } from '../../support/final-checks.js';
 import { GraphQLFailure, startGateway } from '../../support/gateway.js';
 import { expectAlerts, expectAlertsDuring, type Scrape, scrape } from '../../support/hosts/prometheus.js';
 import { Writers } from '../../support/load/writers.js';
+import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { waitForLinks } from '../../support/replication.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -258,8 +258,6 @@ test('a follower with less memory is named before and after it runs out, and whe
     );
 });
 
-const canMount = spawnSync('unshare', ['-Urm', 'mount', '-t', 'tmpfs', 'disk', tmpdir()]).status === 0;
-
 /** A Tarantool whose data directory is a small file system that only it sees. */
 async function onSmallDisk(bytes: number) {
   const tarantool = await findTestTarantool();
@@ -273,7 +271,7 @@ async function onSmallDisk(bytes: number) {
   return { ...tarantool, path };
 }
 
-test.runIf(canMount)('NodeDiskLow comes before the disk is full', async () => {
+test('NodeDiskLow comes before the disk is full', needs('user namespaces'), async () => {
   const site = await start({
     names: [node],
     tarantool: await onSmallDisk(1.25 * logBytes + 2 * mebibyte),

@@ -329,27 +329,28 @@ describe.each(kinds)('$name', ({ name, traits, start }) => {
     for (let round = 0; round < rounds / 2; round += 1) await checkOffset(world);
   });
 
-  test.runIf(name === 'sharded')('each row counts once while buckets move', async () => {
-    if (cluster === undefined) throw new Error('The cluster has not started');
-    const [shards, world] = [new ShardedCluster(cluster), worldOf(3)];
-    const check = () => Promise.all([checkGroups(world), checkGroups(world), checkOffset(world)]);
-    const checkUntil = async (move: Promise<void>) => {
-      const state = { isMoving: true };
-      const checking = async () => {
-        while (state.isMoving) await check();
+  if (name === 'sharded')
+    test('each row counts once while buckets move', async () => {
+      if (cluster === undefined) throw new Error('The cluster has not started');
+      const [shards, world] = [new ShardedCluster(cluster), worldOf(3)];
+      const check = () => Promise.all([checkGroups(world), checkGroups(world), checkOffset(world)]);
+      const checkUntil = async (move: Promise<void>) => {
+        const state = { isMoving: true };
+        const checking = async () => {
+          while (state.isMoving) await check();
+        };
+        await Promise.all([move.finally(() => (state.isMoving = false)), checking()]);
       };
-      await Promise.all([move.finally(() => (state.isMoving = false)), checking()]);
-    };
-    // At these stages both shards have the rows of the bucket. The first bucket is pinned.
-    for (const [bucket, to, stage] of [
-      [3, 'shard-b', 'sending'],
-      [2, 'shard-a', 'arrived'],
-    ] as const) {
-      const finish = await shards.pauseMove(bucket, to, stage);
-      for (let round = 0; round < rounds / 8; round += 1) await check();
-      await checkUntil(finish());
-    }
-    for (const bucket of [3, 4]) await checkUntil(shards.moveBucket(bucket, 'shard-a'));
-    for (const bucket of [2, 3, 4]) await checkUntil(shards.moveBucket(bucket, 'shard-b'));
-  });
+      // At these stages both shards have the rows of the bucket. The first bucket is pinned.
+      for (const [bucket, to, stage] of [
+        [3, 'shard-b', 'sending'],
+        [2, 'shard-a', 'arrived'],
+      ] as const) {
+        const finish = await shards.pauseMove(bucket, to, stage);
+        for (let round = 0; round < rounds / 8; round += 1) await check();
+        await checkUntil(finish());
+      }
+      for (const bucket of [3, 4]) await checkUntil(shards.moveBucket(bucket, 'shard-a'));
+      for (const bucket of [2, 3, 4]) await checkUntil(shards.moveBucket(bucket, 'shard-b'));
+    });
 });

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { findTestTarantool } from '../../support/tarantool.js';
+import { needs } from '../../support/needs.js';
 import { useProject } from '../releases/project.js';
 
 /*
@@ -8,7 +8,6 @@ import { useProject } from '../releases/project.js';
  * a member of organization n. Each issue has one comment.
  */
 
-const tarantool = await findTestTarantool();
 const inOrg = { org_id: { references: 'orgs' } };
 const { lua } = useProject(
   {
@@ -136,17 +135,14 @@ test('under a rule, the advice for an order begins with the reference that the r
   });
 });
 
-test.runIf(tarantool.engine !== 'tarantool2')(
-  'an index counts the rows and groups under a rule',
-  async () => {
-    const count = { kind: 'count', ...forOrgs(1, 2), access: issuesOf(1) };
-    expect(await explain(count)).toMatchObject({
-      plan: expect.stringContaining('count issues in'),
-      results: [6000, 0],
-    });
+test('an index counts the rows and groups under a rule', needs('Tarantool 3'), async () => {
+  const count = { kind: 'count', ...forOrgs(1, 2), access: issuesOf(1) };
+  expect(await explain(count)).toMatchObject({
+    plan: expect.stringContaining('count issues in'),
+    results: [6000, 0],
+  });
 
-    const answer = await explain({ ...count, groups: { by: [{ field: 'status' }] } });
-    expect(answer.plan).toBe('count issues in [org_id =, status, id]');
-    expect(answer.results[0].map((group: readonly unknown[]) => group[1])).toEqual([2000, 2000, 2000]);
-  },
-);
+  const answer = await explain({ ...count, groups: { by: [{ field: 'status' }] } });
+  expect(answer.plan).toBe('count issues in [org_id =, status, id]');
+  expect(answer.results[0].map((group: readonly unknown[]) => group[1])).toEqual([2000, 2000, 2000]);
+});

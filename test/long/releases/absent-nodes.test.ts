@@ -3,16 +3,15 @@ import { describe, expect, test } from 'vitest';
 import { launch } from '../../support/adopted.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Each test continues the one before. random-releases.test.ts kills leaders at any moment, on both engines. */
 
-const tarantool = await findTestTarantool();
 const declare = (fields: string, more: Readonly<Record<string, object>> = {}) =>
   withSettings({ spaces: { books: { fields: fieldsOf(`id:unsigned ${fields}`, more) } } });
 
-describe.runIf(tarantool.engine !== 'tarantool2')('release, while a killed leader is down,', () => {
+describe('release, while a killed leader is down,', needs('Tarantool 3'), () => {
   const cluster = useCluster({ adjust: declare('title:string', { title: { index: true } }) });
   const release = (...options: readonly string[]) =>
     launch(['release', ...options], { CLUSTER_CONFIG: cluster().definition.path });

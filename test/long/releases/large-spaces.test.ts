@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 import { useProject } from './project.js';
 
@@ -61,7 +62,7 @@ const compareWithTypes = `
   end
   return {differences = table.concat(differences, ', '), accepts_some = accepted > 0}`;
 
-describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('a large space', () => {
+describe('a large space', needs('Tarantool 3'), () => {
   const { cluster, lua, plan, release, send } = useProject(books(''));
   beforeAll(async () => {
     for (let last = 1_000; last <= rowCount; last += 1_000) await lua(insertRows, last);

@@ -1,29 +1,26 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 import { waitForLinks } from '../../support/replication.js';
 
 /* Releases while two nodes still have version 0.5.0, which must be in the Git history. Each test continues the previous test. */
 
-const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
 const upgraded = 'instance001';
 const declare = (fields: string) =>
   withSettings({ spaces: { books: { fields: fieldsOf(fields, { shelf: { index: true } }) } } });
 
-describe.runIf(archive.status === 0)('a release reaches nodes of version 0.5.0', () => {
+describe('a release reaches nodes of version 0.5.0', needs('the Git history'), () => {
   let cluster: TestCluster;
   const command = (...words: string[]) => run(words, { CLUSTER_CONFIG: cluster.definition.path });
 
   beforeAll(async () => {
     cluster = await TestCluster.prepare({ adjust: declare('id:unsigned') });
-    execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-    cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
+    cluster.setApplication(extractOlderApplication('0.5.0', cluster.directory));
     await cluster.restart(...cluster.names);
     await waitForLinks(cluster);
     await waitForSchema(cluster);

@@ -4,15 +4,14 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { findLeader } from '../../../tools/testkit/direct-connections.js';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
-import { usesVshard } from '../../../tools/testkit/sharded-nodes.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 import { firstSpaces, secondSpaces } from './library.js';
 
 /*
@@ -20,7 +19,6 @@ import { firstSpaces, secondSpaces } from './library.js';
  * STALL_AT_EVERY_WRITE=1 freezes it at every write, also with shards, which takes minutes.
  */
 
-const tarantool = await findTestTarantool();
 const isEveryWrite = process.env['STALL_AT_EVERY_WRITE'] !== undefined;
 const patience = { timeoutMs: isEveryWrite ? 900_000 : 120_000 };
 
@@ -79,48 +77,41 @@ async function withStalls(cluster: TestCluster, work: () => Promise<unknown>): P
   return writes.map((write) => write.split(' ')[1] ?? '');
 }
 
-describe.runIf(tarantool.engine !== 'tarantool2')(
-  'a stalled leader rejoins',
-  { timeout: 3 * patience.timeoutMs },
-  () => {
-    test('at any write of a first start', async () => {
-      const cluster = await TestCluster.prepare();
-      onTestFinished(() => cluster.stop());
-      const stalls = await withStalls(cluster, async () => {
-        await startWithStalls(cluster);
-        await waitForSchema(cluster, patience);
-      });
-      expect(stalls).toEqual(expect.arrayContaining(['_func', '_index', '_priv', '_sequence', '_space']));
-    });
-
-    test('at any write of a release, which finishes', async () => {
-      const cluster = await TestCluster.prepare({ adjust: withSettings({ spaces: firstSpaces }) });
-      onTestFinished(() => cluster.stop());
+describe('a stalled leader rejoins', { ...needs('Tarantool 3'), timeout: 3 * patience.timeoutMs }, () => {
+  test('at any write of a first start', async () => {
+    const cluster = await TestCluster.prepare();
+    onTestFinished(() => cluster.stop());
+    const stalls = await withStalls(cluster, async () => {
       await startWithStalls(cluster);
       await waitForSchema(cluster, patience);
-      await waitForLinks(cluster);
-      await cluster.reconfigure(withSettings({ spaces: secondSpaces }));
-      const stalls = await withStalls(cluster, async () => {
-        const { code, output } = await run(['release', '--timeout', String(patience.timeoutMs / 1000)], {
-          CLUSTER_CONFIG: cluster.definition.path,
-        });
-        expect(code, output).toBe(0);
-      });
-      expect(stalls).toEqual(expect.arrayContaining(['_index', '_schema', '_space']));
     });
+    expect(stalls).toEqual(expect.arrayContaining(['_func', '_index', '_priv', '_sequence', '_space']));
+  });
 
-    test.runIf(isEveryWrite && usesVshard(tarantool))(
-      'at any write of the first start of shards',
-      async () => {
-        const spaces = { clients: { sharding_key: ['id'], fields: fieldsOf('id:unsigned name:string') } };
-        const { nodes: cluster } = await ShardedCluster.prepare({ spaces, nodesPerShard: 3 });
-        onTestFinished(() => cluster.stop());
-        const stalls = await withStalls(cluster, async () => {
-          await startWithStalls(cluster);
-          await waitForSchema(cluster, patience);
-        });
-        expect(stalls).toContain('_bucket');
-      },
-    );
-  },
-);
+  test('at any write of a release, which finishes', async () => {
+    const cluster = await TestCluster.prepare({ adjust: withSettings({ spaces: firstSpaces }) });
+    onTestFinished(() => cluster.stop());
+    await startWithStalls(cluster);
+    await waitForSchema(cluster, patience);
+    await waitForLinks(cluster);
+    await cluster.reconfigure(withSettings({ spaces: secondSpaces }));
+    const stalls = await withStalls(cluster, async () => {
+      const { code, output } = await run(['release', '--timeout', String(patience.timeoutMs / 1000)], {
+        CLUSTER_CONFIG: cluster.definition.path,
+      });
+      expect(code, output).toBe(0);
+    });
+    expect(stalls).toEqual(expect.arrayContaining(['_index', '_schema', '_space']));
+  });
+
+  test('at any write of the first start of shards', needs('vshard', 'STALL_AT_EVERY_WRITE=1'), async () => {
+    const spaces = { clients: { sharding_key: ['id'], fields: fieldsOf('id:unsigned name:string') } };
+    const { nodes: cluster } = await ShardedCluster.prepare({ spaces, nodesPerShard: 3 });
+    onTestFinished(() => cluster.stop());
+    const stalls = await withStalls(cluster, async () => {
+      await startWithStalls(cluster);
+      await waitForSchema(cluster, patience);
+    });
+    expect(stalls).toContain('_bucket');
+  });
+});

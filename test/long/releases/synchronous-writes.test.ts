@@ -3,20 +3,18 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { sectionOf } from '../../../tools/testkit/private-config.js';
-import { usesVshard } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { run } from '../../support/adopted.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 import { firstSpaces, secondSpaces } from './library.js';
 
 /* An asynchronous row that only a deposed leader has in its log is a split brain. */
 
-const tarantool = await findTestTarantool();
 const registration = 'write to _cluster';
 
 /**
@@ -41,7 +39,7 @@ const migration = `return function()
   own:truncate()
 end`;
 
-describe.runIf(tarantool.engine !== 'tarantool2')('no asynchronous row is logged', () => {
+describe('no asynchronous row is logged', needs('Tarantool 3'), () => {
   test('by a first start, a migration, writes, a release with a new user, or an expulsion', async () => {
     const names = ['instance001', 'instance002', 'instance003', 'instance004'];
     const cluster = await TestCluster.prepare({ names, adjust: withSettings({ spaces: firstSpaces }) });
@@ -78,7 +76,7 @@ describe.runIf(tarantool.engine !== 'tarantool2')('no asynchronous row is logged
     expect(await findAsynchronousRows(cluster, leader)).toEqual([]);
   });
 
-  test.runIf(usesVshard(tarantool))('by the first start of shards, or by the move of a bucket', async () => {
+  test('by the first start of shards, or by the move of a bucket', needs('vshard'), async () => {
     const spaces = { clients: { sharding_key: ['id'], fields: fieldsOf('id:unsigned name:string') } };
     const cluster = await ShardedCluster.prepare({ spaces, nodesPerShard: 3 });
     onTestFinished(() => cluster.nodes.stop());

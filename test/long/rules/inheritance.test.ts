@@ -1,12 +1,11 @@
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
-import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { TestCluster, useCluster, withSettings } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 
 /* A chain of inherited rules in the features that test/cluster/cases/inherited-rules.yaml cannot reach. */
 
@@ -208,13 +207,10 @@ test('the count of a large organization does not repeat its planning for every f
   expect(await cluster().evaluate('a1', 'return steps')).toBeLessThan(500_000);
 });
 
-const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
-
-test.runIf(archive.status === 0)('a node of version 0.5.0 evaluates all four relations', async () => {
+test('a node of version 0.5.0 evaluates all four relations', needs('the Git history'), async () => {
   const older = await TestCluster.prepare({ names: ['a1'], adjust: withSettings({ spaces }) });
   onTestFinished(() => older.stop());
-  execFileSync('tar', ['-x'], { cwd: older.directory, input: archive.stdout });
-  older.setApplication(join(older.directory, relative(packageRoot, bundledApplicationDir)));
+  older.setApplication(extractOlderApplication('0.5.0', older.directory));
   await older.restart('a1');
   const olderGateway = await startWithTokens(older);
   onTestFinished(() => olderGateway.stop());

@@ -1,12 +1,11 @@
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { configWith, startWithTokens, type Caller } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 
 /* Rules by row through a failover, with shards, and in front of an older node. */
@@ -112,14 +111,12 @@ test('a rule with a relation to another shard holds after a bucket has moved, an
   );
 });
 
-const archive = spawnSync('git', ['archive', '7051bdf', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 24 });
-
 const serializable = `import { mutation, t } from 'employee-gateway';
 export const use = mutation({ returns: t.int, writes: ['tags'], isolation: 'serializable' }, async (_, db) => {
   db.tags.update('1', { uses: (await db.tags.get('1')).uses + 1 });
 }, () => 1);`;
 
-test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no hidden row', async () => {
+test('a node of version 0.4.0 shows and changes no hidden row', needs('the Git history'), async () => {
   const tags = { fields: [id, { name: 'uses', type: 'unsigned' }], rows: [[1, 0]] };
   const open = { notes: { fields: [id, tenant], rows: [[1, 'bolt']] }, tags };
   const cluster = await TestCluster.prepare({
@@ -127,8 +124,7 @@ test.runIf(archive.status === 0)('a node of version 0.4.0 shows and changes no h
     adjust: withSettings({ spaces: open, isolation: undefined }),
   });
   onTestFinished(() => cluster.stop());
-  execFileSync('tar', ['-x'], { cwd: cluster.directory, input: archive.stdout });
-  cluster.setApplication(join(cluster.directory, relative(packageRoot, bundledApplicationDir)));
+  cluster.setApplication(extractOlderApplication('0.4.0', cluster.directory));
   await cluster.restart('a1');
   await mkdir(join(cluster.directory, 'operations'));
   await writeFile(join(cluster.directory, 'operations/own.js'), serializable);

@@ -5,17 +5,17 @@ import { parse, stringify } from 'yaml';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { sectionOf } from '../../../tools/testkit/private-config.js';
 import { startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
-import { findTestTarantool } from '../../support/tarantool.js';
 
-const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
 const fields = [
   { name: 'id', type: 'unsigned' },
   { name: 'text', type: 'string' },
 ];
 
-test.skipIf(isTarantool2)(
+test(
   'a gateway that reaches the leader of no shard writes and reads all shards',
+  needs('Tarantool 3'),
   async () => {
     const cluster = await ShardedCluster.prepare({
       spaces: { notes: { fields, sharding_key: ['id'] } },

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
-import { usesVshard } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { adopt, ask, run } from '../../support/adopted.js';
+import { needs } from '../../support/needs.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { login, masters, names, VshardShop } from './vshard-shop.js';
@@ -39,7 +39,7 @@ async function restart(name: string): Promise<void> {
   await sellByRouter(20);
 }
 
-describe.skipIf(!usesVshard(tarantool))('a shop with vshard', () => {
+describe('a shop with vshard', needs('vshard'), () => {
   beforeAll(async () => {
     shop = new VshardShop(tarantool.path, await findFreePorts(names.length));
     await shop.open();

@@ -3,6 +3,7 @@ import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { callerOf } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
+import { needs } from '../../support/needs.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -159,7 +160,7 @@ test('an offset that needs a scan is limited, and so is a list of all groups', a
   });
 });
 
-describe.runIf(hasRanks)('the ranks of an index', () => {
+describe('the ranks of an index', needs('Tarantool 3'), () => {
   test('examine no row', async () => {
     const at = { gte: '2026-01-01T01:00:00Z', lt: '2026-01-01T02:00:00Z' };
     expect(await countOnNode({ filter: { at } })).toMatchObject({ count: 60, examined: 0 });

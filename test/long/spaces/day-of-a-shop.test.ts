@@ -6,6 +6,7 @@ import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { adopt, ask, run, withRelations } from '../../support/adopted.js';
 import { follow, summaryOf } from '../../support/changes.js';
+import { needs } from '../../support/needs.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import type { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -53,7 +54,7 @@ async function expectInvoice(): Promise<void> {
 const addCustomer = (mail: string) =>
   ask(gateway, `mutation { addCustomer(input: {mail: "${mail}"}) { customer { mail } } }`);
 
-describe.skipIf(tarantool.engine === 'tarantool2')('a shop with failover: manual', () => {
+describe('a shop with failover: manual', needs('Tarantool 3'), () => {
   beforeAll(async () => {
     shop = new Shop(tarantool.path, await findFreePorts(3));
     await shop.open('south');

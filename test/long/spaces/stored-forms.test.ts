@@ -6,15 +6,15 @@ import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { callsTo, existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { isTarantoolAtLeast, needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Values that Tarantool's indexes hash or sort in their own way, read through the role and without it. The rows are in stored-forms.lua. */
 
-const { engine, version } = await findTestTarantool();
+const { engine } = await findTestTarantool();
 const hasTimes = engine === 'tarantool3';
-const isAtLeast = (wanted: string) => version.localeCompare(wanted, 'en', { numeric: true }) >= 0;
-const hasLongDecimals = isAtLeast('3.5');
-const canVinylFind1969 = !isAtLeast('3.7');
+const hasLongDecimals = isTarantoolAtLeast('3.5');
+const canVinylFind1969 = !isTarantoolAtLeast('3.7');
 
 /** The i-th value of each type. */
 const forms = [
@@ -142,9 +142,8 @@ describe.each([
       });
     });
 
-    test.skipIf(type === 'number')(
-      'so a hash index is not used, and refused as the primary one',
-      async () => {
+    if (type !== 'number')
+      test('so a hash index is not used, and refused as the primary one', async () => {
         const filter = `filter: { id: { gt: 0 }, at: { in: [${upTo(4).map(literal).join()}] } }`;
         expect(await idsOf(gateway(), `${type}Marks`, filter)).toEqual(upTo(4));
         await expect(pageOf(gateway(), `${type}Hashes`)).rejects.toThrow(
@@ -152,8 +151,7 @@ describe.each([
             `a hash index misses equal values of the ${type} at; run .*alter\\(\\{type = 'tree'\\}\\)`,
           ),
         );
-      },
-    );
+      });
   });
 
   test('bytes are found in a hash index', async () => {
@@ -186,10 +184,9 @@ describe.each([
     });
   });
 
-  test
-    .runIf(hasTimes)
-    .each(['memtxEvents', 'ownEvents', 'olderEvents', ...(canVinylFind1969 ? ['vinylEvents'] : [])])(
+  test.each(['memtxEvents', 'ownEvents', 'olderEvents', ...(canVinylFind1969 ? ['vinylEvents'] : [])])(
     'the last second of 1969 is in its place in %s',
+    needs('Tarantool 3'),
     (list) =>
       expectIds(gateway(), list, {
         '': upTo(10),
@@ -203,7 +200,7 @@ describe.each([
       }),
   );
 
-  test.runIf(hasTimes)('that second can be a bound in vinyl', () =>
+  test('that second can be a bound in vinyl', needs('Tarantool 3'), () =>
     expectIds(gateway(), 'laterEvents', {
       'gt: "1969-12-31T23:59:59.5Z"': [8, 9],
       'lte: "1969-12-31T23:59:59.5Z"': [1],
@@ -211,7 +208,7 @@ describe.each([
     }),
   );
 
-  test.skipIf(canVinylFind1969)('a vinyl index that Tarantool cannot search is refused', async () => {
+  test('a vinyl index that Tarantool cannot search is refused', needs('Tarantool 3.7'), async () => {
     await expect(pageOf(gateway(), 'vinylEvents(orderBy: { field: AT })')).rejects.toThrow(
       /last second of 1969/,
     );
@@ -269,14 +266,14 @@ describe.each(forms)('a write finds the $type in vinyl in any form', ({ type, va
   });
 });
 
-test.runIf(hasTimes)('the owner finds a time that the gateway has written', async () => {
+test('the owner finds a time that the gateway has written', needs('Tarantool 3'), async () => {
   expect(await codeOf('addDatetimeDay(input: { at: "2030-01-01T01:00:00+01:00" })')).toBe('applied');
   const bytes = `local encode, time = require('msgpack').encode, require('datetime').new({year = 2030})
     return encode(box.space.datetime_days.index[0]:max()) == encode({time})`;
   expect(await run(bytes)).toBe(true);
 });
 
-test.runIf(hasTimes)('a time that vinyl could not find again is not written', async () => {
+test('a time that vinyl could not find again is not written', needs('Tarantool 3'), async () => {
   const outcome = canVinylFind1969 ? 'applied' : 'BAD_USER_INPUT';
   expect(await codeOf('addDatetimeDay(input: { at: "1969-12-31T23:59:59.5Z" })')).toBe(outcome);
 });

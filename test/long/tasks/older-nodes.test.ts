@@ -1,26 +1,18 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { writeOperations } from '../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { startGateway } from '../../support/gateway.js';
+import { needs } from '../../support/needs.js';
+import { extractOlderApplication } from '../../support/older-versions.js';
 import { TaskProbe } from '../../support/task-probe.js';
 import { operations, spaces } from './project.js';
 
-/** The Lua application of version 0.5.0, which must be in the Git history. */
-const archive = spawnSync('git', ['archive', '5d3cca4', 'cluster'], { cwd: packageRoot, maxBuffer: 2 ** 25 });
-
-test.runIf(archive.status === 0)(
+test(
   'a leader of 0.5.0 refuses tasks, and keeps the stored ones for a newer leader',
+  needs('the Git history'),
   async () => {
-    const olderRoot = await mkdtemp(join(tmpdir(), 'older-'));
-    onTestFinished(() => rm(olderRoot, { recursive: true }));
-    execFileSync('tar', ['-x', '-C', olderRoot], { input: archive.stdout });
     const cluster = await TestCluster.start({ names: ['n1'], adjust: withSettings({ spaces }) });
     onTestFinished(() => cluster.stop());
     async function restartWith(application: string): Promise<void> {
@@ -37,7 +29,7 @@ test.runIf(archive.status === 0)(
     probe.behave = () => Promise.reject(new Error('Not yet'));
     await gateway.ask('mutation { askForDeposits(account: 1, count: 1) }');
 
-    await restartWith(join(olderRoot, relative(packageRoot, bundledApplicationDir)));
+    await restartWith(extractOlderApplication('0.5.0', cluster.directory));
     probe.behave = () => {};
     await expect(
       gateway.ask('mutation { askForDeposits(account: 1, count: 1, note: 1) }'),

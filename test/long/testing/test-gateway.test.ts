@@ -7,6 +7,7 @@ import type { TestGateway } from '../../../src/testing/testing.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
 import { groupByShard, vshardEnvironment, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 import { createProject, hire, start } from '../../support/tested-project.js';
@@ -112,7 +113,7 @@ const adjust: Adjust = (config) => {
   employeesOf(config)['sharding_key'] = ['id'];
 };
 
-test.skipIf(tarantool.engine === 'tarantool2')('each shard is reset, and can lose its leader', async () => {
+test('each shard is reset, and can lose its leader', needs('Tarantool 3'), async () => {
   const project = await createProject({ adjust, nodes: ['a1', 'b1', 'b2', 'b3'] });
   const gateway = await start({ project, env: vshardEnvironment(tarantool) });
   for (const name of 'ABCDEFGHIJKLMNOP') await gateway.as('unrestricted').request(hire, { name });

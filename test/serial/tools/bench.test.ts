@@ -1,9 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { needs } from '../../support/needs.js';
 import { Place } from '../../support/processes/launched.js';
-import { findTestTarantool } from '../../support/tarantool.js';
-
-const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
 
 let place: Place;
 beforeEach(async () => {
@@ -74,8 +72,9 @@ test('npm run bench -- --writes reports each kind of write on many rows, and the
   expect(run.output).toMatch(/^one row[^]+^readAndWriteSerializable .+ (?!0\.000)[\d.]+$/m);
 });
 
-test.skipIf(isTarantool2)(
+test(
   'npm run bench -- --archive reports the cost for writes, the lag and a restore',
+  needs('Tarantool 3'),
   async () => {
     const run = bench('--archive', '--rounds', '1', '--seconds', '0.05', '--rows', '1500');
     expect(await run.exit(), run.output).toBe(0);
@@ -86,7 +85,7 @@ test.skipIf(isTarantool2)(
   },
 );
 
-test.runIf(isTarantool2)('npm run bench -- --archive refuses Tarantool 2.6', async () => {
+test('npm run bench -- --archive refuses Tarantool 2.6', needs('Tarantool 2'), async () => {
   const run = bench('--archive');
   expect(await run.exit(), run.output).toBe(1);
   expect(run.output).toContain('--archive needs Tarantool 3');

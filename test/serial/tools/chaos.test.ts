@@ -9,10 +9,9 @@ import { startPrivateCluster } from '../../../tools/chaos/open-cluster.js';
 import { renderReport } from '../../../tools/chaos/report.js';
 import { summarize } from '../../../tools/chaos/results.js';
 import { runFaults } from '../../../tools/chaos/run.js';
+import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
-
-const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
 
 let directory: string;
 beforeEach(async () => {
@@ -92,7 +91,7 @@ describe('npm run chaos', () => {
     expect(await readdir(directory)).toEqual([]);
   });
 
-  test.runIf(isTarantool2)('refuses --archive on Tarantool 2.6, and starts nothing', async () => {
+  test('refuses --archive on Tarantool 2.6, and starts nothing', needs('Tarantool 2'), async () => {
     const launched = launch('--archive');
     expect(await launched.exit()).toBe(1);
     expect(launched.output).toContain('--archive needs Tarantool 3');

@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { PrivateCluster } from '../../../tools/testkit/private-cluster.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { needs } from '../../support/needs.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 let cluster: PrivateCluster | null = null;
@@ -51,9 +52,9 @@ test('the links to a node whose process is killed refuse, so that its peers elec
   });
 });
 
-test('the links to a node that re-executes in its own process work again', async ({ skip }) => {
+// Only Tarantool 2.6 re-executes.
+test('the links to a node that re-executes in its own process work again', needs('Tarantool 2'), async () => {
   const of = await start();
-  skip(of.tarantool.engine === 'tarantool3', 'Only Tarantool 2.6 re-executes');
   const leader = await of.waitForLeader();
   await waitFor('every stream follows', async () => (await badStreams(of)).length === 0);
   const [follower = ''] = of.names.filter((name) => name !== leader);

@@ -45,7 +45,7 @@ export function useBrowser(): (url: string, options?: VisitOptions) => Promise<V
   beforeAll(async () => {
     const executablePath = await findChromium();
     if (executablePath === null)
-      throw new Error('There is no Chromium: test/support/setup/browser-setup.ts gets it');
+      throw new Error('This test needs Chromium: put it on the PATH, or set CHROMIUM to the binary');
     browser = await chromium.launch({ executablePath, args });
   });
   afterEach(async ({ task }) => {

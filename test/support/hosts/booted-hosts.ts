@@ -16,6 +16,8 @@ const perfectNetwork = { delayMs: 0, jitterMs: 0, lossPercent: 0 };
 /** A host ends by itself after this time, even if its test hangs. */
 const maxLifetimeSeconds = 600;
 
+export const canBootSystemd = (): boolean => existsSync('/lib/systemd/systemd') && cgroupRoot !== undefined;
+
 /** Stands in for ssh: skips the options, and runs the command in the namespaces of the host. */
 const sshScript = `#!/bin/sh
 while :; do
@@ -36,13 +38,6 @@ export class BootedHosts {
   constructor(folder: string) {
     this.#folder = folder;
     this.programs = join(folder, 'bin');
-  }
-
-  /** Resolves to the reason why this machine cannot boot hosts; null if it can. */
-  static async obstacle(): Promise<string | null> {
-    if (!existsSync('/lib/systemd/systemd')) return 'systemd is not installed';
-    if (cgroupRoot === undefined) return 'cgroup v2 is not mounted';
-    return Hosts.obstacle();
   }
 
   /** Resolves when systemd runs on each host. Call `stop` even if this rejects. */

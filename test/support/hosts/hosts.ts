@@ -1,7 +1,8 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { access, mkdir, rm, rmdir, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, rm, rmdir, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +18,13 @@ const hostTables = '/etc/netns';
 const ip = (...args: readonly string[]): Promise<unknown> => run('ip', [...args]);
 
 const addressOf = (index: number): string => `10.99.0.${index + 1}`;
+
+/** True if this process can make network namespaces, which needs root and iproute2, and connect them. */
+export function canCreateHosts(): boolean {
+  if (!existsSync('/dev/net/tun')) return false;
+  const name = `hosts-${randomBytes(3).toString('hex')}`;
+  return ['add', 'del'].every((action) => spawnSync('ip', ['netns', action, name]).status === 0);
+}
 
 /** How every frame fares between two hosts, in each direction. */
 export interface Weather {
@@ -36,25 +44,6 @@ export class Hosts {
 
   private constructor(names: readonly string[]) {
     this.#names = names;
-  }
-
-  /** Why there can be none here; null where there can. */
-  static async obstacle(): Promise<string | null> {
-    if (process.platform !== 'linux') return 'network namespaces are of Linux';
-    if (process.getuid?.() !== 0) return 'network namespaces are for root';
-    const isThere = await access('/dev/net/tun').then(
-      () => true,
-      () => false,
-    );
-    if (!isThere) return 'there is no /dev/net/tun';
-    const name = `hosts-${randomBytes(3).toString('hex')}`;
-    try {
-      await ip('netns', 'add', name);
-      await ip('netns', 'del', name);
-      return null;
-    } catch (error) {
-      return `ip netns add does not work (iproute2): ${String(error).split('\n')[0]}`;
-    }
   }
 
   /** `tarantool` runs the switch between them. */

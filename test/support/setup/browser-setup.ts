@@ -2,18 +2,10 @@ import { installDebianPackage } from '../../../src/node-setup/debian-package.js'
 import { openTerminal } from '../../../src/base/terminal.js';
 import { findChromium } from '../browser/chromium.js';
 
-/** Once per run, before any test that needs it: a browser, got as `npm start` gets Tarantool. */
+/** Once per run, before any test that needs it: installs Chromium as `npm start` installs Tarantool, if this user can. */
 export async function setup(): Promise<void> {
-  process.env['CHROMIUM'] = (await findChromium()) ?? (await installChromium());
-}
-
-async function installChromium(): Promise<string> {
+  if ((await findChromium()) !== null) return;
   const terminal = openTerminal(process.stderr, process.env);
   const stopping = new AbortController().signal;
-  await installDebianPackage({ name: 'chromium', title: 'browser' }, { terminal, stopping });
-  const path = await findChromium();
-  if (path !== null) return path;
-  throw new Error(
-    'The browser tests need Chromium, and it could not be installed: put it on the PATH, or set CHROMIUM to the binary',
-  );
+  await installDebianPackage({ name: 'chromium', title: 'Chromium' }, { terminal, stopping });
 }

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
+import { needs } from '../../../support/needs.js';
 import { findTestTarantool } from '../../../support/tarantool.js';
 
 /* archive/confirmed.lua: a restore has only the transactions that the cluster has committed. */
 
 const tarantool = await findTestTarantool();
-const isTarantool2 = tarantool.engine === 'tarantool2';
 
 /** Runs Lua that writes rows to the spaces `sync` and `async`. Returns the keys of the committed transactions in the log. */
 function findCommittedKeys(writes: string): unknown {
@@ -40,11 +40,11 @@ const writeWithoutQuorum = `
   box.begin() async:insert({4}) box.commit({wait = 'submit'})
   box.ctl.wal_sync()`;
 
-test.skipIf(isTarantool2)('a transaction without a quorum is left out, with those behind it', () => {
+test('a transaction without a quorum is left out, with those behind it', needs('Tarantool 3'), () => {
   expect(findCommittedKeys(`async:insert({1}) sync:insert({2}) ${writeWithoutQuorum}`)).toEqual([1, 2]);
 });
 
-test.skipIf(isTarantool2)('a rolled back transaction is left out, although a later one is confirmed', () => {
+test('a rolled back transaction is left out, although a later one is confirmed', needs('Tarantool 3'), () => {
   const writes = `async:insert({1})
     box.cfg({replication_synchro_quorum = 2, replication_synchro_timeout = 0.001})
     pcall(sync.insert, sync, {2})
@@ -53,8 +53,9 @@ test.skipIf(isTarantool2)('a rolled back transaction is left out, although a lat
   expect(findCommittedKeys(writes)).toEqual([1, 3]);
 });
 
-test.skipIf(isTarantool2)(
+test(
   'a new leader keeps the asynchronous writes before the first write that it lacks',
+  needs('Tarantool 3'),
   () => {
     // One process cannot elect another leader, so the entries of that leader are added to those of the log.
     const writes = `sync:insert({1}) async:insert({2}) ${writeWithoutQuorum}

@@ -6,10 +6,7 @@ import { evaluateInArchive } from '../../../../tools/testkit/archive/read-restor
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
 import { TestCluster } from '../../../support/cluster.js';
-import { findTestTarantool } from '../../../support/tarantool.js';
-
-const isTarantool3 = (await findTestTarantool()).engine === 'tarantool3';
-const mayMount = spawnSync('unshare', ['--mount', 'true']).status === 0;
+import { needs } from '../../../support/needs.js';
 
 /** More than the log has reserved on the disk. The rows are random, so the log cannot compress them. */
 const addRows = `local digest, space = require('digest'), box.schema.space.create('blobs')
@@ -20,8 +17,9 @@ const isNobodyFollowing = `return require('fun').all(function(_, replica)
   return replica.downstream == nil or replica.downstream.status ~= 'follow'
 end, box.info.replication_anon())`;
 
-test.runIf(isTarantool3 && mayMount)(
+test(
   'an archive on a full disk stays away from the nodes, and goes on without a gap when there is room',
+  needs('Tarantool 3', 'mount namespaces'),
   async () => {
     const cluster = await TestCluster.start({ names: ['n1'] });
     onTestFinished(() => cluster.stop());

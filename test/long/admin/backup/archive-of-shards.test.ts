@@ -5,18 +5,17 @@ import { z } from 'zod';
 import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
 import { readShardLists, writeShardList } from '../../../../src/admin/backup/archive/shard-lists.js';
 import { type Adjust, sectionOf } from '../../../../tools/testkit/private-config.js';
-import { startShardNodes, usesVshard } from '../../../../tools/testkit/sharded-nodes.js';
+import { startShardNodes } from '../../../../tools/testkit/sharded-nodes.js';
 import { evaluateInShards } from '../../../../tools/testkit/archive/read-restored.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
 import { commandFor, expectExit } from '../../../support/backups.js';
 import { startGateway } from '../../../support/gateway.js';
+import { needs } from '../../../support/needs.js';
 import { ShardedCluster, useShardedCluster, useShardedGateway } from '../../../support/sharded-cluster.js';
-import { findTestTarantool } from '../../../support/tarantool.js';
 
 /* docs/archive.md, "Shards". The tests share one archive, and build on each other. */
 
-const tarantool = await findTestTarantool();
 const spaces = { notes: { sharding_key: ['id'], fields: [{ name: 'id', type: 'unsigned' }] } };
 const listServedIds = `box.space.notes:pairs():filter(function(row)
   local status = (box.space._bucket:get(row.bucket_id) or {}).status
@@ -31,7 +30,7 @@ const setWeight: Adjust = (config) => {
     sectionOf(replicaSets, 'shard-c')['sharding'] = { weight: weightOfThirdShard };
 };
 
-describe.runIf(usesVshard(tarantool))('an archive of shards', () => {
+describe('an archive of shards', needs('vshard'), () => {
   const cluster = useShardedCluster({ spaces, adjust: setWeight });
   const gateway = useShardedGateway(cluster, { RATE_LIMIT: '0' });
   const folder = () => join(cluster().nodes.directory, 'archive');

@@ -4,14 +4,16 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startPrivateCluster } from '../../../../tools/chaos/open-cluster.js';
 import { runFaults } from '../../../../tools/chaos/run.js';
+import { needs } from '../../../support/needs.js';
 import { findTestTarantool } from '../../../support/tarantool.js';
 
 /* docs/archive.md: each moment of a run with faults is restored exactly, and the loss of all nodes loses next to nothing. */
 
 const tarantool = await findTestTarantool();
 
-test.skipIf(tarantool.engine === 'tarantool2')(
+test(
   'an archive restores 20 random moments of a run with faults and the destroyed cluster, and then exits as the archive of another cluster',
+  needs('Tarantool 3'),
   async ({ annotate }) => {
     const directory = await mkdtemp(join(tmpdir(), 'archive-test-'));
     onTestFinished(() => rm(directory, { recursive: true, force: true }));

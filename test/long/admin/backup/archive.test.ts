@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,12 +11,10 @@ import { startArchive, stopArchive, waitUntilArchived } from '../../../support/a
 import { commandFor, expectExit } from '../../../support/backups.js';
 import { TestCluster, useCluster } from '../../../support/cluster.js';
 import { startGateway } from '../../../support/gateway.js';
-import { findTestTarantool } from '../../../support/tarantool.js';
+import { needs } from '../../../support/needs.js';
 
 /* docs/archive.md. The tests share one archive, and build on each other. */
 
-const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
-const hasRclone = spawnSync('rclone', ['version']).status === 0;
 const node = 'n1';
 const cluster = useCluster({ names: [node] });
 const folder = (name = 'archive') => join(cluster().directory, name);
@@ -26,11 +24,11 @@ const evaluateAt = (moment: Moment, expression: string) =>
   evaluateInArchive(cluster(), { folder: relative('.', folder()), moment }, expression);
 const readGenerations = (name?: string) => listGenerations({ folder: folder(name), shard: 'replicaset001' });
 
-test.runIf(isTarantool2)('an archive of Tarantool 2 is refused', async () => {
+test('an archive of Tarantool 2 is refused', needs('Tarantool 2'), async () => {
   expect(await expectExit(run('archive', folder()), 1)).toContain('An archive needs Tarantool 3');
 });
 
-describe.skipIf(isTarantool2)('an archive', () => {
+describe('an archive', needs('Tarantool 3'), () => {
   test('has what other programs write: new spaces of both engines, and all kinds of statements', async () => {
     const archive = startArchive(cluster(), folder());
     await archive.waitForOutput(/New base/, 60_000);
@@ -121,21 +119,27 @@ describe.skipIf(isTarantool2)('an archive', () => {
     await expectExit(restore('copy', '--at', lastGoodTime), 0);
   });
 
-  test.runIf(hasRclone)('that rclone has copied while it runs can be restored from the copy', async () => {
-    const archive = startArchive(cluster(), folder());
-    const recipe = /^rclone (.+) \/var\S+ remote:\S+$/m.exec(await readFile('docs/archive.md', 'utf8'));
-    const options = (recipe?.[1] ?? '').replaceAll("'", '').split(' ');
-    const copy = () => promisify(execFile)('rclone', [...options, folder(), folder('remote')]);
-    await copy();
-    await lua(`box.space.employees:update(1, {{'=', 'position', 'Copied'}})`);
-    await waitUntilArchived(cluster());
-    await stopArchive(archive);
-    await copy();
+  test(
+    'that rclone has copied while it runs can be restored from the copy',
+    needs('Tarantool 3', 'rclone'),
+    async () => {
+      const archive = startArchive(cluster(), folder());
+      const recipe = /^rclone (.+) \/var\S+ remote:\S+$/m.exec(await readFile('docs/archive.md', 'utf8'));
+      const options = (recipe?.[1] ?? '').replaceAll("'", '').split(' ');
+      const copy = () => promisify(execFile)('rclone', [...options, folder(), folder('remote')]);
+      await copy();
+      await lua(`box.space.employees:update(1, {{'=', 'position', 'Copied'}})`);
+      await waitUntilArchived(cluster());
+      await stopArchive(archive);
+      await copy();
 
-    expect(await readdir(folder('remote'))).not.toContain('.work');
-    const newest = { folder: folder('remote'), moment: { kind: 'newest' } } as const;
-    expect(await evaluateInArchive(cluster(), newest, 'box.space.employees:get(1).position')).toBe('Copied');
-  });
+      expect(await readdir(folder('remote'))).not.toContain('.work');
+      const newest = { folder: folder('remote'), moment: { kind: 'newest' } } as const;
+      expect(await evaluateInArchive(cluster(), newest, 'box.space.employees:get(1).position')).toBe(
+        'Copied',
+      );
+    },
+  );
 
   test('refuses a restored cluster that has the UUID of the original', async () => {
     const uuid = await lua('return box.info.replicaset.uuid');

@@ -6,6 +6,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { kinds, type Keep, type Kind } from '../../../cluster/cases/kinds.js';
 import type { Spaces } from '../../../cluster/cases/table.js';
 import { startWithTokens } from '../../../support/callers.js';
+import { needs } from '../../../support/needs.js';
 import { seed } from '../../../support/setup/seed.js';
 import { ShardedCluster } from '../../../support/sharded-cluster.js';
 import { findTestTarantool } from '../../../support/tarantool.js';
@@ -132,52 +133,54 @@ async function compare(scenario: Scenario): Promise<void> {
 }
 
 const isFollowed = ({ traits }: Kind) => !traits.includes('plain') && !traits.includes('vinyl');
-const available = kinds.filter(({ traits }) => isTarantool3 || !traits.includes('sharded'));
 
-test.for(available.filter(isFollowed))('$name spaces: live results equal fresh ones', async (kind) => {
-  const random = new Random(seed + kinds.indexOf(kind));
-  const used = drawColumns(random);
-  const { cluster, ann, admin } = await start(kind, drawSpaces(random, used));
-  const [ofSales, ofRules] = [new SaleRequests(random, used), new RequestGenerator(worlds.randomOf(seed))];
-  await waitUntilLive(admin, '{ summary(id: 1) sale(id: 1) { shop { id } } team(id: 1) { id } }');
-  for (let id = 1; id <= saleCount; id++)
-    expect((await admin.ask(ofSales.upsert(id))).errors).toBeUndefined();
+for (const kind of kinds.filter(isFollowed)) {
+  const options = kind.traits.includes('sharded') ? needs('Tarantool 3') : {};
+  test(`${kind.name} spaces: live results equal fresh ones`, options, async () => {
+    const random = new Random(seed + kinds.indexOf(kind));
+    const used = drawColumns(random);
+    const { cluster, ann, admin } = await start(kind, drawSpaces(random, used));
+    const [ofSales, ofRules] = [new SaleRequests(random, used), new RequestGenerator(worlds.randomOf(seed))];
+    await waitUntilLive(admin, '{ summary(id: 1) sale(id: 1) { shop { id } } team(id: 1) { id } }');
+    for (let id = 1; id <= saleCount; id++)
+      expect((await admin.ask(ofSales.upsert(id))).errors).toBeUndefined();
 
-  function writeDirectly(space: string): Promise<unknown> {
-    const draws = Array.from({ length: 4 }, () => random.between(0, 1e6));
-    const node = ['sales', 'notes'].includes(space) ? random.of(cluster.names) : 'a1';
-    return cluster.evaluate(node, directWrite, space, draws);
-  }
+    function writeDirectly(space: string): Promise<unknown> {
+      const draws = Array.from({ length: 4 }, () => random.between(0, 1e6));
+      const node = ['sales', 'notes'].includes(space) ? random.of(cluster.names) : 'a1';
+      return cluster.evaluate(node, directWrite, space, draws);
+    }
 
-  const moveBucket = (step: number) =>
-    kind.traits.includes('sharded') && step % 15 === 5
-      ? new ShardedCluster(cluster).moveBucket(random.between(2, 4), random.of(['shard-a', 'shard-b']))
-      : null;
-  const common = { drawClient: () => random.of([ann, admin]), moveBucket };
-  await compare({
-    ...common,
-    queryCount: 50,
-    writeCount,
-    drawQuery: (client) => ofSales.query((args) => cursorsOf(client, args)),
-    write: () =>
-      random.next() < 0.25
-        ? admin.ask(ofSales.mutation())
-        : writeDirectly(random.next() < 0.1 ? 'shops' : 'sales'),
+    const moveBucket = (step: number) =>
+      kind.traits.includes('sharded') && step % 15 === 5
+        ? new ShardedCluster(cluster).moveBucket(random.between(2, 4), random.of(['shard-a', 'shard-b']))
+        : null;
+    const common = { drawClient: () => random.of([ann, admin]), moveBucket };
+    await compare({
+      ...common,
+      queryCount: 50,
+      writeCount,
+      drawQuery: (client) => ofSales.query((args) => cursorsOf(client, args)),
+      write: () =>
+        random.next() < 0.25
+          ? admin.ask(ofSales.mutation())
+          : writeDirectly(random.next() < 0.1 ? 'shops' : 'sales'),
+    });
+    // These queries are large.
+    await compare({
+      ...common,
+      queryCount: 12,
+      writeCount: writeCount / 2,
+      drawQuery: async () => ofRules.query([]),
+      write: () =>
+        random.next() < 0.25
+          ? ann.ask(ofRules.mutation())
+          : writeDirectly(random.of(['teams', 'members', 'notes'])),
+    });
   });
-  // These queries are large.
-  await compare({
-    ...common,
-    queryCount: 12,
-    writeCount: writeCount / 2,
-    drawQuery: async () => ofRules.query([]),
-    write: () =>
-      random.next() < 0.25
-        ? ann.ask(ofRules.mutation())
-        : writeDirectly(random.of(['teams', 'members', 'notes'])),
-  });
-});
+}
 
-test.for(available.filter((kind) => !isFollowed(kind)))('$name spaces are refused', async (kind) => {
+test.for(kinds.filter((kind) => !isFollowed(kind)))('$name spaces are refused', async (kind) => {
   const fields = [{ name: 'id', type: 'unsigned' }];
   const cluster = await kind.start({ notes: { fields, sharding_key: ['id'], rows: [[1]] } }, keep);
   const client = new LiveClient(await keep(await startWithTokens(cluster)).as({ sub: 'ann' }));

@@ -120,10 +120,11 @@ describe.each(kinds)('$name', (kind) => {
     expect(refused.length / listCount).toBeLessThan(0.005);
   }, 3_600_000);
 
-  test.runIf(scale === 1)('they have only the rows that rules with relations show', async () => {
-    const { refused } = await compareLists(forVisitors, visibleTables, Math.ceil(listCount / 3));
-    expect(refused).toEqual([]);
-  });
+  if (scale === 1)
+    test('they have only the rows that rules with relations show', async () => {
+      const { refused } = await compareLists(forVisitors, visibleTables, Math.ceil(listCount / 3));
+      expect(refused).toEqual([]);
+    });
 
   test('a list goes on when a relation turns out to have one value, which its cursor lacks', async () => {
     const early = rowsOf('invoice_lines').slice(0, 1_000);
@@ -147,10 +148,11 @@ describe.each(kinds)('$name', (kind) => {
     expect(await gateway.ask(query)).toEqual({ invoice: { invoiceLines: { totalCount: lines.length } } });
   });
 
-  test.runIf(scale === 1)('8,715 rows are counted by a field of 3,503 others that has no index', async () => {
-    const large = idsOf('tracks', (track) => Number(track['bytes']) > 1_000_000);
-    const totalCount = rowsOf('playlist_tracks').filter((row) => large.has(row['track_id'])).length;
-    const query = '{ playlistTracks(filter: { track: { bytes: { gt: 1000000 } } }) { totalCount } }';
-    expect(await gateway.ask(query)).toEqual({ playlistTracks: { totalCount } });
-  });
+  if (scale === 1)
+    test('8,715 rows are counted by a field of 3,503 others that has no index', async () => {
+      const large = idsOf('tracks', (track) => Number(track['bytes']) > 1_000_000);
+      const totalCount = rowsOf('playlist_tracks').filter((row) => large.has(row['track_id'])).length;
+      const query = '{ playlistTracks(filter: { track: { bytes: { gt: 1000000 } } }) { totalCount } }';
+      expect(await gateway.ask(query)).toEqual({ playlistTracks: { totalCount } });
+    });
 });

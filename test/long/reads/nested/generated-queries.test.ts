@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
+import { needs } from '../../../support/needs.js';
 import { seed as firstSeed } from '../../../support/setup/seed.js';
-import { findTestTarantool } from '../../../support/tarantool.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
 import { Dice } from './dice.js';
 import { listSortableFields } from './generate-orders.js';
@@ -11,8 +11,6 @@ import { toEnumValue } from './print-query.js';
 import { startWorld, toTypeName } from './world-cluster.js';
 
 /* `SEED=7 WORLDS=20` tries the seeds 7 to 26 for each storage. */
-
-const { engine } = await findTestTarantool();
 
 const variants = [
   { storage: 'memtx', worlds: 2, queriesPerPolicy: 5 },
@@ -24,8 +22,9 @@ describe.each(variants)('nested queries on $storage', ({ storage, worlds, querie
   const length = Number(process.env['WORLDS'] ?? worlds);
   const seeds = Array.from({ length }, (_, index) => firstSeed + index);
 
-  test.skipIf(storage === 'shards' && engine === 'tarantool2').each(seeds)(
+  test.each(seeds)(
     'equal the oracle: seed %d',
+    storage === 'shards' ? needs('Tarantool 3') : {},
     async (seed) => {
       const world = generateWorld(new Dice(seed), storage);
       const gateway = await startWithTokens(await startWorld(world), {

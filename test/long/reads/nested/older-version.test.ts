@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -11,6 +11,8 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { run } from '../../../support/adopted.js';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
 import type { TestCluster } from '../../../support/cluster.js';
+import { needs } from '../../../support/needs.js';
+import { extractOlderFiles } from '../../../support/older-versions.js';
 import { GatewayProcess } from '../../../support/processes/gateway-process.js';
 import { seed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
@@ -21,13 +23,10 @@ import { firstNode, startWorld } from './world-cluster.js';
 /* The gateway and the nodes of version 0.5.0, which must be in the Git history, beside those of this version. */
 
 const sources = ['cluster', 'src', 'package.json', 'tsconfig.json', 'tsconfig.build.json'];
-const archive = spawnSync('git', ['archive', '5d3cca4', ...sources], {
-  cwd: packageRoot,
-  maxBuffer: 2 ** 25,
-});
 
-test.runIf(archive.status === 0)(
+test(
   'nested answers and cursors stay the same during an upgrade from 0.5.0',
+  needs('the Git history'),
   async () => {
     const olderRoot = await buildOlderVersion();
     // Version 0.5.0 refuses longer claims.
@@ -71,7 +70,7 @@ async function expectPlanToWaitForGateway(cluster: TestCluster, older: GatewayWi
 async function buildOlderVersion(): Promise<string> {
   const root = await mkdtemp(join(tmpdir(), 'older-version-'));
   onTestFinished(() => rm(root, { recursive: true }));
-  execFileSync('tar', ['-x'], { cwd: root, input: archive.stdout });
+  extractOlderFiles('0.5.0', { paths: sources, into: root });
   await symlink(join(packageRoot, 'node_modules'), join(root, 'node_modules'));
   const compiler = join(packageRoot, 'node_modules/.bin/tsc');
   execFileSync(compiler, ['-p', 'tsconfig.build.json', '--noCheck'], { cwd: root, timeout: 120_000 });

@@ -1,8 +1,5 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { bundledApplicationDir } from '../../../../src/node-setup/node-command.js';
-import { packageRoot } from '../../../../src/base/package-root.js';
 import type { Adjust } from '../../../../tools/testkit/private-config.js';
 import { repeatUntilAborted } from '../../../../tools/testkit/repeat-until-aborted.js';
 import { waitForSchema } from '../../../../tools/testkit/wait-for-schema.js';
@@ -12,6 +9,8 @@ import { callerOf } from '../../../support/callers.js';
 import { onLeader } from '../../../support/changes.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
+import { needs } from '../../../support/needs.js';
+import { extractOlderApplication } from '../../../support/older-versions.js';
 import { waitForLinks } from '../../../support/replication.js';
 import { expectExactIndex, fields, pageOf, searchOf, waitForIndex } from './articles.js';
 
@@ -19,10 +18,6 @@ import { expectExactIndex, fields, pageOf, searchOf, waitForIndex } from './arti
 
 /** More than a search may examine, so only the index finds the last row. */
 const rowCount = 13_000;
-const versionWithoutSearch = spawnSync('git', ['archive', '7dab9339', 'cluster'], {
-  cwd: packageRoot,
-  maxBuffer: 2 ** 24,
-});
 
 let search: readonly string[] | undefined;
 /** Without the other settings, which version 0.4.0 lacks. */
@@ -204,25 +199,21 @@ test('the index stays through a failover, also to a node whose file lacks the ke
   expect(await buildsOn(name)).toBe(1);
 });
 
-test.runIf(versionWithoutSearch.status === 0)(
-  'it is built again after an older version has led',
-  async () => {
-    const [current, older] = [await leader(), await follower()];
-    execFileSync('tar', ['-x'], { cwd: cluster().directory, input: versionWithoutSearch.stdout });
-    cluster().setApplication(join(cluster().directory, relative(packageRoot, bundledApplicationDir)));
-    await declare(undefined);
-    await restart(older);
-    cluster().setApplication(bundledApplicationDir);
-    await declare(['title', 'body']);
-    await transferTo(older);
-    await cluster().evaluate(older, "box.space.articles:replace({20003, 'Okapi'})");
-    await expect(gateway.ask(searchOf('okapi'))).rejects.toMatchObject({ codes: ['NODE_OUTDATED'] });
-    await transferTo(current);
-    await expectExactIndex(cluster(), current);
-    expect(await gateway.ask(searchOf('okapi'))).toEqual(pageOf(20003));
-    await restart(older);
-  },
-);
+test('it is built again after an older version has led', needs('the Git history'), async () => {
+  const [current, older] = [await leader(), await follower()];
+  cluster().setApplication(extractOlderApplication('0.4.0 before search', cluster().directory));
+  await declare(undefined);
+  await restart(older);
+  cluster().setApplication(bundledApplicationDir);
+  await declare(['title', 'body']);
+  await transferTo(older);
+  await cluster().evaluate(older, "box.space.articles:replace({20003, 'Okapi'})");
+  await expect(gateway.ask(searchOf('okapi'))).rejects.toMatchObject({ codes: ['NODE_OUTDATED'] });
+  await transferTo(current);
+  await expectExactIndex(cluster(), current);
+  expect(await gateway.ask(searchOf('okapi'))).toEqual(pageOf(20003));
+  await restart(older);
+});
 
 test('a truncation empties it, other fields replace it, and it goes with the key', async () => {
   await gateway.stop();

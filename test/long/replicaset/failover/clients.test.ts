@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gql } from '@apollo/client';
@@ -14,6 +14,7 @@ import { LinkProxy } from '../../../../tools/testkit/network/link-proxy.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { type TestGateway, startGateway } from '../../../support/gateway.js';
+import { needs } from '../../../support/needs.js';
 import { waitForReplication } from '../../../support/replication.js';
 
 const run = promisify(execFile);
@@ -252,8 +253,7 @@ describe('the clients of docs/clients.md', () => {
     await socket.dispose();
   });
 
-  test('add employees with curl while the leader is killed', async ({ skip }) => {
-    if (spawnSync('curl', ['--version']).status !== 0) skip('curl is not installed');
+  test('add employees with curl while the leader is killed', needs('curl'), async () => {
     const script = join(packageRoot, 'examples/clients/hire.sh');
     const names = numbered('curl ', 20);
     const acknowledged: string[] = [];

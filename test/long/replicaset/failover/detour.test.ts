@@ -16,8 +16,8 @@ import { sectionOf, type Adjust } from '../../../../tools/testkit/private-config
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { Writers } from '../../../support/load/writers.js';
+import { needs } from '../../../support/needs.js';
 import { waitForLinks } from '../../../support/replication.js';
-import { findTestTarantool } from '../../../support/tarantool.js';
 import { openLive, patience } from '../../changes/live-queries.js';
 
 /* The gateway cannot reach the leader, but the other nodes can. Each test starts its own gateway. */
@@ -32,7 +32,6 @@ const adjust: Adjust = (config) => {
   sectionOf(config, 'roles_cfg', 'roles.records', 'spaces')['notes'] = { fields };
 };
 const cluster = useCluster({ links: 'proxied', adjust });
-const isTarantool2 = (await findTestTarantool()).engine === 'tarantool2';
 let leader: string;
 
 beforeEach(async () => {
@@ -123,8 +122,9 @@ test('writes, changes and live queries go through a follower, and return to the 
   expect(replicaSet.history.at(-1)?.via).toBeUndefined();
 });
 
-test.skipIf(isTarantool2)(
+test(
   'a gateway that starts while it is cut off serves large requests and replies, and each consistency',
+  needs('Tarantool 3'),
   async () => {
     await hideLeader();
     const { url, ask } = await startGateway();
@@ -149,7 +149,7 @@ test.skipIf(isTarantool2)(
   },
 );
 
-describe.skipIf(isTarantool2)('no write fails', () => {
+describe('no write fails', needs('Tarantool 3'), () => {
   test.each([
     ['only requests are lost', () => cluster().links.partitionOneWay('gateway', leader)],
     ['only replies are lost', () => cluster().links.partitionOneWay(leader, 'gateway')],

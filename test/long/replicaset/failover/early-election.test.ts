@@ -1,10 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { TestCluster, useCluster } from '../../../support/cluster.js';
 import { Load } from '../../../support/load/load.js';
+import { needs } from '../../../support/needs.js';
 import { expectNothingLost, waitForLinks, waitForReplication } from '../../../support/replication.js';
 
 /*
@@ -58,7 +59,8 @@ test('when the leader’s process exits, an election follows long before the hea
   expect((await cluster().status(next)).term).toBeGreaterThan(term);
 });
 
-const ownVotes = 'Tarantool 2.6 requests votes on separate connections';
+/** Tarantool 2.6 requests votes on separate connections. */
+const withVotesByReplication = needs('Tarantool 3');
 
 /** Resolves before the other nodes replicate from the follower again, which takes them one `timeout`. */
 async function restartFollower(): Promise<{ leader: string; follower: string; term: number }> {
@@ -75,9 +77,7 @@ async function restartFollower(): Promise<{ leader: string; follower: string; te
   return { leader, follower, term: (await cluster().status(leader)).term };
 }
 
-describe('right after the restart of a follower, one election is enough', () => {
-  beforeEach(({ skip }) => skip(cluster().tarantool.engine !== 'tarantool3', ownVotes));
-
+describe('right after the restart of a follower, one election is enough', withVotesByReplication, () => {
   test('if the leader is killed', async () => {
     const { leader, term } = await restartFollower();
     await cluster().kill(leader);
@@ -104,22 +104,25 @@ async function candidaciesOf(name: string, { directory } = cluster()): Promise<n
   return log.split('enter candidate state').length - 1;
 }
 
-test('a leader that is stopped is not elected again while the others back off', async (context) => {
-  context.skip(cluster().tarantool.engine !== 'tarantool3', ownVotes);
-  // With the usual timeouts, its own election would begin before its exit.
-  const usual = await TestCluster.start();
-  context.onTestFinished(() => usual.stop());
-  const leader = await usual.waitForLeader();
-  const others = usual.names.filter((name) => name !== leader);
-  const setMode = (mode: string) =>
-    Promise.all(others.map((name) => usual.evaluate(name, 'box.cfg({election_mode = ...})', mode)));
-  await setMode('voter');
-  await usual.evaluate(leader, holdUp, join(usual.directory, 'never'));
-  const before = await candidaciesOf(leader, usual);
-  await usual.kill(leader, 'SIGTERM');
-  await setMode('candidate');
-  expect(await candidaciesOf(leader, usual)).toBe(before);
-});
+test(
+  'a leader that is stopped is not elected again while the others back off',
+  withVotesByReplication,
+  async (context) => {
+    // With the usual timeouts, its own election would begin before its exit.
+    const usual = await TestCluster.start();
+    context.onTestFinished(() => usual.stop());
+    const leader = await usual.waitForLeader();
+    const others = usual.names.filter((name) => name !== leader);
+    const setMode = (mode: string) =>
+      Promise.all(others.map((name) => usual.evaluate(name, 'box.cfg({election_mode = ...})', mode)));
+    await setMode('voter');
+    await usual.evaluate(leader, holdUp, join(usual.directory, 'never'));
+    const before = await candidaciesOf(leader, usual);
+    await usual.kill(leader, 'SIGTERM');
+    await setMode('candidate');
+    expect(await candidaciesOf(leader, usual)).toBe(before);
+  },
+);
 
 /** Slows down replication on a node until 0.5 s after a process has exited: within one backoff, however busy the machine is. */
 const applySlowly = `
@@ -132,46 +135,50 @@ const applySlowly = `
   end)
 `;
 
-test('a voter with a replication lag votes and does not become a second candidate', async ({ skip }) => {
-  skip(cluster().tarantool.engine !== 'tarantool3', ownVotes);
-  await cluster().restart(...cluster().names);
-  await waitForReplication(cluster());
-  const load = Load.start(cluster(), { writers: 32 });
-  for (let round = 1; round <= 5; round += 1) {
-    const leader = await cluster().waitForLeader();
-    await load.waitForProgress(200);
-    // The last by name: with equal logs, the first by name is the candidate.
-    const slow = cluster().names.findLast((name) => name !== leader) ?? '';
-    const before = await candidaciesOf(slow);
-    await cluster().evaluate(slow, applySlowly, cluster().process(leader).pid);
-    await load.waitForProgress(300);
-    await cluster().kill(leader);
-    const next = await cluster().waitForLeader();
-    expect({ next, candidacies: (await candidaciesOf(slow)) - before }).toEqual({
-      next: cluster().names.find((name) => name !== leader && name !== slow),
-      candidacies: 0,
-    });
-    await cluster().restart(leader);
-    await waitForLinks(cluster());
-  }
-  await load.stop();
-  await expectNothingLost(cluster(), load.ledger);
-});
+test(
+  'a voter with a replication lag votes and does not become a second candidate',
+  withVotesByReplication,
+  async () => {
+    await cluster().restart(...cluster().names);
+    await waitForReplication(cluster());
+    const load = Load.start(cluster(), { writers: 32 });
+    for (let round = 1; round <= 5; round += 1) {
+      const leader = await cluster().waitForLeader();
+      await load.waitForProgress(200);
+      // The last by name: with equal logs, the first by name is the candidate.
+      const slow = cluster().names.findLast((name) => name !== leader) ?? '';
+      const before = await candidaciesOf(slow);
+      await cluster().evaluate(slow, applySlowly, cluster().process(leader).pid);
+      await load.waitForProgress(300);
+      await cluster().kill(leader);
+      const next = await cluster().waitForLeader();
+      expect({ next, candidacies: (await candidaciesOf(slow)) - before }).toEqual({
+        next: cluster().names.find((name) => name !== leader && name !== slow),
+        candidacies: 0,
+      });
+      await cluster().restart(leader);
+      await waitForLinks(cluster());
+    }
+    await load.stop();
+    await expectNothingLost(cluster(), load.ledger);
+  },
+);
 
-test('a leader that was frozen for less than an election timeout continues in its term', async ({ skip }) => {
-  skip(
-    cluster().tarantool.engine === 'tarantool3',
-    'Tarantool 3 fences a leader after two heartbeats and does not reinstate it',
-  );
-  await cluster().restart(...cluster().names);
-  await waitForReplication(cluster());
-  const leader = await cluster().waitForLeader();
-  const { term } = await cluster().status(leader);
-  await cluster().freeze(leader);
-  // Longer than its lease of two heartbeats, shorter than the election timeout of four.
-  await delay(3 * timeoutSeconds * 1000 - 500);
-  cluster().thaw(leader);
-  await waitFor('it may write again', async () => (await cluster().status(leader)).writable);
-  expect(await cluster().status(leader)).toMatchObject({ role: 'leader', term });
-  expect(await cluster().waitForLeader()).toBe(leader);
-});
+// Tarantool 3 fences a leader after two heartbeats and does not reinstate it.
+test(
+  'a leader that was frozen for less than an election timeout continues in its term',
+  needs('Tarantool 2'),
+  async () => {
+    await cluster().restart(...cluster().names);
+    await waitForReplication(cluster());
+    const leader = await cluster().waitForLeader();
+    const { term } = await cluster().status(leader);
+    await cluster().freeze(leader);
+    // Longer than its lease of two heartbeats, shorter than the election timeout of four.
+    await delay(3 * timeoutSeconds * 1000 - 500);
+    cluster().thaw(leader);
+    await waitFor('it may write again', async () => (await cluster().status(leader)).writable);
+    expect(await cluster().status(leader)).toMatchObject({ role: 'leader', term });
+    expect(await cluster().waitForLeader()).toBe(leader);
+  },
+);

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
-import { countLogLines, isTarantool3 } from '../../../support/health.js';
+import { countLogLines } from '../../../support/health.js';
 import { Load } from '../../../support/load/load.js';
+import { needs } from '../../../support/needs.js';
 import { expectNothingLost, waitForLinks, waitForReplication } from '../../../support/replication.js';
 
 const restartLine = 'Restarting to join again';
@@ -24,7 +25,7 @@ const startForeignWriters = `
       end)
   end`;
 
-describe.runIf(isTarantool3)('A node without data', () => {
+describe('A node without data', needs('Tarantool 3'), () => {
   const cluster = useCluster();
 
   async function replaceFollower(): Promise<{ leader: string; follower: string }> {

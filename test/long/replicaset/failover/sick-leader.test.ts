@@ -10,8 +10,9 @@ import {
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../../support/gateway.js';
-import { countLogLines, isTarantool3, waitForHealth } from '../../../support/health.js';
+import { countLogLines, waitForHealth } from '../../../support/health.js';
 import { Load } from '../../../support/load/load.js';
+import { needs } from '../../../support/needs.js';
 import { operate } from '../../../support/processes/commands.js';
 import { expectNothingLost } from '../../../support/replication.js';
 import { useShardedCluster, useShardedGateway } from '../../../support/sharded-cluster.js';
@@ -33,7 +34,7 @@ async function untilTestEnds(fault: Promise<Cure>): Promise<Cure> {
   return cure;
 }
 
-describe.runIf(isTarantool3)('A replica set', () => {
+describe('A replica set', needs('Tarantool 3'), () => {
   const cluster = useCluster();
   let gateway: TestGateway;
   let leader: string;
@@ -197,7 +198,7 @@ describe.runIf(isTarantool3)('A replica set', () => {
   });
 });
 
-describe.runIf(isTarantool3)('A replica set whose heartbeats outlast the stops of its leader', () => {
+describe('A replica set whose heartbeats outlast the stops of its leader', needs('Tarantool 3'), () => {
   const cluster = useCluster({
     adjust: (config) => {
       sectionOf(config, 'replication')['timeout'] = 0.5;
@@ -218,7 +219,7 @@ describe.runIf(isTarantool3)('A replica set whose heartbeats outlast the stops o
   });
 });
 
-describe.runIf(isTarantool3)('A sharded cluster', () => {
+describe('A sharded cluster', needs('Tarantool 3'), () => {
   const fields = [
     { name: 'id', type: 'unsigned' },
     { name: 'text', type: 'string' },

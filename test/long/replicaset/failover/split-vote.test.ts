@@ -2,10 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { sectionOf } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
-import { countLogLines, isTarantool3 } from '../../../support/health.js';
+import { countLogLines } from '../../../support/health.js';
+import { needs } from '../../../support/needs.js';
 import { waitForReplication } from '../../../support/replication.js';
 
-describe.runIf(isTarantool3)('Two candidates that split the vote', () => {
+describe('Two candidates that split the vote', needs('Tarantool 3'), () => {
   const cluster = useCluster({
     links: 'proxied',
     // No link times out while the test arranges the split.

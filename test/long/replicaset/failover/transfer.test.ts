@@ -4,6 +4,7 @@ import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
 import { startGateway, type GraphQLFailure, type TestGateway } from '../../../support/gateway.js';
 import { Load } from '../../../support/load/load.js';
+import { needs } from '../../../support/needs.js';
 import { expectNothingLost, stopReplication, waitForReplication } from '../../../support/replication.js';
 
 const cluster = useCluster();
@@ -171,26 +172,30 @@ test('if the target exits when it should start its election, another node leads 
   await expectNothingLost(cluster(), load.ledger);
 });
 
-test('an orphan is neither a transfer target nor elected until it has caught up', async ({ skip }) => {
-  skip(cluster().tarantool.engine === 'tarantool2', 'Only Tarantool 3 keeps nodes as orphans');
-  const { term } = await cluster().status(leader);
-  // Like a clock that is ahead: no row has a lag below this. Of two followers with the same rows, the first by name is the candidate.
-  cluster().setEnvironment(target, { TT_REPLICATION_SYNC_LAG: '0.000000001' });
-  await cluster().kill(target);
-  await cluster().restart(target);
-  const isOrphan = async () => (await cluster().status(target)).readOnlyReason === 'orphan';
-  await waitFor(`${target} is an orphan`, isOrphan);
-  // Until the leader and the gateway have reconnected, it is UNREACHABLE.
-  await waitFor('it is refused', async () => Object(await refusal(target)).reason === 'NOT_READY');
-  expect((await cluster().status(leader)).term).toBe(term);
-  await cluster().kill(leader);
-  expect(await cluster().waitForLeader({ not: leader })).toBe(third);
-  await cluster().restart(leader);
-  expect(await isOrphan()).toBe(true);
+// Only Tarantool 3 keeps nodes as orphans.
+test(
+  'an orphan is neither a transfer target nor elected until it has caught up',
+  needs('Tarantool 3'),
+  async () => {
+    const { term } = await cluster().status(leader);
+    // Like a clock that is ahead: no row has a lag below this. Of two followers with the same rows, the first by name is the candidate.
+    cluster().setEnvironment(target, { TT_REPLICATION_SYNC_LAG: '0.000000001' });
+    await cluster().kill(target);
+    await cluster().restart(target);
+    const isOrphan = async () => (await cluster().status(target)).readOnlyReason === 'orphan';
+    await waitFor(`${target} is an orphan`, isOrphan);
+    // Until the leader and the gateway have reconnected, it is UNREACHABLE.
+    await waitFor('it is refused', async () => Object(await refusal(target)).reason === 'NOT_READY');
+    expect((await cluster().status(leader)).term).toBe(term);
+    await cluster().kill(leader);
+    expect(await cluster().waitForLeader({ not: leader })).toBe(third);
+    await cluster().restart(leader);
+    expect(await isOrphan()).toBe(true);
 
-  await cluster().evaluate(target, 'box.cfg({replication_sync_lag = 10})');
-  await waitFor(`${target} is in step`, async () => !(await isOrphan()));
-  await waitForReplication(cluster());
-  expect(await transferTo(target)).toMatchObject({ transferLeadership: { leader: { name: target } } });
-  cluster().setEnvironment(target, {});
-});
+    await cluster().evaluate(target, 'box.cfg({replication_sync_lag = 10})');
+    await waitFor(`${target} is in step`, async () => !(await isOrphan()));
+    await waitForReplication(cluster());
+    expect(await transferTo(target)).toMatchObject({ transferLeadership: { leader: { name: target } } });
+    cluster().setEnvironment(target, {});
+  },
+);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { useCluster } from '../../../support/cluster.js';
+import { needs } from '../../../support/needs.js';
 import { waitForReplication } from '../../../support/replication.js';
 
 const cluster = useCluster();
@@ -13,25 +14,24 @@ const storeVinylRow = `
 
 const storeUnconfirmedRow = `box.cfg({read_only = false}) box.space.notes:insert({2, 'Unconfirmed'})`;
 
-test('a former leader with an unconfirmed row and files of vinyl copies the data of the new leader', async ({
-  skip,
-}) => {
-  skip(
-    cluster().tarantool.engine === 'tarantool3',
-    'Tarantool 3 rolls unconfirmed rows back, without a copy',
-  );
-  const leader = await cluster().waitForLeader();
-  const followers = cluster().names.filter((name) => name !== leader);
-  await cluster().evaluate(leader, storeVinylRow);
-  await waitForReplication(cluster());
+// Tarantool 3 rolls unconfirmed rows back, without a copy.
+test(
+  'a former leader with an unconfirmed row and files of vinyl copies the data of the new leader',
+  needs('Tarantool 2'),
+  async () => {
+    const leader = await cluster().waitForLeader();
+    const followers = cluster().names.filter((name) => name !== leader);
+    await cluster().evaluate(leader, storeVinylRow);
+    await waitForReplication(cluster());
 
-  await Promise.all(followers.map((name) => cluster().kill(name)));
-  await cluster().evaluate(leader, storeUnconfirmedRow);
-  await cluster().kill(leader);
-  await cluster().restart(...followers);
-  await cluster().waitForLeader();
-  await cluster().restart(leader);
+    await Promise.all(followers.map((name) => cluster().kill(name)));
+    await cluster().evaluate(leader, storeUnconfirmedRow);
+    await cluster().kill(leader);
+    await cluster().restart(...followers);
+    await cluster().waitForLeader();
+    await cluster().restart(leader);
 
-  await waitForReplication(cluster());
-  expect(await cluster().evaluate(leader, 'return box.space.notes:select()')).toEqual([[1, 'Confirmed']]);
-});
+    await waitForReplication(cluster());
+    expect(await cluster().evaluate(leader, 'return box.space.notes:select()')).toEqual([[1, 'Confirmed']]);
+  },
+);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';
+import { needs } from '../../../support/needs.js';
 import { employeesOn, waitForReplication } from '../../../support/replication.js';
 import { add } from '../../../support/writes.js';
 
@@ -62,23 +63,27 @@ test('two nodes without data do not found a new cluster while the third is down,
   for (const name of cluster().names) expect(await employeesOn(cluster(), name)).toEqual(expected);
 });
 
-test('a node whose source dies while it copies the data joins the next leader', async ({ skip }) => {
-  skip(cluster().tarantool.engine !== 'tarantool2', 'Tarantool 3 copies the data by itself');
-  const leader = await cluster().waitForLeader();
-  const follower = cluster().names.find((name) => name !== leader) ?? '';
-  // The copy must take longer than the test needs to notice it.
-  const fill = `box.atomic(function(first) for id = first, first + 9999 do
+// Tarantool 3 copies the data by itself.
+test(
+  'a node whose source dies while it copies the data joins the next leader',
+  needs('Tarantool 2'),
+  async () => {
+    const leader = await cluster().waitForLeader();
+    const follower = cluster().names.find((name) => name !== leader) ?? '';
+    // The copy must take longer than the test needs to notice it.
+    const fill = `box.atomic(function(first) for id = first, first + 9999 do
     box.space.employees:insert({id, 'Copied', 'Worker', 1}) end end, ...)`;
-  for (let id = 1000; id < 100_000; id += 10_000) await cluster().evaluate(leader, fill, id);
-  await waitForReplication(cluster());
-  await cluster().kill(follower);
-  await cluster().wipe(follower);
-  const log = join(cluster().dataDirectory(follower), 'node.log');
-  await writeFile(log, '');
-  await cluster().restart(follower);
-  await waitForReport(follower, /cluster uuid/);
-  await cluster().kill(leader);
-  await waitForReport(follower, /Restarting to join the next leader/);
-  await cluster().restart(leader);
-  await waitForReplication(cluster());
-});
+    for (let id = 1000; id < 100_000; id += 10_000) await cluster().evaluate(leader, fill, id);
+    await waitForReplication(cluster());
+    await cluster().kill(follower);
+    await cluster().wipe(follower);
+    const log = join(cluster().dataDirectory(follower), 'node.log');
+    await writeFile(log, '');
+    await cluster().restart(follower);
+    await waitForReport(follower, /cluster uuid/);
+    await cluster().kill(leader);
+    await waitForReport(follower, /Restarting to join the next leader/);
+    await cluster().restart(leader);
+    await waitForReplication(cluster());
+  },
+);

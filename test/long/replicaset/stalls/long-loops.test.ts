@@ -1,6 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { fieldsOf } from '../../../support/existing-spaces.js';
+import { needs } from '../../../support/needs.js';
 import { useProject } from '../../releases/project.js';
 
 /* Loops end by the clock. The tests make single steps slow, and count the steps between two yields. */
@@ -92,7 +93,7 @@ const countKinds = async () => {
   });
 };
 
-describe.runIf(process.env['TARANTOOL']?.endsWith('tarantool3'))('row versions', () => {
+describe('row versions', needs('Tarantool 3'), () => {
   const versions = `require('records.storage.row_versions')`;
   const groups = `require('records.read.single_reads').count({space = 'items', groups = {by = {{field = 'kind'}}}})`;
 

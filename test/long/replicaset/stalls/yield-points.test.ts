@@ -1,11 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { fieldsOf } from '../../../support/existing-spaces.js';
-import { findTestTarantool } from '../../../support/tarantool.js';
+import { needs } from '../../../support/needs.js';
 import { useProject } from '../../releases/project.js';
 
 /* Long reads and writes yield without a visible effect. The tests make each yield point slow, and act during the yields. */
 
-const tarantool = await findTestTarantool();
 const itemCount = 20;
 
 const spaces = {
@@ -39,7 +38,7 @@ const actDuringYields = (action: string) => `
     require('replicaset.fibers').finally(function() is_passing = false end, original_pass)
   end`;
 
-describe.runIf(tarantool.engine !== 'tarantool2')('yield points', () => {
+describe('yield points', needs('Tarantool 3'), () => {
   const { lua, send, post } = useProject(spaces, { names: ['instance001'] });
   const removeList = () => send('mutation Remove { removeList(input: { id: 1 }) { __typename } }');
   const countItems = () => lua('return box.space.items:count()');

@@ -1,0 +1,19 @@
+/** What a test can need. The gate installs or requires these, so it fails if a test is skipped for lack of one. */
+type SuppliedNeed = 'Chromium' | 'curl' | 'rclone' | 'the Git history';
+
+/** The gate expects a skip for lack of a version only on a machine without that version. */
+type VersionNeed = 'Tarantool 2' | 'Tarantool 3';
+
+/** What the gate cannot supply, or leaves out on purpose. It expects tests to be skipped for lack of these. */
+export const optionalNeeds = [
+  'Tarantool 3.7',
+  'vshard',
+  'IPv6',
+  'mount namespaces',
+  'user namespaces',
+  'network namespaces',
+  'systemd with cgroup v2',
+  'STALL_AT_EVERY_WRITE=1',
+] as const;
+
+export type Need = SuppliedNeed | VersionNeed | (typeof optionalNeeds)[number];
