@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { SkipReporter } from './tools/gate/skip-reporter.js';
+import { SkipReporter } from './test/support/setup/skip-reporter.js';
 
 // type-graphql is CommonJS and would load a second copy of graphql: one name, one file.
 const alias = [{ find: /^graphql$/, replacement: 'graphql/index.js' }];

@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs';
 import type { Reporter, TestModule, Vitest } from 'vitest/node';
-import type { Need } from './needs.js';
-import { describeSkips, type FileResult } from './test-results.js';
+import type { Need } from '../../../tools/gate/needs.js';
+import { describeSkips, type FileResult } from '../../../tools/gate/test-results.js';
 
 declare module 'vitest' {
   interface TaskMeta {
