@@ -1,12 +1,11 @@
 import { ConfigError } from '../../src/base/errors.js';
 import { readInteger, readOptions, readPositiveNumber } from '../command-options.js';
 import type { ArchivePlan } from './archive/measure-archive.js';
-import type { ComparePlan } from './compare.js';
-import type { FanOutPlan } from './fan-out.js';
+import type { ChangesPlan } from './changes/live.js';
+import type { ComparePlan } from './harness/compare.js';
+import type { FanOutPlan } from './changes/fan-out.js';
 import { type PagesPlan, pagesUsage, parsePagesArguments } from './pages/arguments.js';
 import type { TasksPlan } from './tasks/measure-tasks.js';
-
-export type ChangesPlan = ComparePlan & FanOutPlan;
 
 export type BenchArguments =
   | ({ readonly kind: 'compare'; readonly changes: ChangesPlan | null } & ComparePlan)

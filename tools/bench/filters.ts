@@ -1,7 +1,7 @@
 import { asObject } from '../../src/base/json.js';
-import { LoadError, type TargetOptions, startGateway } from './bench-targets.js';
-import type { Output } from './compare.js';
-import { median } from './results.js';
+import { LoadError, type TargetOptions, startGateway } from './harness/bench-targets.js';
+import type { Output } from './harness/compare.js';
+import { median } from './harness/results.js';
 
 export interface FilterResult {
   readonly name: string;

@@ -7,21 +7,21 @@ import { DisposeStack } from '../../src/base/dispose-stack.js';
 import { readOrReport, runCommand } from '../../src/cli/run-command.js';
 import { openTerminal } from '../../src/base/terminal.js';
 import { measureArchive } from './archive/measure-archive.js';
-import { type BenchArguments, type ChangesPlan, parseArguments, usage } from './arguments.js';
-import { BenchCluster, type ClusterOptions } from './bench-cluster.js';
-import { LoadError, type TargetOptions, baselineName, startTargets } from './bench-targets.js';
+import { type BenchArguments, parseArguments, usage } from './arguments.js';
+import { BenchCluster, type ClusterOptions } from './harness/bench-cluster.js';
+import { LoadError, type TargetOptions, baselineName, startTargets } from './harness/bench-targets.js';
 import { measureDelivery } from './changes/delivery.js';
-import { measureLive } from './changes/live.js';
+import { type ChangesPlan, measureLive } from './changes/live.js';
 import { measureWriteCost } from './changes/write-cost.js';
-import { clients } from './clients.js';
-import { type ComparePlan, type Output, compare } from './compare.js';
+import { clients } from './harness/clients.js';
+import { type ComparePlan, type Output, compare } from './harness/compare.js';
 import { describeEnvironment } from './environment.js';
-import { measureFanOut } from './fan-out.js';
+import { measureFanOut } from './changes/fan-out.js';
 import { filterSpaces, measureFilters } from './filters.js';
-import { measurePages } from './pages/measure-pages.js';
+import { renderClusters } from './harness/format-results.js';
+import { measurePages } from './measure-pages.js';
 import {
   renderByWorkload,
-  renderClusters,
   renderDelivery,
   renderFanOut,
   renderFilters,
@@ -30,11 +30,11 @@ import {
   renderSoak,
   renderSummary,
 } from './report.js';
-import { summarize } from './results.js';
+import { summarize } from './harness/results.js';
 import { measureShards } from './shards.js';
 import { growthOf, maxGrowth, soak } from './soak.js';
 import { measureTasks } from './tasks/measure-tasks.js';
-import { workloads } from './workloads.js';
+import { workloads } from './harness/workloads.js';
 import { fileSpaces, measureFiles } from './writes/files.js';
 import { measureWrites, writeSpaces } from './writes/write-kinds.js';
 

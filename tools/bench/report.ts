@@ -1,14 +1,15 @@
 import { type Paint, alignColumns } from '../../src/base/terminal.js';
 import { percentile } from '../testkit/percentile.js';
-import { baselineName, directName, gatewayName } from './bench-targets.js';
+import { baselineName, directName, gatewayName } from './harness/bench-targets.js';
 import { type DeliveryResults, cursorCount } from './changes/delivery.js';
 import type { LiveResults } from './changes/live.js';
 import { probeFilters } from './changes/probes.js';
 import { compressedRows } from './changes/socket-compression.js';
-import type { ClusterResults } from './leader-cpu.js';
-import type { FanOutResults } from './fan-out.js';
+import { format, formatRatio, renderClusters } from './harness/format-results.js';
+import type { ClusterResults } from './harness/leader-cpu.js';
+import type { FanOutResults } from './changes/fan-out.js';
 import { type FilterResult, taskCount } from './filters.js';
-import type { Results, Spread } from './results.js';
+import type { Results, Spread } from './harness/results.js';
 import { type SoakResults, growthOf } from './soak.js';
 
 /** A table for each workload. */
@@ -57,22 +58,6 @@ export function renderFanOut(results: FanOutResults): string {
     `  memory per subscriber: ${(results.bytesPerSubscriber / 1_024).toFixed(1)} kB`,
     `  CPU use of the idle gateway: ${formatShare(results.idleWith)}; without subscribers ${formatShare(results.idleWithout)}`,
   ].join('\n');
-}
-
-export function renderClusters(title: string, costs: readonly ClusterResults[]): string {
-  const extra = costs[0]?.repetitions === undefined ? [] : ['repetitions'];
-  const table = alignColumns([
-    [title, 'per second', 'relative', 'leader CPU µs', 'gateway CPU µs', ...extra],
-    ...costs.map(({ target, perSecond, ratio, leaderCpuMicros, cpuMicros, repetitions }) => [
-      target,
-      format(perSecond),
-      formatRatio(ratio),
-      leaderCpuMicros.map(format).join(' + '),
-      format(cpuMicros),
-      ...(repetitions === undefined ? [] : [repetitions.toFixed(3)]),
-    ]),
-  ]);
-  return ['', ...table].join('\n');
 }
 
 export const renderByWorkload = (results: readonly ClusterResults[]): string =>
@@ -153,9 +138,4 @@ export function renderSoak(results: SoakResults): string {
 const formatMs = ({ low, median, high }: Spread): string =>
   `${median.toFixed(0)} ms (${low.toFixed(0)} to ${high.toFixed(0)})`;
 
-export const formatRatio = ({ low, median, high }: Spread): string =>
-  `${median.toFixed(2)} (${low.toFixed(2)} to ${high.toFixed(2)})`;
-
 const formatShare = (share: number): string => `${(share * 100).toFixed(1)} %`;
-
-export const format = (value: number): string => Math.round(value).toLocaleString('en-US');

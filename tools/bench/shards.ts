@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { BenchCluster } from './bench-cluster.js';
-import { type TargetOptions, startGateway } from './bench-targets.js';
-import { type ComparePlan, type Output, compare } from './compare.js';
-import { type ClusterResults, LeaderCpu } from './leader-cpu.js';
-import { summarize } from './results.js';
-import { workloadsByKey } from './workloads.js';
+import { BenchCluster } from './harness/bench-cluster.js';
+import { type TargetOptions, startGateway } from './harness/bench-targets.js';
+import { type ComparePlan, type Output, compare } from './harness/compare.js';
+import { type ClusterResults, LeaderCpu } from './harness/leader-cpu.js';
+import { summarize } from './harness/results.js';
+import { workloadsByKey } from './harness/workloads.js';
 
 const baseline = 'no sharding';
 const variants = { 'one shard': ['shard-a'], 'two shards': ['shard-a', 'shard-b'] };

@@ -1,8 +1,8 @@
 import { findFreePorts } from '../testkit/free-ports.js';
-import { type TargetOptions, startGateway } from './bench-targets.js';
-import type { Output } from './compare.js';
-import { type Spread, spreadOf } from './results.js';
-import { workloads } from './workloads.js';
+import { type TargetOptions, startGateway } from './harness/bench-targets.js';
+import type { Output } from './harness/compare.js';
+import { type Spread, spreadOf } from './harness/results.js';
+import { workloads } from './harness/workloads.js';
 
 export interface SoakResults {
   readonly responses: number;

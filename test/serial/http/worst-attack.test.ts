@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { z } from 'zod';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { readUsage } from '../../../tools/bench/process-usage.js';
+import { readUsage } from '../../../tools/bench/harness/process-usage.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';

@@ -5,9 +5,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ArchiveSite, getArchiveFolder } from '../../testkit/archive/commands.js';
 import { waitFor } from '../../testkit/wait-for.js';
-import type { BenchTarget } from '../bench-targets.js';
+import type { BenchTarget } from '../harness/bench-targets.js';
 import { addProbe, probe } from '../changes/probes.js';
-import { mutation } from '../workloads.js';
+import { mutation } from '../harness/workloads.js';
 
 const probePauseMs = 50;
 const catchUpTimeoutMs = 60_000;

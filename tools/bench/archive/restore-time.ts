@@ -8,9 +8,9 @@ import {
   waitUntilArchived,
 } from '../../testkit/archive/commands.js';
 import { evaluateInFiles } from '../../testkit/archive/read-restored.js';
-import { BenchCluster, type ClusterOptions } from '../bench-cluster.js';
-import { LoadError } from '../bench-targets.js';
-import type { Output } from '../compare.js';
+import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
+import { LoadError } from '../harness/bench-targets.js';
+import type { Output } from '../harness/compare.js';
 
 export interface RestoreResults {
   readonly rows: number;

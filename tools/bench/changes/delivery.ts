@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { percentile } from '../../testkit/percentile.js';
-import { type TargetOptions, startGateway } from '../bench-targets.js';
-import type { Output } from '../compare.js';
-import type { FanOutPlan } from '../fan-out.js';
-import { type Spread, spreadOf } from '../results.js';
-import { type Subscribers, startSubscribers } from '../subscribers.js';
+import { type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import type { Output } from '../harness/compare.js';
+import type { FanOutPlan } from './fan-out.js';
+import { type Spread, spreadOf } from '../harness/results.js';
+import { type Subscribers, startSubscribers } from './subscribers.js';
 import { addProbe, probeFilters, subscriptionTo } from './probes.js';
 
 interface Audience {

@@ -1,18 +1,20 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { percentile } from '../../testkit/percentile.js';
-import type { ChangesPlan } from '../arguments.js';
-import { BenchCluster } from '../bench-cluster.js';
-import { type BenchTarget, type TargetOptions, startGateway } from '../bench-targets.js';
-import { type Output, compare } from '../compare.js';
-import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
-import { readUsage } from '../process-usage.js';
-import { type Spread, spreadOf, summarize } from '../results.js';
-import { startSubscribers } from '../subscribers.js';
-import { mutation, workloads } from '../workloads.js';
+import { BenchCluster } from '../harness/bench-cluster.js';
+import { type BenchTarget, type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import { type ComparePlan, type Output, compare } from '../harness/compare.js';
+import type { FanOutPlan } from './fan-out.js';
+import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
+import { readUsage } from '../harness/process-usage.js';
+import { type Spread, spreadOf, summarize } from '../harness/results.js';
+import { startSubscribers } from './subscribers.js';
+import { mutation, workloads } from '../harness/workloads.js';
 import { LiveLists, rowsPerList, teamMember } from './live-lists.js';
 import { addProbe, probeFilters, subscriptionTo } from './probes.js';
 import { type CompressionResult, measureCompression } from './socket-compression.js';
+
+export type ChangesPlan = ComparePlan & FanOutPlan;
 
 export interface LiveResults {
   readonly lists: number;

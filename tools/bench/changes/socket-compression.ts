@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { WebSocket, WebSocketServer } from 'ws';
 import { asObject } from '../../../src/base/json.js';
-import { employees } from '../dataset.js';
+import { employees } from '../harness/dataset.js';
 
 export interface CompressionResult {
   readonly isCompressed: boolean;

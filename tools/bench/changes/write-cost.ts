@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { BenchCluster } from '../bench-cluster.js';
-import { type BenchTarget, type TargetOptions, startGateway } from '../bench-targets.js';
-import { type ComparePlan, type Output, compare } from '../compare.js';
-import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
-import { summarize } from '../results.js';
-import { type Subscribers, startSubscribers } from '../subscribers.js';
-import { mutation } from '../workloads.js';
+import { BenchCluster } from '../harness/bench-cluster.js';
+import { type BenchTarget, type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import { type ComparePlan, type Output, compare } from '../harness/compare.js';
+import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
+import { summarize } from '../harness/results.js';
+import { type Subscribers, startSubscribers } from './subscribers.js';
+import { mutation } from '../harness/workloads.js';
 import { addProbe, subscriptionTo } from './probes.js';
 
 /** The default. The log is filled first, so that the leader removes an entry for each write. */

@@ -1,6 +1,6 @@
 import { ConfigError } from '../../../src/base/errors.js';
 import { readInteger, readOptions, readPositiveNumber } from '../../command-options.js';
-import type { ComparePlan } from '../compare.js';
+import type { ComparePlan } from '../harness/compare.js';
 import { type PageName, pageNames } from './queries.js';
 
 const partNames = ['peer', 'alone', 'growth', 'large', 'overload', 'serve'] as const;

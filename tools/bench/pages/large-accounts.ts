@@ -1,5 +1,5 @@
-import type { ClusterOptions } from '../bench-cluster.js';
-import type { Output } from '../compare.js';
+import type { ClusterOptions } from '../harness/bench-cluster.js';
+import type { Output } from '../harness/compare.js';
 import type { PagesPlan } from './arguments.js';
 import {
   generateLargeAccounts,

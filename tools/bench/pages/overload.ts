@@ -1,7 +1,12 @@
-import type { ClusterOptions } from '../bench-cluster.js';
-import { type BenchTarget, type LoadLimits, createTarget, startLoadProcess } from '../bench-targets.js';
-import type { Output } from '../compare.js';
-import type { Workload } from '../workloads.js';
+import type { ClusterOptions } from '../harness/bench-cluster.js';
+import {
+  type BenchTarget,
+  type LoadLimits,
+  createTarget,
+  startLoadProcess,
+} from '../harness/bench-targets.js';
+import type { Output } from '../harness/compare.js';
+import type { Workload } from '../harness/workloads.js';
 import type { PagesPlan } from './arguments.js';
 import {
   type RandomValues,

@@ -1,8 +1,8 @@
 import { alignColumns } from '../../../src/base/terminal.js';
 import { percentile } from '../../testkit/percentile.js';
-import type { LoadReport } from '../load.js';
-import { format, formatRatio } from '../report.js';
-import { geometricMean } from '../results.js';
+import type { LoadReport } from '../harness/load.js';
+import { format, formatRatio } from '../harness/format-results.js';
+import { geometricMean } from '../harness/results.js';
 import { isWrite } from './queries.js';
 import { type PageResults, busyConnections } from './rounds.js';
 

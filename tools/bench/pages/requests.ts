@@ -1,7 +1,7 @@
 import { asObject, parseJson } from '../../../src/base/json.js';
-import { LoadError } from '../bench-targets.js';
-import { type CheckedRequest, anyData } from '../check-response.js';
-import type { Workload } from '../workloads.js';
+import { LoadError } from '../harness/bench-targets.js';
+import { type CheckedRequest, anyData } from '../harness/check-response.js';
+import type { Workload } from '../harness/workloads.js';
 import { RandomValues, type Visit, filmCount, pickUsualVisit, reviewerCount } from './dataset.js';
 import { type PageName, type Queries, gatewayQueries, publicPages } from './queries.js';
 import type { Tokens } from './tokens.js';

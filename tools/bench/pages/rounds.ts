@@ -1,8 +1,8 @@
-import type { BenchTarget } from '../bench-targets.js';
-import { type Output, compare } from '../compare.js';
-import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
-import { summarize } from '../results.js';
-import type { Workload } from '../workloads.js';
+import type { BenchTarget } from '../harness/bench-targets.js';
+import { type Output, compare } from '../harness/compare.js';
+import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
+import { summarize } from '../harness/results.js';
+import type { Workload } from '../harness/workloads.js';
 import type { PagesPlan } from './arguments.js';
 import { type PageName, isWrite } from './queries.js';
 import { type RequestOptions, generatePageWorkload } from './requests.js';

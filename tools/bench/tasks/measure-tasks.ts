@@ -3,12 +3,12 @@ import { z } from 'zod';
 import { alignColumns } from '../../../src/base/terminal.js';
 import { writeOperations } from '../../testkit/private-config.js';
 import { waitFor } from '../../testkit/wait-for.js';
-import { BenchCluster, type ClusterOptions } from '../bench-cluster.js';
-import { type BenchTarget, LoadError, startGateway } from '../bench-targets.js';
-import { compare, type ComparePlan, type Output } from '../compare.js';
-import { format, formatRatio } from '../report.js';
-import { median, spreadOf } from '../results.js';
-import { mutation } from '../workloads.js';
+import { BenchCluster, type ClusterOptions } from '../harness/bench-cluster.js';
+import { type BenchTarget, LoadError, startGateway } from '../harness/bench-targets.js';
+import { compare, type ComparePlan, type Output } from '../harness/compare.js';
+import { format, formatRatio } from '../harness/format-results.js';
+import { median, spreadOf } from '../harness/results.js';
+import { mutation } from '../harness/workloads.js';
 
 /* `npm run bench -- --tasks`: how soon a task starts, and how many run in a second, beside plain mutations on the same gateway. */
 

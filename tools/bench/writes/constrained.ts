@@ -1,4 +1,4 @@
-import type { TargetOptions } from '../bench-targets.js';
+import type { TargetOptions } from '../harness/bench-targets.js';
 
 /* Two spaces with the same fields: `bookings` has every kind of constraint, and `free_bookings` has none. */
 

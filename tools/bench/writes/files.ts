@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { alignColumns } from '../../../src/base/terminal.js';
 import { percentile } from '../../testkit/percentile.js';
-import { LoadError, startGateway, type BenchTarget, type TargetOptions } from '../bench-targets.js';
-import { isCorrect } from '../check-response.js';
-import type { Output } from '../compare.js';
-import { readUsage } from '../process-usage.js';
-import { workloads } from '../workloads.js';
+import { LoadError, startGateway, type BenchTarget, type TargetOptions } from '../harness/bench-targets.js';
+import { isCorrect } from '../harness/check-response.js';
+import type { Output } from '../harness/compare.js';
+import { readUsage } from '../harness/process-usage.js';
+import { workloads } from '../harness/workloads.js';
 
 export const fileSpaces = {
   customers: {

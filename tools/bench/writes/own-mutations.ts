@@ -1,5 +1,5 @@
 import { metricPrefix } from '../../../src/observability/prometheus.js';
-import type { CheckedRequest } from '../check-response.js';
+import type { CheckedRequest } from '../harness/check-response.js';
 
 export const ownOperations = `
 import { mutation, t } from 'employee-gateway';

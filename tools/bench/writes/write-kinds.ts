@@ -1,11 +1,11 @@
 import { findFreePorts } from '../../testkit/free-ports.js';
 import { writeOperations } from '../../testkit/private-config.js';
-import { type BenchTarget, type TargetOptions, startGateway } from '../bench-targets.js';
-import type { CheckedRequest } from '../check-response.js';
-import { type ComparePlan, type Output, compare } from '../compare.js';
-import { type ClusterResults, LeaderCpu } from '../leader-cpu.js';
-import { summarize } from '../results.js';
-import { type Workload, many, mutation } from '../workloads.js';
+import { type BenchTarget, type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import type { CheckedRequest } from '../harness/check-response.js';
+import { type ComparePlan, type Output, compare } from '../harness/compare.js';
+import { type ClusterResults, LeaderCpu } from '../harness/leader-cpu.js';
+import { summarize } from '../harness/results.js';
+import { type Workload, many, mutation } from '../harness/workloads.js';
 import { addConstrainedRows, buildConstrainedInput, constrainedSpaces } from './constrained.js';
 import { ownMutations, ownOperations, readRepetitions } from './own-mutations.js';
 

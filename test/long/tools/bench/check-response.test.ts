@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createCheck, isCorrect } from '../../../../tools/bench/check-response.js';
+import { createCheck, isCorrect } from '../../../../tools/bench/harness/check-response.js';
 
 const expected = '{"data":{"employee":{"id":"7","name":"Ada"}}}';
 const request = { body: '{}', expected };

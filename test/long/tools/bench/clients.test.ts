@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ApolloClient, HttpLink, InMemoryCache, gql } from '@apollo/client';
-import { bodyOf, clients } from '../../../../tools/bench/clients.js';
+import { bodyOf, clients } from '../../../../tools/bench/harness/clients.js';
 
 test('the benchmark sends the accept header and the extensions of the installed Apollo Client', async () => {
   let headers: unknown;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { parseArguments } from '../../../../tools/bench/arguments.js';
-import { anyData, createCheck, findErrorCode } from '../../../../tools/bench/check-response.js';
+import { anyData, createCheck, findErrorCode } from '../../../../tools/bench/harness/check-response.js';
 import { generateTables, usualOrgCount } from '../../../../tools/bench/pages/dataset.js';
 import { findDifference } from '../../../../tools/bench/pages/peer/compare-data.js';
 import { formatCsv } from '../../../../tools/bench/pages/peer/postgres.js';

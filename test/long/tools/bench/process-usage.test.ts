@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseUsage, readUsage } from '../../../../tools/bench/process-usage.js';
+import { parseUsage, readUsage } from '../../../../tools/bench/harness/process-usage.js';
 
 test('CPU time is the user and system time, whatever the name of the program', () => {
   const stat = '77 (node) x (y)) S 1 77 77 0 -1 4194560 0 0 0 0 150 25 0 0 20 0 11 0 900 1000 200';

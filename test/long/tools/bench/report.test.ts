@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { paintWithoutColors } from '../../../../src/base/terminal.js';
-import { directName } from '../../../../tools/bench/bench-targets.js';
+import { directName } from '../../../../tools/bench/harness/bench-targets.js';
 import { renderResults, renderSummary } from '../../../../tools/bench/report.js';
-import type { Results } from '../../../../tools/bench/results.js';
+import type { Results } from '../../../../tools/bench/harness/results.js';
 
 const result = (workload: string, target: string, perSecond: number, ratio: number): Results => ({
   workload,

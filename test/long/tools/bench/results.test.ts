@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest';
-import { type Measurement, measure, median, spreadOf, summarize } from '../../../../tools/bench/results.js';
+import {
+  type Measurement,
+  measure,
+  median,
+  spreadOf,
+  summarize,
+} from '../../../../tools/bench/harness/results.js';
 
 const measured = (target: string, round: number, perSecond: number): Measurement => ({
   workload: 'point read',

@@ -1,5 +1,5 @@
 import { asObject, isObject } from '../../../../src/base/json.js';
-import { LoadError } from '../../bench-targets.js';
+import { LoadError } from '../../harness/bench-targets.js';
 import type { PageName } from '../queries.js';
 import { fetchData, generatePageWorkload } from '../requests.js';
 import type { PageServer } from '../rounds.js';

@@ -7,7 +7,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { OperatorError } from '../../../../src/base/errors.js';
 import { packageRoot } from '../../../../src/base/package-root.js';
-import type { Output } from '../../compare.js';
+import type { Output } from '../../harness/compare.js';
 
 export interface PeerPrograms {
   /** The folder of initdb, postgres and psql. */

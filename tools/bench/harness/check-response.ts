@@ -1,4 +1,4 @@
-import { asObject, parseJson } from '../../src/base/json.js';
+import { asObject, parseJson } from '../../../src/base/json.js';
 
 export interface CheckedRequest {
   readonly body: string;

@@ -1,10 +1,10 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { DisposeStack } from '../../src/base/dispose-stack.js';
-import { asObject } from '../../src/base/json.js';
-import { packageRoot } from '../../src/base/package-root.js';
-import { waitFor } from '../testkit/wait-for.js';
+import type { DisposeStack } from '../../../src/base/dispose-stack.js';
+import { asObject } from '../../../src/base/json.js';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { waitFor } from '../../testkit/wait-for.js';
 
 export interface SubscriberOptions {
   readonly url: string;
@@ -63,7 +63,7 @@ class SubscriberProcess {
   }
 
   static start(options: SubscriberOptions): SubscriberProcess {
-    const script = join(packageRoot, 'dist/tools/bench/subscriber-process.js');
+    const script = join(packageRoot, 'dist/tools/bench/changes/subscriber-process.js');
     const child = fork(script, { serialization: 'advanced' });
     child.send(options);
     return new SubscriberProcess(child);

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { findParentDeathWrapper } from '../../src/local/parent-death-signal.js';
-import { type NodeProcess, startNode } from '../../src/local/node-process.js';
-import { packageRoot } from '../../src/base/package-root.js';
-import { DisposeStack } from '../../src/base/dispose-stack.js';
-import { findFreePorts } from '../testkit/free-ports.js';
-import { waitFor } from '../testkit/wait-for.js';
+import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
+import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
+import { packageRoot } from '../../../src/base/package-root.js';
+import { DisposeStack } from '../../../src/base/dispose-stack.js';
+import { findFreePorts } from '../../testkit/free-ports.js';
+import { waitFor } from '../../testkit/wait-for.js';
 import type { BenchCluster } from './bench-cluster.js';
 import { type CheckedRequest, isCorrect } from './check-response.js';
 import { type LoadOptions, LoadProcess, type LoadReport } from './load.js';
@@ -105,7 +105,7 @@ async function startServers(
 }
 
 export async function startLoadProcess(releases: DisposeStack): Promise<LoadProcess> {
-  const load = await LoadProcess.start(join(packageRoot, 'dist/tools/bench/load-process.js'));
+  const load = await LoadProcess.start(join(packageRoot, 'dist/tools/bench/harness/load-process.js'));
   releases.push(() => load.stop());
   return load;
 }

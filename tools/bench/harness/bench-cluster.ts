@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import type { DisposeStack } from '../../src/base/dispose-stack.js';
-import type { TarantoolBinary } from '../../src/node-setup/tarantool-binary.js';
-import { encodeList } from '../../src/records/query/cursor.js';
-import { PrivateCluster } from '../testkit/private-cluster.js';
-import { sectionOf, type Adjust } from '../testkit/private-config.js';
+import type { DisposeStack } from '../../../src/base/dispose-stack.js';
+import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
+import { encodeList } from '../../../src/records/query/cursor.js';
+import { PrivateCluster } from '../../testkit/private-cluster.js';
+import { sectionOf, type Adjust } from '../../testkit/private-config.js';
 import {
   groupByShard,
   nodeNames,
@@ -11,8 +11,8 @@ import {
   waitForBalance,
   waitForShardLeader,
   withSharding,
-} from '../testkit/sharded-nodes.js';
-import { waitFor } from '../testkit/wait-for.js';
+} from '../../testkit/sharded-nodes.js';
+import { waitFor } from '../../testkit/wait-for.js';
 import { employeeCount, employees, firstNewId } from './dataset.js';
 
 /** What a measurement needs to start a cluster. */

@@ -1,20 +1,20 @@
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DisposeStack } from '../../../src/base/dispose-stack.js';
-import type { ClusterOptions } from '../bench-cluster.js';
-import type { Output } from '../compare.js';
-import type { PagesPlan, PartName } from './arguments.js';
-import { generateTables, pickUsualVisit, usualOrgCount } from './dataset.js';
-import { startLoadedGateway } from './gateway.js';
-import { measureLargeAccounts } from './large-accounts.js';
-import { measureOverload } from './overload.js';
-import { compareData } from './peer/compare-data.js';
-import { startPeer } from './peer/postgraphile.js';
-import { preparePeerPrograms } from './peer/programs.js';
-import type { PageName } from './queries.js';
-import { renderComparison, renderPages } from './report.js';
-import { type PageServer, runRounds } from './rounds.js';
+import { DisposeStack } from '../../src/base/dispose-stack.js';
+import type { ClusterOptions } from './harness/bench-cluster.js';
+import type { Output } from './harness/compare.js';
+import type { PagesPlan, PartName } from './pages/arguments.js';
+import { generateTables, pickUsualVisit, usualOrgCount } from './pages/dataset.js';
+import { startLoadedGateway } from './pages/gateway.js';
+import { measureLargeAccounts } from './pages/large-accounts.js';
+import { measureOverload } from './pages/overload.js';
+import { compareData } from './pages/peer/compare-data.js';
+import { startPeer } from './pages/peer/postgraphile.js';
+import { preparePeerPrograms } from './pages/peer/programs.js';
+import type { PageName } from './pages/queries.js';
+import { renderComparison, renderPages } from './pages/report.js';
+import { type PageServer, runRounds } from './pages/rounds.js';
 
 /** Resolves to its report. */
 type Part = (plan: PagesPlan, options: ClusterOptions, output: Output) => Promise<string>;

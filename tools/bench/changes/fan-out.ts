@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { asObject } from '../../src/base/json.js';
-import { GraphQLClient, type GraphQLResult } from '../testkit/graphql-client.js';
-import { percentile } from '../testkit/percentile.js';
-import { type TargetOptions, startGateway } from './bench-targets.js';
-import type { Output } from './compare.js';
-import { readUsage } from './process-usage.js';
-import { type Spread, spreadOf } from './results.js';
+import { asObject } from '../../../src/base/json.js';
+import { GraphQLClient, type GraphQLResult } from '../../testkit/graphql-client.js';
+import { percentile } from '../../testkit/percentile.js';
+import { type TargetOptions, startGateway } from '../harness/bench-targets.js';
+import type { Output } from '../harness/compare.js';
+import { readUsage } from '../harness/process-usage.js';
+import { type Spread, spreadOf } from '../harness/results.js';
 import { type Subscribers, startSubscribers } from './subscribers.js';
 
 export interface FanOutPlan {

@@ -1,4 +1,4 @@
-import { percentile } from '../testkit/percentile.js';
+import { percentile } from '../../testkit/percentile.js';
 import type { LoadReport } from './load.js';
 
 /** One target under one workload in one round. */

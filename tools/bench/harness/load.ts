@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { asObject } from '../../src/base/json.js';
+import { asObject } from '../../../src/base/json.js';
 import type { CheckedRequest } from './check-response.js';
 
 export interface LoadOptions {

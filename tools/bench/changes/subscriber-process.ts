@@ -1,8 +1,8 @@
 import { request } from 'node:http';
 import { WebSocket } from 'ws';
-import { asObject } from '../../src/base/json.js';
-import { decodeList } from '../../src/records/query/cursor.js';
-import { probe } from './changes/probes.js';
+import { asObject } from '../../../src/base/json.js';
+import { decodeList } from '../../../src/records/query/cursor.js';
+import { probe } from './probes.js';
 import type { ReceivedEvent, SubscriberOptions } from './subscribers.js';
 
 /** Connections that are opened at once: the backlog of a server is short. */

@@ -1,4 +1,4 @@
-import type { Terminal } from '../../src/base/terminal.js';
+import type { Terminal } from '../../../src/base/terminal.js';
 import type { BenchTarget, LoadLimits } from './bench-targets.js';
 import { readUsage } from './process-usage.js';
 import { type Measurement, measure } from './results.js';
