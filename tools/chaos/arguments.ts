@@ -1,7 +1,7 @@
 import { ConfigError } from '../../src/base/errors.js';
 import { readOptions, readInteger, readPositiveNumber } from '../command-options.js';
 import type { RunPlan } from './run.js';
-import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './schedule.js';
+import { type FaultKind, faultDescriptions, faultKinds, isFaultKind } from './faults/schedule.js';
 
 interface ChaosArguments {
   readonly kind: 'run';

@@ -7,7 +7,7 @@ import type { EmployeesApi } from '../testkit/employees-api.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { checkReplication } from './checks/check-view.js';
 import type { ClientPool } from './client-pool.js';
-import type { InjectedFault, Injector } from './injector.js';
+import type { InjectedFault, Injector } from './faults/injector.js';
 import type { Target } from './open-cluster.js';
 import { findKillBlocker } from './precheck.js';
 

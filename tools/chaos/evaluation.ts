@@ -4,7 +4,7 @@ import { type BatchRead, checkBatches } from './checks/check-batches.js';
 import { checkCounters } from './checks/check-counters.js';
 import { type FeedHistory, checkFeed } from './checks/check-feed.js';
 import { checkLiveQuery } from './checks/check-live-queries.js';
-import { checkProgress, leavesMajority } from './checks/check-progress.js';
+import { checkProgress, leavesMajority } from './faults/check-progress.js';
 import { checkReferences } from './checks/check-references.js';
 import {
   type StoredShop,
@@ -15,23 +15,16 @@ import {
   checkUpserts,
 } from './checks/check-shop.js';
 import { checkSubscribers } from './checks/check-subscribers.js';
+import type { Check } from './checks/check.js';
 import { describeViolation } from './checks/explain-violation.js';
 import { type RegisterOperation, checkRegister } from './checks/linearizability.js';
-import type { Action } from './clients/client-context.js';
+import type { Action } from './checks/action.js';
 import { counterPosition } from './clients/counters.js';
 import { registerPosition } from './clients/registers.js';
 import { writerPosition } from './clients/writers.js';
 import type { FinalState, RowsByNode } from './final-state.js';
 import type { Run } from './run.js';
-import { measureWriteGaps } from './write-gaps.js';
-
-/** One guarantee, and what violates it. */
-export interface Check {
-  readonly name: string;
-  /** What was compared. */
-  readonly basis: string;
-  readonly problems: readonly string[];
-}
+import { measureWriteGaps } from './faults/write-gaps.js';
 
 /** A response arrives within 50 ms of the deadline; the rest is for clients that share the CPU with all nodes. */
 const graceMs = 500;

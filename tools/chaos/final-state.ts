@@ -8,10 +8,10 @@ import type { History } from '../testkit/history.js';
 import { waitFor } from '../testkit/wait-for.js';
 import type { StoredShop } from './checks/check-shop.js';
 import { type SeenTopology, checkView } from './checks/check-view.js';
-import type { Action } from './clients/client-context.js';
+import type { Action } from './checks/action.js';
 import { counterPosition } from './clients/counters.js';
 import { readShop } from './clients/shop.js';
-import type { TargetCluster } from './running-cluster.js';
+import type { TargetCluster } from './faults/running-cluster.js';
 
 export type RowsByNode = ReadonlyMap<string, readonly StoredEmployee[]>;
 

@@ -7,12 +7,13 @@ import { type Shutdown, readOrReport, runCommand } from '../../src/cli/run-comma
 import { type Terminal, openTerminal } from '../../src/base/terminal.js';
 import { assertCanArchive } from '../testkit/archive/commands.js';
 import { parseArguments, usage } from './arguments.js';
-import { type Check, evaluate } from './evaluation.js';
+import type { Check } from './checks/check.js';
+import { evaluate } from './evaluation.js';
 import { type Target, findBinary, findRunningCluster, startPrivateCluster } from './open-cluster.js';
 import { renderReport, renderSummary } from './report.js';
 import { summarize } from './results.js';
 import { type Run, type RunPlan, runFaults } from './run.js';
-import { tarantool3Kinds } from './schedule.js';
+import { tarantool3Kinds } from './faults/schedule.js';
 
 /** `npm run chaos`, and `npm run drill` with `drill` as the first argument. */
 await runCommand(async (shutdown) => {

@@ -9,7 +9,7 @@ import { sectionOf, type Adjust, writeOperations } from '../testkit/private-conf
 import { waitFor } from '../testkit/wait-for.js';
 import { ledgerSpaces } from './clients/ledger.js';
 import { shopOperations, shopSpaces } from './clients/shop.js';
-import { RunningCluster, type TargetCluster } from './running-cluster.js';
+import { RunningCluster, type TargetCluster } from './faults/running-cluster.js';
 import { paymentSpaces } from './tasks/payments.js';
 
 /** A cluster, and the configuration of the gateway in front of it. */

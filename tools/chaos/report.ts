@@ -1,6 +1,6 @@
 import { type Paint, alignColumns } from '../../src/base/terminal.js';
 import { renderTopology } from '../../src/cli/topology-text.js';
-import type { Check } from './evaluation.js';
+import type { Check } from './checks/check.js';
 import type { Percentiles, Results } from './results.js';
 import type { Run } from './run.js';
 import { findEvents, renderTimeline } from './timeline.js';

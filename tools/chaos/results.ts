@@ -1,8 +1,8 @@
 import { percentile } from '../testkit/percentile.js';
-import type { Check } from './evaluation.js';
-import type { InjectedFault } from './injector.js';
+import type { Check } from './checks/check.js';
+import type { InjectedFault } from './faults/injector.js';
 import type { Run } from './run.js';
-import { type WriteGap, measureWriteGaps } from './write-gaps.js';
+import { type WriteGap, measureWriteGaps } from './faults/write-gaps.js';
 
 export interface Percentiles {
   readonly p50Ms: number;

@@ -16,14 +16,14 @@ import { SeededRandom } from '../testkit/random.js';
 import { waitFor } from '../testkit/wait-for.js';
 import { ArchiveTrial } from './archive/archive-trial.js';
 import { startClients } from './client-pool.js';
-import type { Action } from './clients/client-context.js';
+import type { Action } from './checks/action.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
 import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
-import { type InjectedFault, Injector } from './injector.js';
+import { type InjectedFault, Injector } from './faults/injector.js';
 import type { Target } from './open-cluster.js';
-import { type SchedulePlan, planFaults, tarantool3Kinds } from './schedule.js';
+import { type SchedulePlan, planFaults, tarantool3Kinds } from './faults/schedule.js';
 import { starve } from './starvation.js';
 import { TaskTrial } from './tasks/task-trial.js';
 

@@ -1,7 +1,7 @@
 import type { Paint } from '../../src/base/terminal.js';
 import type { TimelineEvent } from './drill.js';
 import type { Run } from './run.js';
-import { measureWriteGaps } from './write-gaps.js';
+import { measureWriteGaps } from './faults/write-gaps.js';
 
 const signals = { kill: 'SIGKILL', stop: 'SIGTERM', freeze: 'SIGSTOP' } as const;
 

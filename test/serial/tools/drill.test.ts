@@ -2,7 +2,7 @@ import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { stateOf } from '../../../tools/chaos/processes.js';
+import { stateOf } from '../../../tools/chaos/faults/processes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster } from '../../support/cluster.js';
 import { Launched, Place } from '../../support/processes/launched.js';

@@ -67,19 +67,33 @@ const filesIn = (folder: string): readonly string[] =>
     .filter((name) => /\.tsx?$/.test(name))
     .map((name) => `${folder}/${name}`);
 
-const texts = new Map(
-  ['src', 'web'].flatMap(filesIn).map((file) => [file, readFileSync(packageRoot + file, 'utf8')]),
-);
+const readTexts = (folders: readonly string[]): ReadonlyMap<string, string> =>
+  new Map(folders.flatMap(filesIn).map((file) => [file, readFileSync(packageRoot + file, 'utf8')]));
 
 /** `target` is a file, or a library. */
-const imports = [...texts].flatMap(([file, text]) =>
-  Array.from(text.matchAll(importStatement), ([, type, from, bare]) => {
-    const name = from ?? bare ?? '';
-    const path = posix.join(posix.dirname(file), name).replace(/\.js$/, '.ts');
-    const target = name.startsWith('.') ? (texts.has(`${path}x`) ? `${path}x` : path) : name;
-    return { file, target, isType: type !== undefined };
-  }),
-);
+const listImports = (sources: ReadonlyMap<string, string>) =>
+  [...sources].flatMap(([file, text]) =>
+    Array.from(text.matchAll(importStatement), ([, type, from, bare]) => {
+      const name = from ?? bare ?? '';
+      const path = posix.join(posix.dirname(file), name).replace(/\.js$/, '.ts');
+      const target = name.startsWith('.') ? (sources.has(`${path}x`) ? `${path}x` : path) : name;
+      return { file, target, isType: type !== undefined };
+    }),
+  );
+
+const texts = readTexts(['src', 'web']);
+const imports = listImports(texts);
+const toolImports = listImports(readTexts(['tools']));
+
+type Edge = readonly [from: string, to: string];
+
+/** Returns the edges on cycles and between them: what remains after removing loose ends again and again. */
+function findCycles(edges: readonly Edge[]): readonly Edge[] {
+  const starts = new Set(edges.map(([from]) => from));
+  const ends = new Set(edges.map(([, to]) => to));
+  const inner = edges.filter(([from, to]) => ends.has(from) && starts.has(to));
+  return inner.length === edges.length ? inner : findCycles(inner);
+}
 
 const isIn = (path: string, part: string): boolean => path === part || path.startsWith(`${part}/`);
 
@@ -92,13 +106,17 @@ test('imports follow the order of the folders', () => {
 });
 
 test('no files import each other, not even their types', () => {
-  // What remains after removing the files that import nothing, again and again, is a cycle and the files above it.
-  let left = imports;
-  for (let before = Infinity; left.length < before;) {
-    const importing = new Set(left.map(({ file }) => file));
-    [before, left] = [left.length, left.filter(({ target }) => importing.has(target))];
-  }
-  expect(left).toEqual([]);
+  const edges = [...imports, ...toolImports].map(({ file, target }): Edge => [file, target]);
+  expect(findCycles(edges)).toEqual([]);
+});
+
+test.each(['tools/bench', 'tools/chaos'])('no folders of %s import each other', (tool) => {
+  const edges = toolImports
+    .filter(({ file }) => isIn(file, tool))
+    .map(({ file, target }): Edge => [posix.dirname(file), posix.dirname(target)])
+    .filter(([from, to]) => from !== to);
+  expect(edges).not.toEqual([]);
+  expect(findCycles(edges)).toEqual([]);
 });
 
 test('each library is known only to its folders', () => {

@@ -19,7 +19,7 @@ import {
   findMissing,
 } from '../checks/check-restores.js';
 import { LedgerClients, ledgerExpression, storedLedgerSchema } from '../clients/ledger.js';
-import type { Check } from '../evaluation.js';
+import type { Check } from '../checks/check.js';
 import { type ClusterData, destroyNodes, readClusterData, restoreNodes } from './destruction.js';
 import { KilledArchive } from './killed-archive.js';
 

@@ -8,7 +8,7 @@ import {
   numberOf,
 } from '../../testkit/check-changes.js';
 import type { Operation } from '../../testkit/history.js';
-import type { Action } from '../clients/client-context.js';
+import type { Action } from './action.js';
 import { namesInBatch } from './check-batches.js';
 
 /** A list, and what its client has received since. */

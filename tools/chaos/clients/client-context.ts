@@ -1,17 +1,6 @@
 import type { EmployeesApi } from '../../testkit/employees-api.js';
 import type { History, Outcome } from '../../testkit/history.js';
-import type { DepartmentStep } from '../checks/check-references.js';
-import type { ShopStep } from '../checks/check-shop.js';
-import type { RegisterAction } from '../checks/linearizability.js';
-
-/** One operation of a client, in the terms of the check that evaluates it. */
-export type Action =
-  | { readonly workload: 'add'; readonly name: string }
-  | { readonly workload: 'register'; readonly register: string; readonly step: RegisterAction }
-  | { readonly workload: 'counter'; readonly counter: string }
-  | { readonly workload: 'batch'; readonly name: string; readonly size: number }
-  | { readonly workload: 'department'; readonly step: DepartmentStep }
-  | { readonly workload: 'shop'; readonly step: ShopStep };
+import type { Action } from '../checks/action.js';
 
 export interface ClientContext {
   readonly api: EmployeesApi;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Check } from '../evaluation.js';
+import type { Check } from '../checks/check.js';
 
 /*
  * The project of `npm run chaos -- --tasks`. A client orders a payment with a number. Its task calls a receiver, moves money between two

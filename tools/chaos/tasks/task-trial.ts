@@ -9,7 +9,7 @@ import type { PrivateCluster } from '../../testkit/private-cluster.js';
 import { writeOperations } from '../../testkit/private-config.js';
 import { SeededRandom } from '../../testkit/random.js';
 import { waitFor } from '../../testkit/wait-for.js';
-import type { Check } from '../evaluation.js';
+import type { Check } from '../checks/check.js';
 import { KilledGateway } from './killed-gateway.js';
 import { checkPayments, paymentOperations, paymentStateSchema, readPaymentState } from './payments.js';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ConfigError } from '../../../../src/base/errors.js';
 import { parseArguments, usage } from '../../../../tools/chaos/arguments.js';
-import { faultKinds } from '../../../../tools/chaos/schedule.js';
+import { faultKinds } from '../../../../tools/chaos/faults/schedule.js';
 
 const parse = (mode: 'chaos' | 'drill', ...args: readonly string[]) => parseArguments(mode, args, () => 42);
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { encodeList } from '../../../../src/records/query/cursor.js';
 import { type LiveList, checkFeed } from '../../../../tools/chaos/checks/check-feed.js';
-import type { Action } from '../../../../tools/chaos/clients/client-context.js';
+import type { Action } from '../../../../tools/chaos/checks/action.js';
 import type { Change } from '../../../../tools/testkit/check-changes.js';
 import type { Operation, Outcome } from '../../../../tools/testkit/history.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { checkProgress } from '../../../../tools/chaos/checks/check-progress.js';
-import type { InjectedFault } from '../../../../tools/chaos/injector.js';
-import type { PlannedFault } from '../../../../tools/chaos/schedule.js';
+import { checkProgress } from '../../../../tools/chaos/faults/check-progress.js';
+import type { InjectedFault } from '../../../../tools/chaos/faults/injector.js';
+import type { PlannedFault } from '../../../../tools/chaos/faults/schedule.js';
 import { injected } from './run-fixture.js';
 
 function check(gapMs: number, planned: Partial<PlannedFault>, changes: Partial<InjectedFault> = {}) {

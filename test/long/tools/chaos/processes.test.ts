@@ -8,7 +8,7 @@ import {
   isLoopback,
   listeningSockets,
   stateOf,
-} from '../../../../tools/chaos/processes.js';
+} from '../../../../tools/chaos/faults/processes.js';
 
 /** Linux assigns no process id above 2^22. */
 const noProcess = 2 ** 22 + 1;

@@ -1,13 +1,13 @@
 import type { StoredShop } from '../../../../tools/chaos/checks/check-shop.js';
 import type { ReceivedEvent } from '../../../../tools/chaos/checks/check-subscribers.js';
 import { Batches } from '../../../../tools/chaos/clients/batches.js';
-import type { Action } from '../../../../tools/chaos/clients/client-context.js';
+import type { Action } from '../../../../tools/chaos/checks/action.js';
 import { Registers } from '../../../../tools/chaos/clients/registers.js';
 import { SubscriptionRecorder } from '../../../../tools/chaos/clients/subscription-recorder.js';
 import { Writers } from '../../../../tools/chaos/clients/writers.js';
-import type { InjectedFault } from '../../../../tools/chaos/injector.js';
+import type { InjectedFault } from '../../../../tools/chaos/faults/injector.js';
 import type { Run } from '../../../../tools/chaos/run.js';
-import type { PlannedFault } from '../../../../tools/chaos/schedule.js';
+import type { PlannedFault } from '../../../../tools/chaos/faults/schedule.js';
 import { EmployeesApi, type StoredReferences } from '../../../../tools/testkit/employees-api.js';
 import { GraphQLClient } from '../../../../tools/testkit/graphql-client.js';
 import type { Outcome } from '../../../../tools/testkit/history.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type FaultKind, faultKinds, planFaults } from '../../../../tools/chaos/schedule.js';
+import { type FaultKind, faultKinds, planFaults } from '../../../../tools/chaos/faults/schedule.js';
 
 const plan = (seed: number, kinds: readonly FaultKind[] = faultKinds) =>
   planFaults({ seed, durationMs: 300_000, kinds });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { nameOf, summarizeGaps } from '../../../../tools/chaos/results.js';
-import { measureWriteGaps } from '../../../../tools/chaos/write-gaps.js';
+import { measureWriteGaps } from '../../../../tools/chaos/faults/write-gaps.js';
 import { percentile } from '../../../../tools/testkit/percentile.js';
 import { injected } from './run-fixture.js';
 

@@ -1,5 +1,5 @@
-import type { FaultKind } from '../schedule.js';
-import type { WriteGap } from '../write-gaps.js';
+import type { FaultKind } from './schedule.js';
+import type { WriteGap } from './write-gaps.js';
 
 /** A starved leader is replaced within 4 s, and every other fault costs less. */
 const maxGapMs = 4_000;

@@ -1,6 +1,6 @@
 import { readFile, readdir, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
-import type { Address } from '../../src/base/address.js';
+import type { Address } from '../../../src/base/address.js';
 
 // Facts from proc(5) about a process that this command has not started and is about to kill.
 

@@ -6,9 +6,9 @@ import {
   halfOfTheTime,
   hungDiskMs,
   throttle,
-} from '../testkit/sickness.js';
-import { waitFor } from '../testkit/wait-for.js';
-import { checkReplication } from './checks/check-view.js';
+} from '../../testkit/sickness.js';
+import { waitFor } from '../../testkit/wait-for.js';
+import { checkReplication } from '../checks/check-view.js';
 import type { TargetCluster } from './running-cluster.js';
 import type { End, PlannedFault, Role } from './schedule.js';
 

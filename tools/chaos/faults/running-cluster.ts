@@ -1,9 +1,9 @@
-import type { Configuration } from '../../src/config/configuration.js';
-import { OperatorError } from '../../src/base/errors.js';
-import type { NodeStatus } from '../../src/tarantool/node-status.js';
-import { DirectConnections, findLeader } from '../testkit/direct-connections.js';
-import type { PrivateCluster } from '../testkit/private-cluster.js';
-import { waitFor } from '../testkit/wait-for.js';
+import type { Configuration } from '../../../src/config/configuration.js';
+import { OperatorError } from '../../../src/base/errors.js';
+import type { NodeStatus } from '../../../src/tarantool/node-status.js';
+import { DirectConnections, findLeader } from '../../testkit/direct-connections.js';
+import type { PrivateCluster } from '../../testkit/private-cluster.js';
+import { waitFor } from '../../testkit/wait-for.js';
 import { findKillObstacle, findLauncher, stateOf } from './processes.js';
 
 /** What a run needs to know and to do about the nodes. */

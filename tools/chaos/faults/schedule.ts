@@ -1,4 +1,4 @@
-import { SeededRandom } from '../testkit/random.js';
+import { SeededRandom } from '../../testkit/random.js';
 
 /** Each kind of fault, as `--help` describes it. */
 export const faultDescriptions = {
