@@ -3,8 +3,7 @@ import { join } from 'node:path';
 import type { Plugin } from 'vite';
 import { hashPageScript, buildPageScript } from '../../src/http/pages/page-script.js';
 import { compressFolder, type Sizes } from './compress.js';
-import { billOfMaterials } from './libraries.js';
-import { addPlaygroundFiles, playground } from './playground-files.js';
+import { addPlaygroundFiles } from './playground-files.js';
 import { sourceHashOf } from './source-hash.js';
 
 /**
@@ -45,7 +44,6 @@ export async function buildPage(page: string, directories: PageDirectories): Pro
   try {
     const hash = await currentHash(page, directories);
     await bundle(page, { ...directories, into: unfinished });
-    if (page === 'playground') await addPlaygroundFiles(unfinished, directories);
     const sizes = await compressFolder(unfinished);
     await writeFile(join(unfinished, hashFile), hash);
     await replaceFolder(join(directories.pagesDirectory, page), unfinished);
@@ -63,6 +61,8 @@ async function bundle(
 ): Promise<void> {
   // A development dependency, which the package does not need.
   const { build } = await import('vite');
+  const { Inventory } = await import('./libraries/inventory.js');
+  const inventory = new Inventory();
   await build({
     root: join(packageRoot, 'web', page),
     // All addresses are relative, so that a proxy can serve the gateway under any path: those of the page to its own address, which is
@@ -72,10 +72,7 @@ async function bundle(
       renderBuiltUrl: (file, { hostType }) =>
         hostType === 'html' ? `./pages/${page}/${file}` : { relative: true },
     },
-    plugins: [
-      inlineScript(buildPageScript(page)),
-      billOfMaterials(page === 'playground' ? [playground] : []),
-    ],
+    plugins: [inlineScript(buildPageScript(page)), inventory.createPlugin()],
     // Warnings concern libraries only; errors are thrown.
     logLevel: 'silent',
     build: {
@@ -86,12 +83,13 @@ async function bundle(
       assetsInlineLimit: 0,
       modulePreload: { polyfill: false },
       chunkSizeWarningLimit: Infinity,
-      license: { fileName: 'assets/licenses.md' },
     },
-    worker: { format: 'es' },
+    worker: { format: 'es', plugins: () => [inventory.createPlugin()] },
     // Two copies of one of these libraries reject each other's objects.
     resolve: { dedupe: ['graphql', 'react', 'preact'] },
   });
+  if (page === 'playground') inventory.add(await addPlaygroundFiles(into, { packageRoot }));
+  await inventory.write(into, 'assets/licenses.md');
 }
 
 const inlineScript = (script: string): Plugin => ({
@@ -112,7 +110,8 @@ async function currentHash(page: string, { packageRoot }: PageDirectories): Prom
   const entries = await readdir(web, { withFileTypes: true });
   const shared = entries.filter((entry) => entry.isFile()).map(({ name }) => join(web, name));
   const readers = readerFiles.map((name) => join(packageRoot, 'src/base', name));
-  const sources = [join(web, page), ...shared, ...readers, join(packageRoot, 'package-lock.json')];
+  const libraries = ['package-lock.json', 'tools/build/libraries'].map((path) => join(packageRoot, path));
+  const sources = [join(web, page), ...shared, ...readers, ...libraries];
   return `${await sourceHashOf(sources, packageRoot)} ${hashPageScript(page)}`;
 }
 

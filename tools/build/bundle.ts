@@ -6,15 +6,18 @@ import { readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { packageRoot } from '../../src/base/package-root.js';
-import { billOfMaterials, licenses } from './libraries.js';
 import { thinSourceMaps } from './source-maps.js';
 
 const dist = join(packageRoot, 'dist');
 const bundled = join(dist, 'bundled');
 const program = 'employee-gateway.js';
 
-/** Files that the compiler and npm write with every change. */
-const inputs = [join(dist, '.tsbuildinfo'), join(packageRoot, 'node_modules/.package-lock.json')];
+/** Files that the compiler and npm write with every change, and the list of vendored libraries. */
+const inputs = [
+  join(dist, '.tsbuildinfo'),
+  join(packageRoot, 'node_modules/.package-lock.json'),
+  join(packageRoot, 'tools/build/libraries/vendored.yaml'),
+];
 
 /** Packages that are not bundled. All others are `devDependencies`: users of the package do not install them. */
 const external = [
@@ -27,6 +30,8 @@ const external = [
 const alias = {
   // Each use of an export of its CommonJS build calls three getters.
   graphql$: 'graphql/index.mjs',
+  // Its default build contains minified copies of six libraries, of unknown versions.
+  glob$: 'glob/raw',
   // In a bundle it does not find Node's SHA-256, and Apollo Server would hash each document in JavaScript.
   '@apollo/utils.createhash': join(dist, 'tools/build/create-hash.js'),
 };
@@ -58,16 +63,15 @@ async function write(dir: string, files: readonly string[], plugins: readonly Pl
 }
 
 async function bundle(): Promise<void> {
+  const { Inventory } = await import('./libraries/inventory.js');
+  const inventory = new Inventory();
   const unfinished = join(dist, `.bundled.${process.pid}`);
   try {
-    await write(
-      unfinished,
-      [`cli/${program}`, 'testing/test-process.js'],
-      [licenses, billOfMaterials()],
-      true,
-    );
+    await write(unfinished, [`cli/${program}`, 'testing/test-process.js'], [inventory.createPlugin()], true);
     // It has no libraries. Node prints the whole line of an error that a test does not catch.
     await write(unfinished, ['testing/testing.js'], [], false);
+    await inventory.addPackedDependencies();
+    await inventory.write(unfinished, 'licenses.md');
     await thinSourceMaps(unfinished);
     await rm(bundled, { recursive: true, force: true });
     await rename(unfinished, bundled);

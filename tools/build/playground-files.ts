@@ -9,12 +9,12 @@ import { promisify } from 'node:util';
  * The last release of GraphQL Playground, of 2021. As a dependency it would install 446 packages, but its built files need none of
  * them. They are downloaded by version and checksum, and used unchanged.
  */
-export const playground = {
+const playground = {
   name: 'graphql-playground-react',
   version: '1.7.28',
-  license: 'MIT',
   sha512: 'YPR33Ph9kuKlFOMpc8mKGsL/fOiX0ltgzV1BokXYNsBLtTVQnhdCSKQuZg80CcxWKD8syNuWXDkGZSAdFkwmRg==',
   files: [
+    'package/package.json',
     'package/LICENSE',
     'package/build/favicon.png',
     'package/build/static/css/middleware.css',
@@ -27,18 +27,20 @@ const folderName = `${playground.name}-${playground.version}`;
 /** For 6 MB over a slow connection; npm has its own timeout for an unreachable registry. */
 const fetchLimitMs = 60_000;
 
-/** Copies the files of GraphQL Playground into the assets of a page. Rejects if they cannot be downloaded. */
+/** Copies the files of GraphQL Playground into the assets of a page. Resolves to the unpacked package; rejects if the download fails. */
 export async function addPlaygroundFiles(
   page: string,
   { packageRoot }: { readonly packageRoot: string },
-): Promise<void> {
+): Promise<string> {
   const kept = join(packageRoot, 'dist/vendor', folderName);
-  const isKept = await stat(kept).then(
+  const manifest = join(kept, 'package.json');
+  const isKept = await stat(manifest).then(
     () => true,
     () => false,
   );
   if (!isKept) await fetchFiles(kept);
-  await cp(kept, join(page, 'assets', folderName), { recursive: true });
+  await cp(kept, join(page, 'assets', folderName), { recursive: true, filter: (path) => path !== manifest });
+  return kept;
 }
 
 async function fetchFiles(target: string): Promise<void> {
@@ -56,6 +58,7 @@ async function fetchFiles(target: string): Promise<void> {
     // Without the directory `package/`.
     const options = ['--strip-components=1', '--no-same-owner', '-C', unpacked];
     await promisify(execFile)('tar', ['-xzf', archive, ...options, ...playground.files]);
+    await rm(target, { recursive: true, force: true });
     await rename(unpacked, target);
   } finally {
     await rm(folder, { recursive: true, force: true });
