@@ -12,19 +12,80 @@ concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: true
 
+env:
+  DEBIAN_FRONTEND: noninteractive
+
 jobs:
   gate:
     runs-on: ubuntu-24.04
     # Debian 12 packages Tarantool 2.6 and Chromium. The tests make network namespaces, mount small disks and attach strace.
     container:
-      image: node:20-bookworm
+      image: node:24-bookworm
       options: --privileged --init
     timeout-minutes: 120
+    needs: tarantool3
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The Lua linter and the tests of older nodes read released commits.
           fetch-depth: 0
+          persist-credentials: false
       - name: Let git read the checkout, which belongs to another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/download-artifact@v8
+        with:
+          name: tarantool3
+          path: tarantool3
+      - name: Install both engines
+        run: |
+          install tarantool3/tarantool /usr/local/bin/tarantool3
+          rm -r tarantool3
+          apt-get update
+          apt-get install --yes --no-install-recommends tarantool
+          tarantool --version | grep '^Tarantool 2\.6\.'
+          tarantool3 --version | grep '^Tarantool 3\.'
+      - name: Install vshard, which is plain Lua
+        run: |
+          git clone --depth 1 --branch 0.1.42 https://github.com/tarantool/vshard.git "$RUNNER_TEMP/vshard"
+          mkdir -p /usr/local/share/tarantool
+          cp -R "$RUNNER_TEMP/vshard/vshard" /usr/local/share/tarantool/
+          tarantool3 -e "print(require('vshard.consts').VERSION) os.exit(0)"
       - run: .ci/run
+
+  # The packages of both engines are named tarantool, so one system cannot install both. Tarantool 3 is one static binary.
+  tarantool3:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: tarantool/setup-tarantool@dca639a68b8afc70d17fdcd5678c84465b981173 # v4.0.0
+        with:
+          # The series of deploy/Dockerfile.
+          tarantool-version: '3.3'
+      - uses: actions/upload-artifact@v7
+        with:
+          name: tarantool3
+          path: /usr/bin/tarantool
+          if-no-files-found: error
+          retention-days: 7
+
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        # The long-term releases that "engines" in package.json allows.
+        node: [20, 22, 24, 26]
+    runs-on: ubuntu-24.04
+    container:
+      image: node:${{ matrix.node }}-bookworm
+      options: --privileged --init
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The tests of older nodes read released commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Let git read the checkout, which belongs to another user
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && apt-get install --yes --no-install-recommends tarantool chromium
+      - run: npm ci && npm test
