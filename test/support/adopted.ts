@@ -1,15 +1,13 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { packageRoot } from '../../src/base/package-root.js';
+import { bundledProgram } from '../../tools/testkit/bundled-program.js';
 import { Launched } from './processes/launched.js';
-
-const program = `${packageRoot}dist/bundled/employee-gateway.js`;
 
 /** Resolves to the config.yaml and the report. */
 export const adopt = (ports: readonly number[], { user, password }: { user: string; password: string }) =>
   promisify(execFile)(
     process.execPath,
-    [program, 'adopt', '--user', user, ...ports.map((port) => `127.0.0.1:${port}`)],
+    [bundledProgram, 'adopt', '--user', user, ...ports.map((port) => `127.0.0.1:${port}`)],
     {
       env: { TARANTOOL_PASSWORD: password },
     },
@@ -17,7 +15,7 @@ export const adopt = (ports: readonly number[], { user, password }: { user: stri
 
 /** Starts a command. */
 export const launch = (args: readonly string[], environment: NodeJS.ProcessEnv): Launched =>
-  new Launched([process.execPath, program, ...args], environment);
+  new Launched([process.execPath, bundledProgram, ...args], environment);
 
 /** Runs a command to its end. */
 export async function run(args: readonly string[], environment: NodeJS.ProcessEnv) {

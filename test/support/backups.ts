@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { bundledProgram } from '../../tools/testkit/bundled-program.js';
 import { vshardEnvironment } from '../../tools/testkit/sharded-nodes.js';
 import type { TestCluster } from './cluster.js';
 import { Launched } from './processes/launched.js';
@@ -9,7 +10,7 @@ export const commandFor = (
   args: readonly string[],
   changes = {},
 ): Launched =>
-  new Launched([process.execPath, 'dist/src/cli/employee-gateway.js', ...args], {
+  new Launched([process.execPath, bundledProgram, ...args], {
     ...process.env,
     ...vshardEnvironment(tarantool),
     CLUSTER_CONFIG: definition.path,

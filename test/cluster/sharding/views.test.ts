@@ -1,5 +1,6 @@
 import { chmod } from 'node:fs/promises';
 import { expect, test } from 'vitest';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { Launched } from '../../support/processes/launched.js';
@@ -14,7 +15,7 @@ const cluster = useShardedCluster({
 const gateway = useShardedGateway(cluster, { METRICS_ADDRESS: metricsAddress });
 
 async function run(...args: readonly string[]) {
-  const command = new Launched([process.execPath, 'dist/bundled/employee-gateway.js', ...args], {
+  const command = new Launched([process.execPath, bundledProgram, ...args], {
     CLUSTER_CONFIG: cluster().nodes.definition.path,
   });
   const exit = await command.exit();

@@ -8,6 +8,7 @@ import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 import { packageRoot } from '../../../src/base/package-root.js';
 import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
 import { typeNames } from '../../../src/records/values/field-types.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { needs } from '../../support/needs.js';
@@ -680,7 +681,6 @@ describe('the node and the gateway report all problems of a declaration, with th
 
 describe('with an invalid declaration, a command exits and lists all problems', () => {
   const name = 'instance001';
-  const command = join(packageRoot, 'dist/bundled/employee-gateway.js');
   let dataDir: string;
   let configPath: string;
 
@@ -702,7 +702,7 @@ describe('with an invalid declaration, a command exits and lists all problems', 
   afterAll(() => rm(dataDir, { recursive: true }));
 
   test.each(['the gateway', 'employee-gateway check'])('%s', async (what) => {
-    const args = [command, what === 'the gateway' ? 'serve' : 'check'];
+    const args = [bundledProgram, what === 'the gateway' ? 'serve' : 'check'];
     const running = promisify(execFile)(process.execPath, args, {
       cwd: packageRoot,
       env: { CLUSTER_CONFIG: configPath },

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
 import { Writers } from '../../support/load/writers.js';
@@ -25,7 +26,7 @@ beforeAll(async () => {
 afterAll(() => gateway.end('SIGKILL'));
 
 async function run(command: string, changes: object = {}): Promise<string> {
-  const launched = new Launched([process.execPath, 'dist/bundled/employee-gateway.js', command], {
+  const launched = new Launched([process.execPath, bundledProgram, command], {
     ...files(),
     ...changes,
   });

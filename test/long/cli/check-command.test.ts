@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { useCluster } from '../../support/cluster.js';
 import { Launched } from '../../support/processes/launched.js';
 import { waitForReplication } from '../../support/replication.js';
@@ -27,14 +27,11 @@ const report = z.object({
 });
 
 async function check(environment: Record<string, string> = {}, ...args: readonly string[]) {
-  const command = new Launched(
-    [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js'), 'check', ...args],
-    {
-      PATH: process.env['PATH'] ?? '',
-      CLUSTER_CONFIG: cluster().definition.path,
-      ...environment,
-    },
-  );
+  const command = new Launched([process.execPath, bundledProgram, 'check', ...args], {
+    PATH: process.env['PATH'] ?? '',
+    CLUSTER_CONFIG: cluster().definition.path,
+    ...environment,
+  });
   const code = await command.exit();
   return { code, output: command.output };
 }

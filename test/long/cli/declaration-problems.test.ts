@@ -41,7 +41,7 @@ beforeAll(async () => {
 afterAll(() => place.leave());
 
 async function run(command: string, ...options: readonly string[]) {
-  const launched = place.run('src/cli/employee-gateway.js', {}, [command, ...options]);
+  const launched = place.run([command, ...options]);
   return { code: await launched.exit(), output: launched.output };
 }
 

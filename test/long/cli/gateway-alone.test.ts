@@ -13,11 +13,11 @@ const readiness = async () =>
 
 describe('npm run gateway', () => {
   test('waits for nodes that start later', async () => {
-    const gateway = place.run('bundled/employee-gateway.js', {}, ['serve']);
+    const gateway = place.run(['serve']);
     await gateway.waitForOutput(/Listening on/);
     await gateway.waitForOutput(/instance003 is unreachable/);
     expect(await readiness()).toBe(503);
-    const nodes = place.run('src/cli/cluster.js');
+    const nodes = place.startNodes();
     await nodes.waitForOutput(/Ctrl-C stops/);
     await waitFor('the gateway is ready', async () => (await readiness()) === 200);
     expect(await place.query('{ employees(first: 1) { nodes { name } } }')).toEqual({
@@ -33,9 +33,9 @@ describe('npm run gateway', () => {
   });
 
   test('exits if the nodes reject its login, with a message that does not contain the password', async () => {
-    const nodes = place.run('src/cli/cluster.js');
+    const nodes = place.startNodes();
     await nodes.waitForOutput(/Ctrl-C stops/);
-    const gateway = place.run('bundled/employee-gateway.js', { TARANTOOL_PASSWORD: 'hidden' }, ['serve']);
+    const gateway = place.run(['serve'], { TARANTOOL_PASSWORD: 'hidden' });
     expect(await gateway.exit()).toBe(1);
     expect(gateway.output).toMatch(
       /The nodes reject user "gateway": password refused: .*TARANTOOL_PASSWORD to its password/,
@@ -44,9 +44,9 @@ describe('npm run gateway', () => {
   });
 
   test('exits if its port is in use', async () => {
-    const first = place.run('bundled/employee-gateway.js', {}, ['serve']);
+    const first = place.run(['serve']);
     await first.waitForOutput(/Listening on/);
-    const second = place.run('bundled/employee-gateway.js', {}, ['serve']);
+    const second = place.run(['serve']);
     expect(await second.exit()).toBe(1);
     expect(second.output).toMatch(/Cannot listen on .*set PORT to another/);
   });

@@ -4,6 +4,7 @@ import { createClient } from 'graphql-ws';
 import { WebSocket } from 'ws';
 import { afterEach, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { EmployeesApi } from '../../../tools/testkit/employees-api.js';
 import { GraphQLClient } from '../../../tools/testkit/graphql-client.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -23,7 +24,7 @@ afterEach(async () => {
 });
 
 async function start(environment: Record<string, string> = {}): Promise<void> {
-  gateway = new Launched([process.execPath, `${packageRoot}dist/bundled/employee-gateway.js`, 'serve'], {
+  gateway = new Launched([process.execPath, bundledProgram, 'serve'], {
     CLUSTER_CONFIG: cluster().definition.path,
     PORT: '0',
     ...environment,

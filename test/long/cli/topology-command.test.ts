@@ -8,7 +8,7 @@ let leader: string;
 
 beforeAll(async () => {
   place = await Place.create();
-  const nodes = place.run('src/cli/cluster.js');
+  const nodes = place.startNodes();
   await nodes.waitForOutput(/Ctrl-C stops/);
   pids = new Map(
     [...nodes.output.matchAll(/(instance00\d) +127\S+ +\w+ +process (\d+)/g)].map(([, name = '', pid]) => [
@@ -21,7 +21,7 @@ beforeAll(async () => {
 afterAll(() => place.leave());
 
 async function topology(...args: readonly string[]) {
-  const command = place.run('src/cli/employee-gateway.js', {}, ['topology', ...args]);
+  const command = place.run(['topology', ...args]);
   const code = await command.exit();
   return { code, text: command.output };
 }

@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../support/cluster.js';
@@ -47,7 +48,7 @@ function scrapeWhen({ nodes, links }: { nodes: number; links: number }): Promise
 
 /** The nodes that errors of `check` are about. */
 async function blamedByCheck(): Promise<readonly string[]> {
-  const check = new Launched([process.execPath, 'dist/bundled/employee-gateway.js', 'check'], {
+  const check = new Launched([process.execPath, bundledProgram, 'check'], {
     CLUSTER_CONFIG: cluster().gatewayDefinition.path,
   });
   await check.exit();

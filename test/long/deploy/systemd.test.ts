@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parseDocument } from 'yaml';
 import { bundledApplicationDir } from '../../../src/node-setup/node-command.js';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { entryPoints } from '../../contract/auth/entry-points.js';
@@ -81,9 +82,8 @@ async function configureGateway(...changes: readonly string[]): Promise<void> {
 
 /** Resolves to the output of a command of the operator, whose shell has a setting that the service has not. */
 async function run(command: string): Promise<string> {
-  const program = join(packageRoot, 'dist/bundled/employee-gateway.js');
   const launched = new Launched(
-    [process.execPath, program, command, '--environment-file', host.locate(environmentFile)],
+    [process.execPath, bundledProgram, command, '--environment-file', host.locate(environmentFile)],
     { MAX_DEPTH: 'invalid' },
   );
   await launched.exit();

@@ -1,7 +1,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { csvOf, holdReplies } from '../../cluster/import-export/imports.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -40,7 +40,7 @@ const cluster = useCluster({
 });
 
 const launch = (...args: readonly string[]) =>
-  new Launched([process.execPath, `${packageRoot}dist/bundled/employee-gateway.js`, 'import', ...args], {
+  new Launched([process.execPath, bundledProgram, 'import', ...args], {
     CLUSTER_CONFIG: cluster().definition.path,
     REQUEST_TIMEOUT_MS: '30000',
   });

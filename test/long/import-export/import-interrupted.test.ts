@@ -3,7 +3,7 @@ import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { maxFileBytes } from '../../../src/import-export/import/options.js';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
@@ -26,7 +26,7 @@ const cluster = useCluster({
 });
 
 const launch = (...args: readonly string[]) =>
-  new Launched([process.execPath, `${packageRoot}dist/bundled/employee-gateway.js`, 'import', ...args], {
+  new Launched([process.execPath, bundledProgram, 'import', ...args], {
     CLUSTER_CONFIG: cluster().definition.path,
     REQUEST_TIMEOUT_MS: '30000',
   });

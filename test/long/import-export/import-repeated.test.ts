@@ -1,7 +1,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { csvOf } from '../../cluster/import-export/imports.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
@@ -43,13 +43,10 @@ beforeEach(async () => {
 });
 
 async function run(...args: readonly string[]) {
-  const command = new Launched(
-    [process.execPath, `${packageRoot}dist/bundled/employee-gateway.js`, ...args],
-    {
-      CLUSTER_CONFIG: cluster().definition.path,
-      REQUEST_TIMEOUT_MS: '30000',
-    },
-  );
+  const command = new Launched([process.execPath, bundledProgram, ...args], {
+    CLUSTER_CONFIG: cluster().definition.path,
+    REQUEST_TIMEOUT_MS: '30000',
+  });
   return { code: await command.exit(), output: command.output };
 }
 

@@ -40,7 +40,7 @@ describe('npm start', () => {
     const CLUSTER_CONFIG = join(place.directory, 'second/config.yaml');
     await cp(place.configPath, CLUSTER_CONFIG);
     const outputOf = async (command: string, changes: Record<string, string>) => {
-      const launched = place.run('src/cli/employee-gateway.js', changes, [command]);
+      const launched = place.run([command], changes);
       await launched.exit();
       return launched.output;
     };
@@ -123,7 +123,7 @@ describe('npm start', () => {
 });
 
 test('no process is left after a SIGKILL of the launcher while a node is frozen', async () => {
-  const launched = place.run('src/cli/cluster.js');
+  const launched = place.startNodes();
   await launched.waitForOutput(isUp);
   await place.freezeNode();
   launched.signal('SIGKILL');

@@ -3,6 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { PrivateCluster, type PrivateClusterOptions } from '../../../tools/testkit/private-cluster.js';
 import { type Adjust, sectionOf } from '../../../tools/testkit/private-config.js';
@@ -65,7 +66,7 @@ async function start(options: Partial<PrivateClusterOptions> = {}) {
       return waitFor('the metrics show the state', probe, { timeoutMs: 30_000 });
     },
     run: async (...args: readonly string[]) => {
-      const command = new Launched([process.execPath, 'dist/bundled/employee-gateway.js', ...args], {
+      const command = new Launched([process.execPath, bundledProgram, ...args], {
         CLUSTER_CONFIG: cluster.definition.path,
       });
       await command.exit();

@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
@@ -42,7 +42,7 @@ async function start(stdout: number | 'pipe'): Promise<ChildProcess> {
     METRICS_ADDRESS: `127.0.0.1:${metricsPort}`,
     LOG_LEVEL: 'debug',
   };
-  child = spawn(process.execPath, [join(packageRoot, 'dist/bundled/employee-gateway.js'), 'serve'], {
+  child = spawn(process.execPath, [bundledProgram, 'serve'], {
     env: environment,
     stdio: ['ignore', stdout, 'inherit'],
   });

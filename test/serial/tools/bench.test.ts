@@ -9,9 +9,7 @@ beforeEach(async () => {
 });
 afterEach(() => place.leave());
 
-/** TMPDIR, so that the test notices files that are left behind. */
-const bench = (...args: readonly string[]) =>
-  place.run('tools/bench/main.js', { TMPDIR: place.directory }, args);
+const bench = (...args: readonly string[]) => place.runTool('bench', args);
 
 test('npm run bench gets correct responses from every server under every workload', async () => {
   const run = bench('--quick', '--rounds', '1', '--seconds', '0.05');

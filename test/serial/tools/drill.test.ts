@@ -19,9 +19,7 @@ const passed =
 const dataAndTopology = '{ employees { nodes { name } } topology { nodes { name reachable } } }';
 const initialData = { nodes: [{ name: 'John Doe' }, { name: 'Jane Smith' }] };
 
-/** TMPDIR, so that the test notices files that are left behind. */
-const drill = (...args: readonly string[]) =>
-  place.run('tools/chaos/main.js', { TMPDIR: place.directory }, ['drill', ...args]);
+const drill = (...args: readonly string[]) => place.runTool('chaos', ['drill', ...args]);
 
 async function countFrozenNodes(): Promise<number> {
   const states = await Promise.all((await place.nodeProcesses()).map(stateOf));

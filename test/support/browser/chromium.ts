@@ -1,14 +1,21 @@
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 
-const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
+/** In the order of preference. The headless shell opens a page in half the time, because it builds no browser window around it. */
+const names = [
+  'chromium-headless-shell',
+  'chromium',
+  'chromium-browser',
+  'google-chrome',
+  'google-chrome-stable',
+];
 
 /** Path of a browser that playwright can drive: `CHROMIUM`, or the first on the PATH; null when there is none. */
 export async function findChromium(): Promise<string | null> {
   const wanted = process.env['CHROMIUM'];
   if (wanted !== undefined && wanted !== '') return wanted;
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
-  for (const path of folders.flatMap((folder) => names.map((name) => join(folder, name)))) {
+  for (const path of names.flatMap((name) => folders.map((folder) => join(folder, name)))) {
     if (await isExecutable(path)) return path;
   }
   return null;

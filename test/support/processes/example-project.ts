@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { parse } from 'yaml';
 import { getDefaultClusterConfigPath, packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { Launched, Place } from './launched.js';
 
-const program = [process.execPath, join(packageRoot, 'dist/src/cli/employee-gateway.js')];
+const program = [process.execPath, bundledProgram];
 const startCommand = /^(.*)npx employee-gateway start$/m;
 
 const folderOf = (example: string) => join(packageRoot, 'examples', example);

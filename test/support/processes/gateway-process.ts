@@ -1,4 +1,4 @@
-import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { Launched } from './launched.js';
 
@@ -66,10 +66,7 @@ export class GatewayProcess {
   }
 
   #launch(): Launched {
-    return new Launched(
-      this.#wrap([process.execPath, `${packageRoot}dist/bundled/employee-gateway.js`, 'serve']),
-      this.#environment,
-    );
+    return new Launched(this.#wrap([process.execPath, bundledProgram, 'serve']), this.#environment);
   }
 
   async #isListening(): Promise<void> {

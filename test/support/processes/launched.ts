@@ -3,6 +3,7 @@ import { chmod, mkdtemp, readdir, readlink, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../../src/base/package-root.js';
+import { bundledProgram } from '../../../tools/testkit/bundled-program.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { findLogErrors } from '../../../tools/testkit/log-errors.js';
 import { writePrivateConfig } from '../../../tools/testkit/private-config.js';
@@ -123,14 +124,24 @@ export class Place {
     await writePrivateConfig(this.configPath, { reader: null, addresses: { ports }, adjust: undefined });
   }
 
-  /** Runs one of our compiled entry points; `changes` to the environment win. */
-  run(entry: string, changes: Record<string, string> = {}, args: readonly string[] = []): Launched {
-    return this.#launch([process.execPath, join(packageRoot, 'dist', entry), ...args], changes);
+  /** Runs `employee-gateway`; `changes` to the environment win. */
+  run(args: readonly string[], changes: Record<string, string> = {}): Launched {
+    return this.#launch([process.execPath, bundledProgram, ...args], changes);
   }
 
-  /** `employee-gateway start`, as `npm start` runs it. */
   start(changes: Record<string, string> = {}): Launched {
-    return this.run('src/cli/employee-gateway.js', changes, ['start']);
+    return this.run(['start'], changes);
+  }
+
+  /** Starts the nodes alone, as `npm run cluster` does. */
+  startNodes(changes: Record<string, string> = {}): Launched {
+    return this.#launch([process.execPath, join(packageRoot, 'dist/src/cli/cluster.js')], changes);
+  }
+
+  /** Runs a program of `tools/`. Its temporary files are in this place, so that a test notices those that are left behind. */
+  runTool(tool: 'bench' | 'chaos', args: readonly string[]): Launched {
+    const program = join(packageRoot, 'dist/tools', tool, 'main.js');
+    return this.#launch([process.execPath, program, ...args], { TMPDIR: this.directory });
   }
 
   npm(...args: readonly string[]): Launched {

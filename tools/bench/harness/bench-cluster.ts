@@ -12,7 +12,7 @@ import {
   waitForShardLeader,
   withSharding,
 } from '../../testkit/sharded-nodes.js';
-import { waitFor } from '../../testkit/wait-for.js';
+import { waitForSchema } from '../../testkit/wait-for-schema.js';
 import { employeeCount, employees, firstNewId } from './dataset.js';
 
 /** What a measurement needs to start a cluster. */
@@ -183,9 +183,8 @@ const sharded =
   };
 
 async function fill(cluster: PrivateCluster, leader: string): Promise<void> {
-  // The schema and the two sample employees are created after the election.
-  const isReady = `return require('records.schema.schema').is_ensured()`;
-  await waitFor('the schema is created', () => cluster.evaluate(leader, isReady));
+  // The two sample employees are created with the schema.
+  await waitForSchema(cluster);
   const removals = [1, 2].map((id) => ({ operation: 'remove', arguments: { id } }));
   const additions = Array.from({ length: employeeCount / rowsPerWrite }, (_, index) => {
     const rows = employees(rowsPerWrite, index * rowsPerWrite);

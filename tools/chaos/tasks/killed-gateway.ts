@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
+import { bundledProgram } from '../../testkit/bundled-program.js';
 import type { SeededRandom } from '../../testkit/random.js';
 
 const lifeMs = { min: 3_000, max: 15_000 };
@@ -35,7 +35,7 @@ export class KilledGateway {
     const command = {
       name: 'task gateway',
       program: process.execPath,
-      args: [join(packageRoot, 'dist/src/cli/employee-gateway.js'), 'serve'],
+      args: [bundledProgram, 'serve'],
       cwd: project,
       environment: {
         PORT: String(port),

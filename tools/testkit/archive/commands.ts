@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { OperatorError } from '../../../src/base/errors.js';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { type NodeProcess, startNode } from '../../../src/local/node-process.js';
 import { findParentDeathWrapper } from '../../../src/local/parent-death-signal.js';
 import type { TarantoolBinary } from '../../../src/node-setup/tarantool-binary.js';
+import { bundledProgram } from '../bundled-program.js';
 import { waitFor } from '../wait-for.js';
 
 /* Runs the real commands `archive` and `restore` for a private cluster. */
@@ -26,7 +26,6 @@ export interface TimedLine {
   readonly text: string;
 }
 
-const program = join(packageRoot, 'dist/src/cli/employee-gateway.js');
 /** Enough to copy, or to restore, a million rows on a busy machine. */
 const copyTimeoutMs = 30 * 60_000;
 const catchUpTimeoutMs = 120_000;
@@ -46,7 +45,7 @@ export async function startArchive(site: ArchiveSite): Promise<NodeProcess> {
   const command = {
     name: 'archive',
     program: process.execPath,
-    args: [program, 'archive', getArchiveFolder(site)],
+    args: [bundledProgram, 'archive', getArchiveFolder(site)],
     cwd: site.directory,
     environment: getEnvironment(site),
     logPath: join(site.directory, 'archive.log'),
@@ -90,7 +89,7 @@ export async function restoreArchive(
   { dataDir, nodes = [], signal }: RestoreOptions,
 ): Promise<readonly TimedLine[]> {
   const startedAt = performance.now();
-  const child = spawn(process.execPath, [program, 'restore', getArchiveFolder(site), ...nodes], {
+  const child = spawn(process.execPath, [bundledProgram, 'restore', getArchiveFolder(site), ...nodes], {
     cwd: site.directory,
     env: { ...getEnvironment(site), DATA_DIR: dataDir },
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -34,7 +34,7 @@ describe('npm start', () => {
   });
 
   test('restarts a node that exited with an error', async () => {
-    const launched = place.run('src/cli/cluster.js');
+    const launched = place.startNodes();
     await launched.waitForOutput(isUp);
     const connections = new DirectConnections(await readClusterConfig(place.configPath));
     const request = { user: 'admin', fn: 'dostring', args: ['os.exit(1)'], timeoutMs: 5_000 };
@@ -50,7 +50,7 @@ describe('nodes that ignore SIGTERM', () => {
   const stubborn = "case $1 in --version) echo Tarantool 3.3.0;; *) trap '' TERM; exec sleep 1000;; esac";
 
   test('are killed after a timeout', async () => {
-    const launched = place.run('src/cli/cluster.js', {
+    const launched = place.startNodes({
       TARANTOOL: await place.writeProgram('stubborn', stubborn),
     });
     await waitFor('the nodes run', async () => (await place.nodeProcesses()).length === 3);
@@ -61,7 +61,7 @@ describe('nodes that ignore SIGTERM', () => {
   });
 
   test('are killed immediately by a second Ctrl-C', async () => {
-    const launched = place.run('src/cli/cluster.js', {
+    const launched = place.startNodes({
       TARANTOOL: await place.writeProgram('stubborn', stubborn),
     });
     await launched.waitForOutput(/Waiting for a leader/);
@@ -79,7 +79,7 @@ describe('nodes that ignore SIGTERM', () => {
 describe('no process is left', () => {
   test('after a SIGKILL of the launcher during its start', async () => {
     for (const waitMs of [0, 2, 5, 10, 20, 50]) {
-      const launched = place.run('src/cli/cluster.js');
+      const launched = place.startNodes();
       await waitFor('a node is starting', async () => (await place.nodeProcesses()).length > 0);
       await new Promise((resolve) => setTimeout(resolve, waitMs));
       launched.signal('SIGKILL');

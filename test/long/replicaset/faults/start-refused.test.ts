@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../../src/base/package-root.js';
+import { bundledProgram } from '../../../../tools/testkit/bundled-program.js';
 import { Launched, Place } from '../../../support/processes/launched.js';
 
 let place: Place;
@@ -147,9 +148,8 @@ describe('npm start prints one error with the fix', () => {
     await writeFile(log, '', { mode: 0o444 });
     // Without this capability, root has the permissions of any owner.
     const asUser = process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override'] : [];
-    const program = join(packageRoot, 'dist/src/cli/employee-gateway.js');
     expect(
-      await errorOf(new Launched([...asUser, process.execPath, program, 'start'], place.environment)),
+      await errorOf(new Launched([...asUser, process.execPath, bundledProgram, 'start'], place.environment)),
     ).toContain(`(EACCES): this user has no permission for ${log}; change its owner`);
   });
 
@@ -184,7 +184,7 @@ describe('npm start prints one error with the fix', () => {
 
 describe('npm start while nodes are running', () => {
   test('names the process that uses the data directory, and the ports in use', async () => {
-    const first = place.run('src/cli/cluster.js');
+    const first = place.startNodes();
     await first.waitForOutput(/Ctrl-C stops/);
     const sameData = place.start();
     expect(await sameData.exit()).toBe(1);
@@ -222,15 +222,13 @@ describe('npm start on a damaged data directory names it and the fix', () => {
   });
 
   test('a truncated snapshot', async () => {
-    const first = place.run('src/cli/cluster.js');
+    const first = place.startNodes();
     await first.waitForOutput(/Ctrl-C stops/);
     first.signal('SIGTERM');
     await first.exit();
     const [newest = ''] = (await place.snapshotsOf('instance002')).toReversed();
     await truncate(newest, 3_000);
-    expect(await errorOf(place.run('src/cli/cluster.js'))).toContain(
-      `the snapshot ${newest} is incomplete. Move it away`,
-    );
+    expect(await errorOf(place.startNodes())).toContain(`the snapshot ${newest} is incomplete. Move it away`);
   });
 });
 
@@ -248,7 +246,7 @@ describe('on a Debian machine without Tarantool', () => {
     for (const program of ['env', 'setpriv'])
       await symlink(`/usr/bin/${program}`, join(place.directory, program));
     await place.writeProgram('sudo', 'shift', 'exec "$@"');
-    const launched = place.run('src/cli/cluster.js', { TARANTOOL: '', PATH: place.directory });
+    const launched = place.startNodes({ TARANTOOL: '', PATH: place.directory });
     await launched.waitForOutput(/Ctrl-C stops/);
     expect(launched.output).toContain(
       'Tarantool is missing: installing the package "tarantool" with apt-get',

@@ -13,7 +13,6 @@ import { type Launched, Place } from '../../../support/processes/launched.js';
 
 /* `employee-gateway token` and "View as", with a real `start`. */
 
-const program = 'src/cli/employee-gateway.js';
 const open = useBrowser();
 let place: Place;
 let started: Launched;
@@ -29,7 +28,7 @@ function useStart(dotEnv: () => Promise<string>): void {
 }
 
 async function runToken(args: string, changes: Record<string, string> = {}) {
-  const launched = place.run(program, changes, ['token', ...args.split(' ').filter((word) => word !== '')]);
+  const launched = place.run(['token', ...args.split(' ').filter((word) => word !== '')], changes);
   return { code: await launched.exit(), output: launched.output.trim() };
 }
 
@@ -69,9 +68,7 @@ describe('without settings', () => {
     const { output: token } = await runToken('--sub ann --role hr --claim tenant=acme');
     expect(await send(salary, token)).toContain('needs the permission salaries:read');
     expect(await send(salary, 'of-the-project')).toMatch(/"salary":\d+/);
-    const [url] = await place
-      .run(program, { PORT: '0' }, ['serve'])
-      .waitForOutput(/http:\/\/127\.0\.0\.1:\d+/);
+    const [url] = await place.run(['serve'], { PORT: '0' }).waitForOutput(/http:\/\/127\.0\.0\.1:\d+/);
     expect(await send(salary, token, url)).toContain('works only with employee-gateway start');
     await outputAfter(started, () => declareBooks(place));
     await expect.poll(() => send('{ book(id: 1) { title } }', token)).toContain('Emma');
