@@ -1,14 +1,17 @@
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, basename } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { buildGatewaySchema, printGatewaySchema } from '../../src/graphql/build-schema.js';
+import { startArchive, stopArchive, waitUntilArchived } from '../support/archives.js';
 import { type RecordedType, employees, record } from './record.js';
 import { employees as followed, follow, waitForList } from '../support/changes.js';
 import { commandFor, expectExit } from '../support/backups.js';
 import { findTestTarantool } from '../support/tarantool.js';
-import { releasedFile } from './releases.js';
+import { TaskProbe } from '../support/task-probe.js';
+import { releasedFile, withConfigOf } from './releases.js';
 import { node, startStage } from './stage.js';
+import { taskOperations, waitForFirstCalls } from './task-project.js';
 
 /* Describes this version for later ones: README.md. */
 
@@ -66,6 +69,8 @@ async function copyData(from: string, to: string): Promise<void> {
   for (const name of names.filter(isNeeded)) await cp(join(from, name), join(to, name));
 }
 
+const isVisible = (path: string): boolean => !basename(path).startsWith('.');
+
 test('this version is recorded', async () => {
   const { engine } = await findTestTarantool();
   const directory = releasedFile(version, engine);
@@ -83,7 +88,7 @@ test('this version is recorded', async () => {
       fields: declared,
       rows: [[1, 'First']],
     };
-  }, null);
+  });
   const { cluster, gateway } = stage;
   const types = isCurrent ? { ...samples, fields: `${samples.fields} moment` } : samples;
   const list = await waitForList(gateway.url, followed);
@@ -108,4 +113,31 @@ test('this version is recorded', async () => {
   await expectExit(commandFor(cluster, ['backup', join(directory, 'backup')]), 0);
   await rm(join(directory, 'backup/.gitignore'), { force: true });
   await stage.stop();
+});
+
+test('unfinished tasks and an archive of this version are recorded', async () => {
+  const { engine } = await findTestTarantool();
+  const directory = releasedFile(version, engine);
+  const probe = TaskProbe.install();
+  probe.behave = () => Promise.reject(new Error('Left for a later version'));
+  const { cluster, gateway } = await startStage(withConfigOf(version, engine), {
+    operations: taskOperations,
+  });
+  await gateway.ask('{ employee(id: 1) { id } }');
+  const archiveFolder = join(cluster.directory, 'archive');
+  const archive = engine === 'tarantool3' ? startArchive(cluster, archiveFolder) : null;
+  await archive?.waitForOutput(/New base/);
+
+  await gateway.ask('mutation { promote(id: 1) }');
+  const calls = await waitForFirstCalls(probe);
+  await gateway.stop();
+  if (archive !== null) {
+    await waitUntilArchived(cluster);
+    await stopArchive(archive);
+    await cp(archiveFolder, join(directory, 'archive'), { recursive: true, filter: isVisible });
+  }
+  await cluster.kill(node, 'SIGTERM');
+  await copyData(cluster.dataDirectory(node), join(directory, 'tasks/data'));
+  await writeFile(join(directory, 'tasks/calls.json'), `${JSON.stringify(calls, null, 1)}\n`);
+  await cluster.stop();
 });

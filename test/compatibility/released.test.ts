@@ -35,7 +35,7 @@ describe.each(releases)('version %s', (version) => {
   let stage: Stage;
   beforeAll(async () => {
     ({ engine } = await findTestTarantool());
-    stage = await startStage(withConfigOf(version, engine), releasedFile(version, engine, 'data'));
+    stage = await startStage(withConfigOf(version, engine), { data: releasedFile(version, engine, 'data') });
   });
   afterAll(() => stage.stop());
 

@@ -1,6 +1,6 @@
 import { cp } from 'node:fs/promises';
 import { findFreePorts } from '../../tools/testkit/free-ports.js';
-import type { Adjust } from '../../tools/testkit/private-config.js';
+import { type Adjust, writeOperations } from '../../tools/testkit/private-config.js';
 import { TestCluster } from '../support/cluster.js';
 import { type TestGateway, startGateway } from '../support/gateway.js';
 import { readSurface } from './surface.js';
@@ -16,10 +16,17 @@ export interface Stage {
   stop(): Promise<void>;
 }
 
-/** Starts them with a configuration, and with the data in a directory if there is one. */
-export async function startStage(adjust: Adjust, data: string | null): Promise<Stage> {
+interface StageContent {
+  /** A directory with the data of the node. Default: no data. */
+  readonly data?: string;
+  /** The source of custom operations. */
+  readonly operations?: string;
+}
+
+export async function startStage(adjust: Adjust, { data, operations }: StageContent = {}): Promise<Stage> {
   const cluster = await TestCluster.prepare({ names: [node], adjust });
-  if (data !== null) await cp(data, cluster.dataDirectory(node), { recursive: true });
+  if (operations !== undefined) await writeOperations(cluster.definition.path, operations);
+  if (data !== undefined) await cp(data, cluster.dataDirectory(node), { recursive: true });
   await cluster.restart(node);
   await cluster.waitForLeader();
   const [port] = await findFreePorts(1);
