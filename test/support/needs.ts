@@ -34,6 +34,7 @@ const probes: Record<Need, () => boolean> = {
   'user namespaces': () => succeeds('unshare', '-Urm', 'mount', '-t', 'tmpfs', 'disk', tmpdir()),
   'network namespaces': canCreateHosts,
   'systemd with cgroup v2': canBootSystemd,
+  'BEFORE_RELEASE=1': () => process.env['BEFORE_RELEASE'] === '1',
   'STALL_AT_EVERY_WRITE=1': () => process.env['STALL_AT_EVERY_WRITE'] !== undefined,
 };
 

@@ -7,6 +7,7 @@ import { packageRoot } from '../../../src/base/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { readDeployed } from '../../support/hosts/deploy.js';
+import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -71,10 +72,12 @@ async function waitForMigration(gateway: Launched): Promise<void> {
   await waitFor('the migration has run', isDone, { timeoutMs: 60_000 });
 }
 
-describe.each([
-  { source: 'a tarball', install: fromTarball, type: 'commonjs' },
-  { source: 'a git URL', install: fromGit, type: 'module' },
-])('A project of type $type, with the package from $source', ({ install, type }) => {
+describe('A CommonJS project, with the package from a tarball', () => testProject(fromTarball, 'commonjs'));
+describe('A project of ES modules, with the package from a git URL', needs('BEFORE_RELEASE=1'), () =>
+  testProject(fromGit, 'module'),
+);
+
+function testProject(install: string, type: 'commonjs' | 'module'): void {
   beforeAll(async () => {
     root = await mkdtemp(join(tmpdir(), 'project-'));
     await mkdir(inProject('.'));
@@ -198,4 +201,4 @@ describe.each([
       ),
     ).toContain('raiseSalaries');
   });
-});
+}

@@ -7,5 +7,5 @@ export async function setup(): Promise<void> {
   if ((await findChromium()) !== null) return;
   const terminal = openTerminal(process.stderr, process.env);
   const stopping = new AbortController().signal;
-  await installDebianPackage({ name: 'chromium', title: 'Chromium' }, { terminal, stopping });
+  await installDebianPackage({ name: 'chromium-headless-shell', title: 'Chromium' }, { terminal, stopping });
 }
