@@ -117,3 +117,10 @@ test('values of another type fail no list and match no comparison; undeclared va
     1, 2, 3,
   ]);
 });
+
+test('selected values of another type are sent as in a whole row', async () => {
+  const read = { kind: 'page', space: 'things', order: 'id', limit: 10, select: ['size', 'data'] };
+  const wholeRows = await list({ space: 'things', order: 'id' });
+  const { answers } = await call('records.pages', [read], {});
+  expect(answers[0].results).toEqual([wholeRows.map((row) => row.slice(1))]);
+});

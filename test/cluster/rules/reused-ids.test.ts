@@ -68,6 +68,15 @@ describe('the history', () => {
     expect(await readHistory(bob, 'taskHistory(id: 10)')).toEqual(['ADDED own']);
   });
 
+  test('hides the children of an earlier parent after many changes of other parents', async () => {
+    await write(ann, addProject(8, 'tasks: [{ id: 80, title: "secret" }]'), removeProject(8));
+    await write(bob, addProject(8));
+    // The first read of a log gets fewer entries than these.
+    await cluster().evaluate('a1', "for id = 100, 149 do box.space.projects:insert({id, 'c'}) end");
+    await write(bob, 'addTask(input: { id: 80, projectId: 8, title: "own" })');
+    expect(await readHistory(bob, 'taskHistory(id: 80)')).toEqual(['ADDED own']);
+  });
+
   test('hides the children of a parent that one transaction has replaced', async () => {
     await write(ann, addProject(2, 'tasks: [{ id: 20, title: "secret" }]'));
     const replace = `mutation @transaction { ${removeProject(2)} { bookmark } ${addProject(2, 'tenant: "b"')} { bookmark } }`;

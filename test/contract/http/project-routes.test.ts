@@ -129,6 +129,14 @@ describe('a request', () => {
     expect((await fetch(`${local.url}/routes/echo`, chunked)).status).toBe(413);
   });
 
+  test('of exactly the largest size arrives whole, also without a length', async () => {
+    const text = 'x'.repeat(1000);
+    for (const body of [text, new Blob([text]).stream()]) {
+      const response = await fetch(`${local.url}/routes/echo`, { method: 'POST', body, duplex: 'half' });
+      expect(await response.json()).toMatchObject({ body: btoa(text) });
+    }
+  });
+
   test('needs a valid idempotency key', async () => {
     const headers = { 'idempotency-key': 'a b' };
     expect(await send(local, 'POST /echo', { headers })).toMatchObject(withCode(400, 'BAD_USER_INPUT'));
@@ -189,6 +197,14 @@ describe('access', () => {
     const { headers } = await send(closed, 'GET /headers?x-total=3&vary=accept', { headers: { origin } });
     expect(headers).toMatchObject({ 'access-control-allow-origin': origin, vary: 'origin, accept' });
     expect(headers['access-control-expose-headers']).toContain('x-total');
+  });
+
+  test('from a page of CORS_ORIGINS includes the headers of the gateway', async () => {
+    const origin = 'https://app.example';
+    const { headers } = await send(closed, 'GET /headers?x-total=3', { headers: { origin } });
+    expect(String(headers['access-control-expose-headers']).split(', ')).toEqual(
+      expect.arrayContaining(['www-authenticate', 'retry-after', 'x-request-id']),
+    );
   });
 
   test('to a local gateway under another host name is only for webhooks', async () => {

@@ -26,6 +26,7 @@ const spaces = {
   visits: referToHolds('set_null'),
   bills: referToHolds('restrict'),
   offers: { fields: fieldsOf('id:unsigned until:datetime?') },
+  passes: { expires: 'until', fields: fieldsOf('id:unsigned until:datetime? used_at:datetime?') },
   people: { fields: fieldsOf('id:unsigned name:string born:date fax:string?') },
 };
 const operations = `
@@ -218,6 +219,32 @@ test('a new expires is counted by plan, and removes nothing if its release is ro
   expect(await listIds('offers')).toEqual([1, 2, 3]);
 });
 
+const movedExpires = { passes: { ...spaces.passes, expires: 'used_at' } };
+
+test('plan names an expires that ends, and counts the due rows if it moves to another field', async () => {
+  await gateway.ask(
+    `mutation { addPasses(input: { passes: [{ id: 1, usedAt: "${past}" }, { id: 2, usedAt: "${past}" }, { id: 3 }] }) { bookmark } }`,
+  );
+  await declare({ passes: { fields: spaces.passes.fields } });
+  expect((await command('plan')).output).toMatch(/passes +stop removing expired rows/);
+  await declare(movedExpires);
+  expect((await command('plan')).output).toMatch(
+    /passes\.used_at +remove the rows whose time has passed +REMOVES 2 rows now/,
+  );
+});
+
+test('an expires that moves to another field removes nothing before its release is complete', async () => {
+  // The gateway keeps the former file.
+  await declare(movedExpires);
+  await reloadNodes(cluster().names);
+  await waitFor('the index is built', () => lua('return box.space.passes.index.used_at ~= nil'), patience);
+  await lua(removeDue);
+
+  await declare({});
+  await reloadNodes(cluster().names);
+  expect(await listIds('passes')).toEqual([1, 2, 3]);
+});
+
 const renamedFields = fieldsOf('id:unsigned ends_at:datetime? note:string fax:string?', {
   ends_at: { renamed_from: 'until' },
   note: { default: 'none' },
@@ -282,3 +309,22 @@ test(
     expect(await listIds('tokens')).toEqual(['forever', 't1']);
   },
 );
+
+test('a field and a row of a renamed space are erased in tasks', async () => {
+  const readTask = () => lua(`return tostring(box.space['records.tasks'].index.queue:min('onPerson'))`);
+  expect(await readTask()).toContain('NAME-3');
+
+  const guests = {
+    renamed_from: 'people',
+    fields: fieldsOf('id:unsigned born:date'),
+    removed: ['fax', 'name'],
+  };
+  await declare({ ...releasedSpaces, people: undefined, guests });
+  expect(await command('release')).toEqual({ code: 0, output: expect.stringContaining('Released') });
+  expect(await readTask()).not.toContain('NAME-3');
+  expect(await readTask()).toContain('1990-01-01');
+
+  await lua('box.space.people:delete(3)');
+  expect(await command('erase guests 3')).toMatchObject({ code: 0 });
+  expect(await readTask()).not.toContain('1990-01-01');
+});

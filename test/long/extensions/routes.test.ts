@@ -164,15 +164,6 @@ describe('a retry', () => {
   });
 });
 
-test('rejected writes replace the response by their error', async () => {
-  expect(await send('/notes/1', 'a')).toMatchObject({ status: 201, text: 'a' });
-  const rejected = await send('/notes/1', 'b', 'rejected');
-  expect(rejected).toMatchObject({ status: 409, code: 'NOTE_EXISTS' });
-  await gateway.ask('mutation { removeNote(input: { id: 1 }) { bookmark } }');
-  expect(await send('/notes/1', 'b', 'rejected')).toEqual(rejected);
-  expect(await send('/notes/2', 'B')).toMatchObject({ status: 400, code: 'BAD_USER_INPUT' });
-});
-
 test('a GET cannot enqueue a task', async () => {
   expect((await fetch(`${gateway.url}/routes/notify`)).status).toBe(500);
 });

@@ -1,11 +1,12 @@
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';
 import { placesOf, upload } from '../../cluster/import-export/imports.js';
 import { callerOf } from '../../support/callers.js';
 import { checkArbitrary, evaluateCheck, rowArbitrary, sampleFields } from '../../support/checks.js';
-import { fieldsOf } from '../../support/existing-spaces.js';
+import { callsTo, fieldsOf } from '../../support/existing-spaces.js';
 import { useProject } from '../releases/project.js';
 
 /* Constraints where they meet releases, imports, undo and concurrency. test/cluster/cases/constraints.yaml has the mutations. */
@@ -17,8 +18,13 @@ const state = {
 };
 const stayFields = 'id:unsigned hotel:unsigned room_id:unsigned starts:unsigned ends:unsigned note:string';
 const room = { references: 'rooms' };
+const level = { values: ['10', '20', '30'], transitions: { 20: ['30'] } };
+const parcelFields = 'id:unsigned label:string weight:integer';
+const shiftFields = fieldsOf('id:unsigned crew_id:unsigned? hours:unsigned', {
+  crew_id: { references: 'crews', on_remove: 'set_null' },
+});
 
-const { cluster, command, gateway, lua, plan, post, release, send } = useProject(
+const { cluster, command, gateway, lua, plan, post, release, save, send } = useProject(
   {
     bids: { fields: fieldsOf('id:unsigned state:string', { state }) },
     folders: {
@@ -36,6 +42,18 @@ const { cluster, command, gateway, lua, plan, post, release, send } = useProject
         [4, 2, 1, 1, 2, 'In another hotel'],
       ],
     },
+    parcels: {
+      fields: fieldsOf(parcelFields),
+      rows: [
+        [1, 'é', 1],
+        [2, 'éé', 2],
+        [3, 'ééé', 3],
+        [4, 'éééé', 4],
+      ],
+    },
+    crews: { fields: fieldsOf('id:unsigned'), rows: [[1]] },
+    shifts: { fields: shiftFields, rows: [[1, 1, 12]] },
+    grades: { fields: fieldsOf('id:unsigned level:string', { level }), rows: [[1, '10']] },
     samples: { fields: sampleFields },
   },
   { names: ['instance001'] },
@@ -177,6 +195,36 @@ describe('a release of constraints that stored rows contradict', () => {
     expect(output).toMatch(/visits +drop the constraint ends_after_start/);
     expect(await mutate('updateVisit', 'id: 1, until: 0')).toEqual([]);
   });
+});
+
+test.each([
+  { limits: { min: 2 }, rows: 'row 1' },
+  { limits: { max: 3 }, rows: 'row 4' },
+])('plan accepts strings and numbers that are exactly at the new limit $limits', async ({ limits, rows }) => {
+  const fields = fieldsOf(parcelFields, { label: limits, weight: limits });
+  const { output } = await plan({ parcels: { fields } });
+  expect(output).toContain(`min or max of label is violated by ${rows};`);
+  expect(output).toContain(`min or max of weight is violated by ${rows};`);
+});
+
+test('set_null clears the reference of a row that violates a later check of another field', async () => {
+  await release({ shifts: { fields: shiftFields, checks: { short: { hours: { lte: 8 } } } } });
+  expect(await mutate('removeCrew', 'id: 1')).toEqual([]);
+  expect(await send('{ shift(id: 1) { crewId hours } }')).toEqual({ shift: { crewId: null, hours: 12 } });
+});
+
+test('a node allows a transition from a YAML key that is a number', async () => {
+  // Gateways and commands refuse such a key, so only the node reads this file.
+  const { path } = cluster().definition;
+  await writeFile(path, (await readFile(path, 'utf8')).replace('"20":', '10:'));
+  onTestFinished(() => save({}));
+  await lua("require('config'):reload()");
+  await waitForSchema(cluster());
+
+  const { write } = callsTo(cluster, () => 'instance001');
+  const moveTo = (value: string) => write('update', 'grades', { id: 1, changes: { level: value } });
+  expect(await moveTo('20')).toMatchObject({ code: 'CONSTRAINT_VIOLATED' });
+  expect(await moveTo('30')).toMatchObject({ rows: [[1, '30']] });
 });
 
 test('a node evaluates random checks as SQL does', async () => {

@@ -90,3 +90,24 @@ test('one paused shard counts as a pause, which a resumption ends', async () => 
   await setPause(queue, 'resumed');
   expect((await summarizeTasks(queue)).isPaused).toBe(false);
 });
+
+test('a page offers a next page only if a task is left', async () => {
+  const kind = 'invoice';
+  await cluster().evaluate('shard-a', addTasks, { kind, count: 2, bucket: 1 });
+  await cluster().evaluate('shard-b', addTasks, { kind, count: 1, bucket: 20 });
+  const readPage = (limit: number) => listTasks(queue, { kind }, { limit });
+  expect(await readPage(2)).toMatchObject({ tasks: { length: 2 }, next: expect.any(String) });
+  expect(await readPage(3)).toMatchObject({ tasks: { length: 3 }, next: null });
+});
+
+test.each(['shard-a', 'shard-b'])('a kind is full and known if only %s says so', async (shard) => {
+  const kind = `report-${shard}`;
+  await cluster().evaluate('shard-a', addTasks, { kind, count: 2, bucket: 1 });
+  await cluster().evaluate('shard-b', addTasks, { kind, count: 2, bucket: 20 });
+  const summarize = async () => (await summarizeTasks(queue)).kinds.find(({ name }) => name === kind);
+  expect(await summarize()).toMatchObject({ isFull: false, isKnown: false });
+
+  const kinds = [{ name: kind, max_rows: 2 }];
+  await cluster().evaluate(shard, `require('records.tasks.declared_kinds').note(...)`, { kinds });
+  expect(await summarize()).toMatchObject({ isFull: true, isKnown: true });
+});

@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { loadProject, type ProjectConfig } from '../../../src/extensions/load.js';
 import { matchSegments, splitPath, toPathShape } from '../../../src/extensions/routes/paths.js';
+import { encodeStoredResponse, parseStoredResponse } from '../../../src/extensions/routes/responses.js';
 import { spaces } from '../../support/spaces.js';
 
 /** Loads a file that has one route for each declaration: `r0` in line 2, `r1` in line 3. */
@@ -81,4 +82,27 @@ test('two paths have the same shape if and only if they match the same requests'
     expect(toPathShape(one) === toPathShape(other)).toBe(matchSameRequests);
   });
   fc.assert(property, { seed: Number(process.env['SEED'] ?? 1) });
+});
+
+const maxStoredBytes = 16 * 1024;
+
+function replay(status: number, body: Buffer, headers: [string, string][] = []) {
+  return parseStoredResponse(encodeStoredResponse({ status, headers, body, isReplayed: false }, 'run'));
+}
+
+test('a retry gets a response of up to 16 KiB, including its headers', () => {
+  const body = Buffer.alloc(maxStoredBytes - 2, 255);
+  expect(replay(200, body, [['a', 'b']]).body.equals(body)).toBe(true);
+  expect(() => replay(200, body, [['a', 'bc']])).toThrow('Its response was not stored');
+});
+
+test.each([
+  { status: 200, applied: true },
+  { status: 303, applied: true },
+  { status: 399, applied: true },
+  { status: 400, applied: false },
+])('the retry of a larger response with the status $status is told applied: $applied', (details) => {
+  expect(() => replay(details.status, Buffer.alloc(maxStoredBytes + 1))).toThrow(
+    expect.objectContaining({ code: 'RESULT_ERASED', details }),
+  );
 });

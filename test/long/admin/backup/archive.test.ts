@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { listGenerations } from '../../../../src/admin/backup/archive/layout.js';
 import type { Moment } from '../../../../src/admin/backup/archive/moment.js';
 import { evaluateInArchive } from '../../../../tools/testkit/archive/read-restored.js';
+import { sectionOf } from '../../../../tools/testkit/private-config.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { startArchive, stopArchive, waitUntilArchived } from '../../../support/archives.js';
 import { commandFor, expectExit } from '../../../support/backups.js';
@@ -180,6 +181,26 @@ describe('an archive', needs('Tarantool 3'), () => {
     expect(await readdir(join(folder(), 'replicaset001'))).toEqual(['generation-2']);
     expect((await readGenerations())[0]?.bases.length).toBeLessThan(4);
     expect(await evaluateAt({ kind: 'newest' }, 'box.space.events:count()')).toBe(2);
+  });
+
+  test('that ends during a release has the declaration that the leader served last', async () => {
+    const archive = startArchive(cluster(), folder('release'));
+    // The gateway keeps the former file, so the node stores both declarations.
+    const gateway = await startGateway(cluster());
+    onTestFinished(() => gateway.stop());
+    await archive.waitForOutput(/New base/, 60_000);
+    await waitUntilArchived(cluster());
+
+    await cluster().reconfigure((config) => {
+      const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
+      spaces['badges'] = { fields: [{ name: 'id', type: 'unsigned' }] };
+    });
+    await lua("require('config'):reload()");
+    await waitFor('the space is created', () => lua('return box.space.badges ~= nil'));
+    await waitUntilArchived(cluster());
+    await stopArchive(archive);
+
+    expect(await expectExit(run('backup', '--declaration', folder('release')), 0)).toContain('badges');
   });
 
   test('that is retired leaves no mark on the nodes', async () => {

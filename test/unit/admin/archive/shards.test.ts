@@ -30,6 +30,9 @@ test.each([
   ['sending 1, readonly 1', 'discarded, activated'],
   ['active 1, receiving 1', 'owner, discarded'],
   ['active 0, sent 2, receiving 2', 'discarded, activated, discarded'],
+  ['active 0, sending 1', 'discarded, activated'],
+  ['active 1, sent 2', 'discarded, activated'],
+  ['sent 1, pinned 1', 'unchanged, owner'],
   ['garbage 1, receiving 1', 'unchanged, discarded'],
   ['active 0, active 0', 'owner, owner'],
 ])('the copies of a bucket, %s, are %s', (copies, outcomes) => {

@@ -132,3 +132,18 @@ test('an export keeps the string NULL, and the format of each cell in a column',
     warnings: [expect.stringContaining('as in an export')],
   });
 });
+
+test.each([
+  '123456789012345',
+  '9007199254740993',
+  '1234567890123.45',
+  '99999999999999.99',
+  '-1234567890.123456789',
+  '0.12345678901234567891',
+  '0.00000010',
+  '1.000000000000000000000',
+])('an export keeps all digits of the decimal %s', async (price) => {
+  const columns = space.fields.slice(1).map((field) => ({ field, title: field.graphqlName }));
+  const content = await buffer(encodeWorkbook(Readable.from([[['a', price]]]), { name: 'things', columns }));
+  expect((await read(space, content)).values).toEqual([[undefined, 'a', price]]);
+});
