@@ -2,7 +2,7 @@ import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { packageRoot } from '../../../src/base/package-root.js';
-import { stateOf } from '../../../tools/chaos/processes.js';
+import { stateOf } from '../../../tools/chaos/faults/processes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { TestCluster } from '../../support/cluster.js';
 import { Launched, Place } from '../../support/processes/launched.js';
@@ -19,9 +19,7 @@ const passed =
 const dataAndTopology = '{ employees { nodes { name } } topology { nodes { name reachable } } }';
 const initialData = { nodes: [{ name: 'John Doe' }, { name: 'Jane Smith' }] };
 
-/** TMPDIR, so that the test notices files that are left behind. */
-const drill = (...args: readonly string[]) =>
-  place.run('tools/chaos/main.js', { TMPDIR: place.directory }, ['drill', ...args]);
+const drill = (...args: readonly string[]) => place.runTool('chaos', ['drill', ...args]);
 
 async function countFrozenNodes(): Promise<number> {
   const states = await Promise.all((await place.nodeProcesses()).map(stateOf));
