@@ -10,15 +10,17 @@ const haproxy = 'test/support/setup/haproxy-setup.ts';
 const browser = 'test/support/setup/browser-setup.ts';
 const build = 'test/support/setup/build-setup.ts';
 
+// Fewer garbage collections save about 5 % of the time.
+const execArgv = ['--max-semi-space-size=64'];
+
 /** Stages run one after another. The projects of a stage share its workers, and start in the order of their names. */
 const stages = {
   // These only compute, and have a short time limit: one for each core.
-  unit: { maxWorkers: 2, sequence: { groupOrder: 1 } },
+  unit: { maxWorkers: 2, sequence: { groupOrder: 1 }, execArgv },
   // Three keep two cores busy while tests wait for nodes.
-  // Fewer garbage collections save them about 5 % of the time.
-  main: { maxWorkers: 3, sequence: { groupOrder: 2 }, execArgv: ['--max-semi-space-size=64'] },
+  main: { maxWorkers: 3, sequence: { groupOrder: 2 }, execArgv },
   // Most of these keep a core busy, and a starved node starts elections.
-  long: { maxWorkers: 2, sequence: { groupOrder: 3 } },
+  long: { maxWorkers: 2, sequence: { groupOrder: 3 }, execArgv },
   serial: { maxWorkers: 1, sequence: { groupOrder: 4 } },
 };
 
@@ -53,6 +55,8 @@ const project = (
     hookTimeout: timeoutMs,
     pool: 'forks' as const,
     isolate: false,
+    // Libraries are imported as in Node.js, without a proxy that slows down each use of their exports.
+    deps: { interopDefault: false },
     ...stages[stage],
   },
 });

@@ -27,6 +27,9 @@ const exceptions: Readonly<Record<string, RegExp>> = {
   'an error code has a new name since 0.2.0': /^error code IDENTITY_UNAVAILABLE$/,
 };
 
+/** The names are recorded with Tarantool 3. Nodes of 2.6 do not report their health. */
+const healthNames = /^metric \w+_node_(sick|long_pauses|longest_\w+)\{|\.status\.health\./;
+
 const isPromised = (line: string): boolean =>
   !Object.values(exceptions).some((pattern) => pattern.test(line));
 
@@ -76,7 +79,8 @@ describe.each(releases)('version %s', (version) => {
   test('its commands, exports, settings, error codes, metrics, routes and JSON keys exist', async () => {
     const current = new Set(await stage.readSurface());
     const released = readReleased(version, 'surface.txt').trim().split('\n');
-    expect(released.filter((line) => !current.has(line)).filter(isPromised)).toEqual([]);
+    const expected = engine === 'tarantool3' ? released : released.filter((line) => !healthNames.test(line));
+    expect(expected.filter((line) => !current.has(line)).filter(isPromised)).toEqual([]);
   });
 
   test('its settings are valid', async () => {

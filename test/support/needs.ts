@@ -20,6 +20,9 @@ const succeeds = (program: string, ...args: readonly string[]): boolean =>
 export const isTarantoolAtLeast = (version: string): boolean =>
   tarantool.version.localeCompare(version, 'en', { numeric: true }) >= 0;
 
+/** True in the run before a release, which has time for more tests and for more generated cases. */
+export const isBeforeRelease = process.env['BEFORE_RELEASE'] === '1';
+
 const probes: Record<Need, () => boolean> = {
   'Tarantool 2': () => !isTarantoolAtLeast('3'),
   'Tarantool 3': () => isTarantoolAtLeast('3'),
@@ -34,7 +37,7 @@ const probes: Record<Need, () => boolean> = {
   'user namespaces': () => succeeds('unshare', '-Urm', 'mount', '-t', 'tmpfs', 'disk', tmpdir()),
   'network namespaces': canCreateHosts,
   'systemd with cgroup v2': canBootSystemd,
-  'BEFORE_RELEASE=1': () => process.env['BEFORE_RELEASE'] === '1',
+  'BEFORE_RELEASE=1': () => isBeforeRelease,
   'STALL_AT_EVERY_WRITE=1': () => process.env['STALL_AT_EVERY_WRITE'] !== undefined,
 };
 

@@ -142,10 +142,8 @@ export const kinds: readonly Kind[] = [
   },
 ];
 
-/** One kind for each way to the rows: the role, shards, and SELECT. */
-export const mainKinds = kinds.filter(({ name }) =>
-  ['declared', 'sharded', 'plain-unsharded'].includes(name),
-);
+/** The kinds that `npm test` runs. */
+export const mainKinds = kinds.filter(({ name }) => ['declared', 'sharded'].includes(name));
 
-/** The variants of the main kinds, which the long tests run. */
+/** The kinds of existing spaces, which the long tests run. */
 export const furtherKinds = kinds.filter((kind) => !mainKinds.includes(kind));

@@ -51,7 +51,7 @@ async function followNotes(): Promise<LiveList> {
 }
 
 test('a cluster with the config.yaml of version 0.3.0 has changes, and its cursors expire on another cluster', async () => {
-  const other = await startStage(withConfigOf('0.3.0', cluster().tarantool.engine), null);
+  const other = await startStage(withConfigOf('0.3.0', cluster().tarantool.engine));
   onTestFinished(() => other.stop());
   const live = await follow([other.gateway], employees);
   await other.gateway.ask('mutation { updateEmployee(input: {id: 1, salary: 7}) { employee { id } } }');

@@ -6,6 +6,7 @@ import { type Adjust, writePrivateConfig } from '../../../tools/testkit/private-
 import { groupByShard, vshardEnvironment, withSharding } from '../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { withSettings } from '../../support/cluster.js';
+import { alsoOnTarantool2 } from '../../support/needs.js';
 import { editConfig, optionalText, outputAfter, spacesPath } from '../../support/processes/edited-project.js';
 import { type Launched, Place } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -65,17 +66,21 @@ const act = (path: string) =>
 const save = (change: Parameters<typeof editConfig>[1]) =>
   outputAfter(launched, () => editConfig(place, change));
 
-test('without Tarantool 3 and vshard, the start says what to install and writes no data', async () => {
-  const hideModules = `exec ${tarantool.path} -e "package.path = ''" "$@"`;
-  launched = place.start({ TARANTOOL: await place.writeProgram('bare', hideModules) });
-  expect(await launched.exit()).toBe(1);
-  expect(launched.output).toContain(
-    tarantool.engine === 'tarantool2'
-      ? 'Sharding needs Tarantool 3'
-      : `run "tt rocks install vshard" in ${place.directory}`,
-  );
-  expect(await place.snapshotsOf('a1')).toEqual([]);
-});
+test(
+  'without Tarantool 3 and vshard, the start says what to install and writes no data',
+  alsoOnTarantool2,
+  async () => {
+    const hideModules = `exec ${tarantool.path} -e "package.path = ''" "$@"`;
+    launched = place.start({ TARANTOOL: await place.writeProgram('bare', hideModules) });
+    expect(await launched.exit()).toBe(1);
+    expect(launched.output).toContain(
+      tarantool.engine === 'tarantool2'
+        ? 'Sharding needs Tarantool 3'
+        : `run "tt rocks install vshard" in ${place.directory}`,
+    );
+    expect(await place.snapshotsOf('a1')).toEqual([]);
+  },
+);
 
 test('the data of one replica set is spread when the next start has sharding and a second one', async () => {
   const sharded = await readFile(place.configPath);

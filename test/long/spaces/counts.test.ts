@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: the indexes of that version have no ranks.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { repeatUntilAborted } from '../../../tools/testkit/repeat-until-aborted.js';
 import { waitForSchema } from '../../../tools/testkit/wait-for-schema.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version stores and compares some types differently.
 import * as fc from 'fast-check';
 import { createClient } from 'graphql-ws';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version stores and compares some types differently.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { listFieldOperators } from '../../../src/records/query/filter.js';
 import { typeNames } from '../../../src/records/values/field-types.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code confirms changes of the schema.
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version stores and compares some types differently.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { waitFor } from '../../../tools/testkit/wait-for.js';

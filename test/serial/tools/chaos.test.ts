@@ -9,7 +9,7 @@ import { startPrivateCluster } from '../../../tools/chaos/open-cluster.js';
 import { renderReport } from '../../../tools/chaos/report.js';
 import { summarize } from '../../../tools/chaos/results.js';
 import { runFaults } from '../../../tools/chaos/run.js';
-import { needs } from '../../support/needs.js';
+import { needs, alsoOnTarantool2 } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
@@ -19,41 +19,45 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true, force: true }));
 
-test('30 s of kills, freezes, partitions and lost replies: every check passes', async () => {
-  const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
-  const tarantool = await findTestTarantool();
-  const run = await runFaults({
-    plan: {
-      mode: 'chaos',
-      seed: 5,
-      durationMs: 30_000,
-      kinds,
-      busyProcesses: 0,
-      hasArchive: false,
-      hasTasks: false,
-    },
-    target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
-    directory,
-    signal: new AbortController().signal,
-  });
-  const checks = evaluate(run);
-  const report = renderReport(run, summarize(run, checks), checks, paintWithoutColors);
-  expect(
-    checks.filter(({ problems }) => problems.length > 0),
-    report,
-  ).toEqual([]);
-  // The checks would also pass if nothing had happened.
-  expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
-  expect(run.elections).toBeGreaterThan(1);
-  expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
-  expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
-  expect(report).toMatch(/\d{3,} of them snapshots, at 4 clients with \d{2,} reconnects/);
-  const filtered = run.feed?.lists.find(({ name }) => name === 'filtered subscriber');
-  expect(filtered?.subscriber.changes.map(({ kind }) => kind)).toContain('REMOVED');
-  expect([...run.api.responses.byCode.keys()]).toEqual(
-    expect.arrayContaining(['DEPARTMENT_IN_USE', 'DEPARTMENT_NOT_FOUND', 'ACCOUNT_OUT_OF_RANGE']),
-  );
-});
+test(
+  '30 s of kills, freezes, partitions and lost replies: every check passes',
+  alsoOnTarantool2,
+  async () => {
+    const kinds = ['kill', 'freeze', 'partition', 'reset'] as const;
+    const tarantool = await findTestTarantool();
+    const run = await runFaults({
+      plan: {
+        mode: 'chaos',
+        seed: 5,
+        durationMs: 30_000,
+        kinds,
+        busyProcesses: 0,
+        hasArchive: false,
+        hasTasks: false,
+      },
+      target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
+      directory,
+      signal: new AbortController().signal,
+    });
+    const checks = evaluate(run);
+    const report = renderReport(run, summarize(run, checks), checks, paintWithoutColors);
+    expect(
+      checks.filter(({ problems }) => problems.length > 0),
+      report,
+    ).toEqual([]);
+    // The checks would also pass if nothing had happened.
+    expect(new Set(run.faults.map(({ planned }) => planned.kind))).toEqual(new Set(kinds));
+    expect(run.elections).toBeGreaterThan(1);
+    expect(run.api.acknowledgedAt.length, report).toBeGreaterThan(100);
+    expect(report).toMatch(/\d{3,} changes, as \d+ events at 4 subscribers with \d{2,} reconnects/);
+    expect(report).toMatch(/\d{3,} of them snapshots, at 4 clients with \d{2,} reconnects/);
+    const filtered = run.feed?.lists.find(({ name }) => name === 'filtered subscriber');
+    expect(filtered?.subscriber.changes.map(({ kind }) => kind)).toContain('REMOVED');
+    expect([...run.api.responses.byCode.keys()]).toEqual(
+      expect.arrayContaining(['DEPARTMENT_IN_USE', 'DEPARTMENT_NOT_FOUND', 'ACCOUNT_OUT_OF_RANGE']),
+    );
+  },
+);
 
 const launch = (...args: readonly string[]): Launched =>
   new Launched([process.execPath, join(packageRoot, 'dist/tools/chaos/main.js'), ...args], {

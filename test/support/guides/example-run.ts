@@ -18,13 +18,16 @@ interface Payload {
 type Headers = Record<string, string>;
 
 const shippedNodeNames = ['instance001', 'instance002', 'instance003'];
+const concernsNodes = /topolog|leader|consistency/i;
 const opensStream = /^\s*subscription\b|@live\b/m;
 
 /** Starts the project of an example, sends its requests in their order, and compares the responses with the printed ones. */
 export async function runExample({ settings, files, steps }: Example): Promise<void> {
   const adjust: Adjust = (config) =>
     void Object.assign(sectionOf(config, 'roles_cfg', 'roles.records'), settings);
-  const project = await createProject({ files, adjust, nodes: shippedNodeNames });
+  const needsFollowers = steps.some(({ block }) => concernsNodes.test(block.text));
+  const nodes = needsFollowers ? shippedNodeNames : shippedNodeNames.slice(0, 1);
+  const project = await createProject({ files, adjust, nodes });
   const run = new ExampleRun(await start({ project }));
   for (const step of steps) await run.take(step);
 }

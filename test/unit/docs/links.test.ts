@@ -56,13 +56,13 @@ const prosePatterns: Readonly<Record<string, RegExp>> = {
   '.md': /`.+?`/g,
 };
 
-/** Such as `reducer.ts`, `cluster/…/values/texts.lua`, `docs/limits.md#reads` and `docs/decisions/0003`; no URLs. */
+/** Such as `reducer.ts`, `cluster/…/values/texts.lua`, `docs/limits.md#reads` and `docs/decisions/0003`; no URLs or built files. */
 function filesNamedIn(path: string): readonly string[] {
   const pattern = prosePatterns[extname(path)];
   const prose = pattern === undefined ? '' : (readPage(path).match(pattern) ?? []).join('\n');
   return (
     prose
-      .replaceAll(/\w+:\/\/\S+/g, '')
+      .replaceAll(/(?:\w+:\/|\bdist)\/\S+/g, '')
       .match(/\w[\w./-]*\.(?:tsx?|mjs|lua|yaml|md)\b(?:#[\w-]+)?|decisions\/\d{4}/g) ?? []
   );
 }

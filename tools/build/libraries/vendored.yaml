@@ -29,7 +29,7 @@ monaco-editor@0.52.2:
 picomatch-browser@2.2.6:
   picomatch@2.2.0: MIT © 2017-present Jon Schlinkert
 
-# The libraries of THIRD-PARTY-NOTICES.md in the files that GraphiQL loads: standalone, and the plugins babel, estree and graphql.
+# The libraries of its third-party notices in the files that GraphiQL loads: standalone, and the plugins babel, estree and graphql.
 prettier@3.10.1:
   '@babel/code-frame@8.0.6': MIT © 2014-present Sebastian McKenzie and other contributors
   '@babel/helper-validator-identifier@8.0.6': MIT © 2014-present Sebastian McKenzie and other contributors

@@ -124,7 +124,7 @@ function draw(kind: FaultKind, random: SeededRandom): Drawn {
   }
 }
 
-/** Longer than a sick leader may stay: checks/check-progress.ts. */
+/** Longer than a sick leader may stay: check-progress.ts. */
 const drawSicknessMs = (random: SeededRandom): number => random.between(4_500, 6_000);
 
 /** Mostly the leader: its failure has the greatest effect. */

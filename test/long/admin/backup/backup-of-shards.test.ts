@@ -5,6 +5,7 @@ import { startShardNodes } from '../../../../tools/testkit/sharded-nodes.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { commandFor, delaySnapshots, expectExit } from '../../../support/backups.js';
 import { startGateway } from '../../../support/gateway.js';
+import { alsoOnTarantool2 } from '../../../support/needs.js';
 import { ShardedCluster, useShardedCluster, useShardedGateway } from '../../../support/sharded-cluster.js';
 
 const fields = [
@@ -31,39 +32,47 @@ const workDuringReads = `local steps, fiber = require('records.operator.backup')
     return chunk
   end`;
 
-test('buckets stay during a backup, and move again after the command is killed', async () => {
-  await cluster().evaluate('shard-a', delaySnapshots);
-  const crashing = run('backup', folder('crashed'));
-  onTestFinished(() => crashing.signal('SIGKILL'));
-  await waitUntil('shard-a', "snapshot_gate == 'reached'");
-  expect(await cluster().trySending(30, 'shard-a')).toContain('a backup is running');
-  expect(await expectExit(run('backup', folder()), 1)).toContain('another backup is running');
-  crashing.signal('SIGKILL');
-  await cluster().evaluate('shard-a', 'snapshot_gate = false');
-  expect(await expectExit(run('backup', '--verify', folder('crashed')), 1)).toContain(
-    'not the folder of a complete backup',
-  );
-  for (const shard of cluster().shards) await waitUntil(shard, `not ${hasLease}`);
-  await cluster().moveBucket(30, 'shard-a');
-  await waitUntil('shard-b', 'vshard.storage.internal.is_rebalancer_active ~= false');
-});
+test(
+  'buckets stay during a backup, and move again after the command is killed',
+  alsoOnTarantool2,
+  async () => {
+    await cluster().evaluate('shard-a', delaySnapshots);
+    const crashing = run('backup', folder('crashed'));
+    onTestFinished(() => crashing.signal('SIGKILL'));
+    await waitUntil('shard-a', "snapshot_gate == 'reached'");
+    expect(await cluster().trySending(30, 'shard-a')).toContain('a backup is running');
+    expect(await expectExit(run('backup', folder()), 1)).toContain('another backup is running');
+    crashing.signal('SIGKILL');
+    await cluster().evaluate('shard-a', 'snapshot_gate = false');
+    expect(await expectExit(run('backup', '--verify', folder('crashed')), 1)).toContain(
+      'not the folder of a complete backup',
+    );
+    for (const shard of cluster().shards) await waitUntil(shard, `not ${hasLease}`);
+    await cluster().moveBucket(30, 'shard-a');
+    await waitUntil('shard-b', 'vshard.storage.internal.is_rebalancer_active ~= false');
+  },
+);
 
-test('a backup waits for a move in progress, and counts the rows of the moved bucket once', async () => {
-  for (let count = 0; count < 50; count++)
-    await gateway().ask('mutation { addNote(input: { text: "a" }) { __typename } }');
-  const bucket = Number(
-    await cluster().evaluate('shard-a', 'return box.space.notes.index.bucket_id:max().bucket_id'),
-  );
-  await cluster().evaluate('shard-b', workDuringReads);
-  await cluster().pauseMove(bucket, 'shard-b', 'sending');
-  const backup = run('backup', folder());
-  await waitUntil('shard-b', hasLease);
-  await cluster().evaluate(
-    'shard-a',
-    'local pauses = vshard.storage.internal.errinj pauses.ERRINJ_BUCKET_GC_PAUSE, pauses.ERRINJ_LAST_SEND_DELAY = true, false',
-  );
-  expect(await expectExit(backup, 0)).toMatch(/15 of 30 buckets\n.*15 of 30 buckets\nRows\n +notes +50\n/);
-});
+test(
+  'a backup waits for a move in progress, and counts the rows of the moved bucket once',
+  alsoOnTarantool2,
+  async () => {
+    for (let count = 0; count < 50; count++)
+      await gateway().ask('mutation { addNote(input: { text: "a" }) { __typename } }');
+    const bucket = Number(
+      await cluster().evaluate('shard-a', 'return box.space.notes.index.bucket_id:max().bucket_id'),
+    );
+    await cluster().evaluate('shard-b', workDuringReads);
+    await cluster().pauseMove(bucket, 'shard-b', 'sending');
+    const backup = run('backup', folder());
+    await waitUntil('shard-b', hasLease);
+    await cluster().evaluate(
+      'shard-a',
+      'local pauses = vshard.storage.internal.errinj pauses.ERRINJ_BUCKET_GC_PAUSE, pauses.ERRINJ_LAST_SEND_DELAY = true, false',
+    );
+    expect(await expectExit(backup, 0)).toMatch(/15 of 30 buckets\n.*15 of 30 buckets\nRows\n +notes +50\n/);
+  },
+);
 
 test('buckets that are in no snapshot or in two are named', async () => {
   const manifest = await readManifest(folder());

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: that version has another way to restore a replica set.
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

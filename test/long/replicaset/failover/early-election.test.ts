@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

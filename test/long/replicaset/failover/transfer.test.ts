@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders.
 import { setImmediate } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';
 import { NodeError } from '../../../../src/tarantool/errors.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { afterEach, expect, test } from 'vitest';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
 import { useCluster } from '../../../support/cluster.js';

@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { useCluster } from '../../../support/cluster.js';

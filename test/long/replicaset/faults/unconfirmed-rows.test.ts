@@ -1,3 +1,4 @@
+// @module-tag tarantool-2: there, our own code elects leaders and confirms writes.
 import { afterEach, expect, test } from 'vitest';
 import { systemClock } from '../../../../src/base/clock.js';
 import type { TarantoolNode } from '../../../../src/tarantool/node.js';

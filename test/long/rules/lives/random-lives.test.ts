@@ -1,4 +1,5 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { isBeforeRelease } from '../../../support/needs.js';
 import { backUp, restore } from './backup-steps.js';
 import { runCardRound } from './cards/card-round.js';
 import {
@@ -21,7 +22,8 @@ import { undo } from './undo-step.js';
  * LIVES=100-160 runs other seeds.
  */
 
-const fixedSeeds = [1, 2];
+/** A life takes minutes. An even seed has three nodes, and an odd seed has one. */
+const fixedSeeds = isBeforeRelease ? [1, 2] : [2];
 const stepsPerLife = 70;
 
 /** Each with its weight. */

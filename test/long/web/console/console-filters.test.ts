@@ -25,6 +25,7 @@ const tasks = {
   ],
 };
 const cluster = useCluster({
+  names: ['instance001'],
   adjust(config) {
     Object.assign(Object(config).roles_cfg['roles.records'].spaces, {
       tasks,

@@ -5,7 +5,7 @@ import { untilFeed } from '../../../support/browser/console-page.js';
 import { useCluster, withSettings } from '../../../support/cluster.js';
 import { startGateway } from '../../../support/gateway.js';
 
-const cluster = useCluster({ adjust: withSettings({ changes: false }) });
+const cluster = useCluster({ names: ['instance001'], adjust: withSettings({ changes: false }) });
 const open = useBrowser();
 
 test('with "changes: false", the list says so, and is polled', async () => {

@@ -8,6 +8,7 @@ import { type TestGateway, startGateway } from '../../../support/gateway.js';
 /* A declaration with two spaces: employees refer to departments. */
 
 const cluster = useCluster({
+  names: ['instance001'],
   adjust(config) {
     const { spaces } = Object(config).roles_cfg['roles.records'];
     spaces.departments = {

@@ -7,9 +7,13 @@ import type { DevelopmentUser, DevelopmentViewer } from '../../../src/auth/viewe
 import { StandingWallClock } from '../../support/fakes/manual-clock.js';
 import { TokenIssuer } from '../../support/fakes/token-issuer.js';
 import { permissions } from '../../support/spaces.js';
-import type { GatewayUnderTest } from '../http/gateway-under-test.js';
-import { entryPoints } from './entry-points.js';
-import { developmentTokensOf, jwtSettings, startGatewayWith } from './gateway-with-identities.js';
+import type { GatewayUnderTest } from '../../contract/http/gateway-under-test.js';
+import { entryPoints } from '../../contract/auth/entry-points.js';
+import {
+  developmentTokensOf,
+  jwtSettings,
+  startGatewayWith,
+} from '../../contract/auth/gateway-with-identities.js';
 
 let DATA_DIR: string;
 let issuer: TokenIssuer;

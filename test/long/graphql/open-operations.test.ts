@@ -10,8 +10,8 @@ import { NodeOutdatedError } from '../../../src/replicaset/errors.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { withPermissions } from '../../support/fakes/identities.js';
 import { declare } from '../../support/spaces.js';
-import { startGateway } from '../http/gateway-under-test.js';
-import { overSocket, transports, type Result } from '../http/transports.js';
+import { startGateway } from '../../contract/http/gateway-under-test.js';
+import { overSocket, transports, type Result } from '../../contract/http/transports.js';
 
 const fields = [
   { name: 'id', type: 'unsigned' },

@@ -7,7 +7,7 @@ import { run } from '../../support/adopted.js';
 import { startWithTokens, type Caller, type GatewayWithTokens } from '../../support/callers.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
-import { salaries, withRows } from '../rules/typical-spaces.js';
+import { salaries, withRows } from '../../cluster/rules/typical-spaces.js';
 
 const spaces = {
   ...withRows(salaries, {

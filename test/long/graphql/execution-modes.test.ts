@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { hostileOperations, type HostileOperation } from '../../support/attacks/hostile-operations.js';
 import { withPermissions } from '../../support/fakes/identities.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
-import { type GatewayUnderTest, startGateway } from '../http/gateway-under-test.js';
+import { type GatewayUnderTest, startGateway } from '../../contract/http/gateway-under-test.js';
 
 /* Direct execution, Apollo Server, and Apollo Server with a plugin give the same responses, byte for byte. */
 

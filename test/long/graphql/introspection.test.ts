@@ -2,7 +2,7 @@ import { buildClientSchema, getIntrospectionQuery, type IntrospectionQuery } fro
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
 import { declare } from '../../support/spaces.js';
-import { startGateway, type GatewayUnderTest } from '../http/gateway-under-test.js';
+import { startGateway, type GatewayUnderTest } from '../../contract/http/gateway-under-test.js';
 
 /* The largest declaration that is promised: docs/limits.md#declarations. */
 
