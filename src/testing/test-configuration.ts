@@ -67,6 +67,7 @@ function checkProjectIsTestable({ cluster }: Configuration): void {
   if (isPackageDefault) {
     throw new OperatorError(`No config.yaml of a project is in ${process.cwd()} or above`, [
       'set the option `project` to its folder',
+      'the example inside the package is no project: `employee-gateway init` copies it into one',
     ]);
   }
 

@@ -18,3 +18,14 @@ export const optionalNeeds = [
 ] as const;
 
 export type Need = SuppliedNeed | VersionNeed | (typeof optionalNeeds)[number];
+
+/** How to meet a need, where its name does not say that. */
+export const remedies: ReadonlyMap<string, string> = new Map<Need, string>([
+  ['Chromium', 'Install chromium-headless-shell, or set CHROMIUM to the path of a Chromium or Chrome.'],
+  ['Tarantool 2', 'Set TARANTOOL to the path of that version.'],
+  ['Tarantool 3', 'Set TARANTOOL to the path of that version.'],
+  ['the Git history', 'Use a clone with its whole history.'],
+  ['vshard', 'Install that module where Tarantool 3 finds it.'],
+  ['mount namespaces', 'Run the tests as root.'],
+  ['network namespaces', 'Run the tests as root, with iproute2 and /dev/net/tun.'],
+]);

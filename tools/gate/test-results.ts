@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { groupBy } from '../../src/base/group-by.js';
+import { remedies } from './needs.js';
 
 export const fileResultSchema = z.object({
   file: z.string(),
@@ -52,7 +53,9 @@ export function findSkips(
 export function describeSkips(skips: readonly Skip[]): readonly string[] {
   const lines: string[] = [];
   for (const [reason, skipsForReason] of groupBy(skips, describeReason)) {
-    lines.push(`Skipped ${reason}:`);
+    const missingNeeds = skipsForReason[0]?.missingNeeds ?? [];
+    const advice = missingNeeds.flatMap((need) => remedies.get(need) ?? []);
+    lines.push([`Skipped ${reason}.`, ...advice].join(' '));
     for (const [file, { length }] of groupBy(skipsForReason, (skip) => skip.file))
       lines.push(`  ${file} (${length} ${length === 1 ? 'test' : 'tests'})`);
   }

@@ -40,9 +40,9 @@ test('skips are listed by reason and file', () => {
     { file: 'a.test.ts', name: 'second', missingNeeds: ['Chromium'] },
   ];
   expect(describeSkips(skips)).toEqual([
-    'Skipped for lack of Chromium:',
+    'Skipped for lack of Chromium. Install chromium-headless-shell, or set CHROMIUM to the path of a Chromium or Chrome.',
     '  a.test.ts (2 tests)',
-    'Skipped for lack of vshard and IPv6:',
+    'Skipped for lack of vshard and IPv6. Install that module where Tarantool 3 finds it.',
     '  b.test.ts (1 test)',
   ]);
 });
