@@ -12,6 +12,8 @@ const build = 'test/support/setup/build-setup.ts';
 
 // Fewer garbage collections save about 5 % of the time.
 const execArgv = ['--max-semi-space-size=64'];
+// Tests run most code too briefly to gain from its optimization. Delaying that saves a sixth of the time. Later versions lack the flag.
+if (process.versions.node.startsWith('20.')) execArgv.push('--interrupt-budget=2000000');
 
 /** Stages run one after another. The projects of a stage share its workers, and start in the order of their names. */
 const stages = {

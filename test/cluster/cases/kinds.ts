@@ -143,7 +143,7 @@ export const kinds: readonly Kind[] = [
 ];
 
 /** The kinds that `npm test` runs. */
-export const mainKinds = kinds.filter(({ name }) => ['declared', 'sharded'].includes(name));
+export const mainKinds = kinds.filter(({ name }) => name === 'declared');
 
-/** The kinds of existing spaces, which the long tests run. */
+/** The kinds that the long tests run. */
 export const furtherKinds = kinds.filter((kind) => !mainKinds.includes(kind));

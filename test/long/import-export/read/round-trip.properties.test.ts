@@ -9,8 +9,8 @@ import { parseValueToStore } from '../../../../src/records/model/values.js';
 import { getFieldType } from '../../../../src/records/values/field-types.js';
 import { isAcceptedBy } from '../../../../src/records/values/scalars.js';
 import { jsonScalar } from '../../../../src/records/values/json.js';
-import { spaceWith } from '../../spaces/declared.js';
-import { read, type Options } from './reading.js';
+import { spaceWith } from '../../../unit/spaces/declared.js';
+import { read, type Options } from '../../../unit/import-export/read/reading.js';
 
 // Some of these compute for a second, and much longer on a busy machine.
 vi.setConfig({ testTimeout: 60_000 });

@@ -7,8 +7,8 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { declare } from '../../support/spaces.js';
-import { startGateway } from '../http/gateway-under-test.js';
-import { transports } from '../http/transports.js';
+import { startGateway } from '../../contract/http/gateway-under-test.js';
+import { transports } from '../../contract/http/transports.js';
 
 /* Lists without `first` or `last` count towards the limit of cost with the rows that they have. */
 

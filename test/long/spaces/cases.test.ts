@@ -1,4 +1,4 @@
-// @module-tag tarantool-2: existing spaces have other types and indexes there.
+// @module-tag tarantool-2: both versions must pass the same cases.
 import { furtherKinds } from '../../cluster/cases/kinds.js';
 import { describeCases } from '../../cluster/cases/run-cases.js';
 

@@ -6,9 +6,9 @@ import type {
   OperationObserver,
 } from '../../../../src/observability/operation-observer.js';
 import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { type GatewayUnderTest, startGateway } from '../gateway-under-test.js';
-import { openSocket } from '../raw-socket.js';
-import { transports, type Operation } from '../transports.js';
+import { type GatewayUnderTest, startGateway } from '../../../contract/http/gateway-under-test.js';
+import { openSocket } from '../../../contract/http/raw-socket.js';
+import { transports, type Operation } from '../../../contract/http/transports.js';
 
 /*
  * The last step of the pipeline: every operation is reported once, with the errors of its response, on each transport.

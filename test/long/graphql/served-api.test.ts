@@ -3,8 +3,8 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { withPermissions } from '../../support/fakes/identities.js';
 import { declare } from '../../support/spaces.js';
-import { startGateway } from '../http/gateway-under-test.js';
-import { transports } from '../http/transports.js';
+import { startGateway } from '../../contract/http/gateway-under-test.js';
+import { transports } from '../../contract/http/transports.js';
 
 const employeesWith = (field: object) =>
   declare({

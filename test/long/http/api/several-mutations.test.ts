@@ -1,8 +1,12 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { ClusterUnavailableError, OutcomeUnknownError } from '../../../../src/replicaset/errors.js';
-import { type GatewayUnderTest, type GraphQLResponse, startGateway } from '../gateway-under-test.js';
-import { type Operation, type Result, transports } from '../transports.js';
+import {
+  type GatewayUnderTest,
+  type GraphQLResponse,
+  startGateway,
+} from '../../../contract/http/gateway-under-test.js';
+import { type Operation, type Result, transports } from '../../../contract/http/transports.js';
 
 /*
  * An operation with several mutations: each reports its own result, and what an error calls retryable can be repeated as a
