@@ -70,6 +70,11 @@ async function adoptShop(adjust?: Adjust) {
     Object.assign(config, { roles: [], roles_cfg: {} });
     adjust?.(config);
   });
+  // A node is writable before Tarantool has applied its whole configuration, which the roles read.
+  if (isTarantool3)
+    await waitFor('the configuration is applied', () =>
+      shop.run(`return require('config'):get('roles') ~= nil`),
+    );
   await shop.run(createShop);
   const before: string[] = Object(await shop.run(readCatalog));
   await shop.run(`require('roles.records').apply(...) require('roles.failover').apply()`, { spaces });
