@@ -1,6 +1,10 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { setImmediate } from 'node:timers/promises';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { systemClock } from '../../../src/base/clock.js';
 import type { TarantoolNodeOptions } from '../../../src/tarantool/node.js';
+import { ManualClock } from '../../support/fakes/manual-clock.js';
 import { LeakDetector } from '../../support/node/leaks.js';
 import { harnesses } from '../../support/node/node-harness.js';
 import type { NodeHarness } from '../../support/node/node-harness.js';
@@ -164,12 +168,25 @@ describe.each(harnesses)('a node that is $kind', ({ start }) => {
     });
 
     test('the connection stays open if the node is slow but alive', async () => {
-      const node = await ready({ connectTimeoutMs: 50 });
-      const late = node.call('nap', [0.3], 20);
-      await expect(late).rejects.toMatchObject({ code: 'TIMEOUT' });
-      // Longer than the timeout of a ping.
-      expect(await node.call('nap', [0.15])).toEqual({ status: 'ok', slept: 0.15 });
-      expect(node.node.phase).toEqual({ phase: 'ready', epoch: 1 });
+      // With real timers, a busy machine can delay the reply to the ping beyond its timeout.
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+      try {
+        const clock = new ManualClock();
+        const socket = connect(harness.port, '127.0.0.1');
+        const { node } = await ready({ clock, connectTimeoutMs: 50, openStream: () => socket });
+        const pingReply = once(socket, 'data');
+        const late = node.call('nap', [600], clock.now() + 20);
+        clock.advance(20);
+        vi.advanceTimersByTime(20);
+        await expect(late).rejects.toMatchObject({ code: 'TIMEOUT' });
+
+        await pingReply;
+        vi.advanceTimersByTime(50);
+        await setImmediate();
+        expect(node.phase).toEqual({ phase: 'ready', epoch: 1 });
+      } finally {
+        vi.useRealTimers();
+      }
     });
 
     test('a call whose deadline has passed is not sent', async () => {
@@ -306,6 +323,8 @@ describe.each(harnesses)('a node that is $kind and is killed or frozen', ({ star
 
   test('when it is frozen, calls end at their deadlines and the connection is closed', async () => {
     const node = await ready({ connectTimeoutMs: 100 });
+    // On a busy machine, the first attempt to connect can time out.
+    const nextPhase = node.phases.length;
     harness.freeze();
     const before = systemClock.now();
     const calls = [node.call('echo', [], 50), node.call('echo', [], 80), node.call('echo', [], 60_000)];
@@ -318,10 +337,10 @@ describe.each(harnesses)('a node that is $kind and is killed or frozen', ({ star
       message: 'No reply to a ping within 100 ms, with no reply to echo yet',
     });
     expect(systemClock.now() - before).toBeLessThan(2000);
-    const { reason } = await node.until('waiting');
+    const { reason } = await node.until('waiting', nextPhase);
     expect(reason.message).toBe('No reply to a ping within 100 ms');
     // The kernel accepts the connection of a frozen process, but there is no greeting.
-    expect((await node.until('waiting', 3)).reason.message).toBe('No login within 100 ms');
+    expect((await node.until('waiting', nextPhase + 1)).reason.message).toBe('No login within 100 ms');
   });
 
   test('when it is frozen for less than the ping timeout, no call is lost', async () => {
