@@ -57,9 +57,10 @@ export class Shop {
 
   /** `modules` is put at the start of LUA_PATH. */
   async start(name: string, modules = ''): Promise<void> {
-    this.#launch(name, ['--name', name, '--config', this.configPath], modules);
+    const node = this.#launch(name, ['--name', name, '--config', this.configPath], modules);
     const isReady = "box.info.status == 'running' and not require('config'):info().status:find('progress')";
-    await waitFor(`${name} runs`, () => this.console(name, isReady), { timeoutMs: 40_000 });
+    await waitFor(`${name} runs`, () => node.hasEnded || this.console(name, isReady), { timeoutMs: 40_000 });
+    if (node.hasEnded) throw new Error(`${name} has ended with ${await node.exit()}:\n${node.output}`);
   }
 
   startApplication(): Launched {
