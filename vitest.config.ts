@@ -10,7 +10,7 @@ const haproxy = 'test/support/setup/haproxy-setup.ts';
 const browser = 'test/support/setup/browser-setup.ts';
 const build = 'test/support/setup/build-setup.ts';
 
-// Fewer garbage collections save about 5 % of the time.
+// Tests create many short-lived objects, so a larger young generation needs fewer collections.
 const execArgv = ['--max-semi-space-size=64'];
 // Tests run most code too briefly to gain from its optimization. Delaying that saves a sixth of the time. Later versions lack the flag.
 if (process.versions.node.startsWith('20.')) execArgv.push('--interrupt-budget=2000000');
@@ -77,14 +77,13 @@ export default defineConfig({
     reporters: ['default', new SkipReporter(process.env['TEST_RESULTS'])],
     projects: [
       project('unit', { stage: 'unit', timeoutMs: 5_000 }),
-      // The longest file, which must start first.
-      project('cases', { ...main, folder: 'cluster/cases', globalSetup: [tarantool] }),
-      project('main', {
+      project('cluster', {
         ...main,
-        folder: '{browser,cluster,compatibility,contract}',
-        exclude: ['test/cluster/cases/**', ...(isRecordingRelease ? [] : [releaseRecorder])],
+        folder: '{browser,cluster,compatibility}',
+        exclude: isRecordingRelease ? [] : [releaseRecorder],
         globalSetup: [tarantool, build, browser],
       }),
+      project('contract', { ...main, globalSetup: [build] }),
       // Only in `npm run test:all`.
       project('long', { ...long, stage: 'long' }),
       project('long-serial', { ...long, stage: 'serial', folder: 'serial' }),

@@ -303,11 +303,18 @@ describe('a gateway with a blocked event loop', () => {
   });
 
   test('keeps the connection if the login has succeeded', async () => {
+    // With real timers, a busy machine can reach the timeout before the login.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     fake.onLogin = (request, peer) => {
       peer.accept(request);
-      beBusy(60);
+      // The timeout passes while the reply waits in the socket.
+      setImmediate(() => vi.advanceTimersByTime(40));
     };
-    await openNode({ connectTimeoutMs: 40 }).ready();
+    try {
+      await openNode({ connectTimeoutMs: 40 }).ready();
+    } finally {
+      vi.useRealTimers();
+    }
     expect(node.phases.map(({ phase }) => phase)).toEqual(['connecting', 'ready']);
   });
 });

@@ -4,6 +4,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { insertRows } from '../../support/insert-rows.js';
 import { needs } from '../../support/needs.js';
 import { createGate, probeSource, TaskProbe } from '../../support/task-probe.js';
 import { setClockOffset } from '../tasks/project.js';
@@ -91,15 +92,16 @@ test('a row is removed at its time, as by a mutation', async () => {
 });
 
 test('rows that cannot be removed stop no other, and check names them until they can', async () => {
+  await insertRows(cluster(), { space: 'holds', first: 20, last: 21, row: "{id, box.NULL, 'old'}" });
+  await insertRows(cluster(), { space: 'visits', first: 10, last: 12_010, row: '{id, 20}' });
+  await insertRows(cluster(), { space: 'visits', first: 20_000, last: 21_000, row: '{id, 21}' });
   await lua(
     `rawset(_G, 'keep', function(row) if row ~= nil and row.id == 30 then error('kept by a trigger') end end)
     box.space.holds:on_replace(keep)
     box.begin()
-    for id = 10, 300 do box.space.holds:insert({id, time(...), 'old'}) end
+    for id = 10, 300 do box.space.holds:replace({id, time(...), 'old'}) end
     box.space.bills:insert({1, 10})
     for id = 200, 202 do box.space.bills:insert({id, id}) end
-    for id = 10, 12010 do box.space.visits:insert({id, 20}) end
-    for id = 20000, 21000 do box.space.visits:insert({id, 21}) end
     box.commit()`,
     past,
   );

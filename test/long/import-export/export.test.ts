@@ -58,7 +58,9 @@ beforeAll(async () => {
   await onLeader(`
     local racks = box.schema.space.create('racks', {format = {{'city', 'string'}, {'shelf', 'unsigned'}, {'label', 'any'}}})
     racks:create_index('primary', {parts = {'city', 'shelf'}})
-    box.atomic(function() for shelf = 1, 2500 do racks:insert({'Köln', shelf, ('x'):rep(4000)}) end end)
+    for first = 1, 2500, 250 do
+      box.atomic(function() for shelf = first, first + 249 do racks:insert({'Köln', shelf, ('x'):rep(4000)}) end end)
+    end
     racks:insert({'Wien', 1, 42})`);
   gateway = await startWithTokens(cluster(), { REQUEST_TIMEOUT_MS: '30000' });
   bob = await gateway.as({ sub: 'bob' });

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { kinds, type Keep } from '../../cluster/cases/kinds.js';
 import { startWithTokens, type Caller } from '../../support/callers.js';
 import type { TestCluster } from '../../support/cluster.js';
+import { scaleCases } from '../../support/needs.js';
 import { seed } from '../../support/setup/seed.js';
 import { ShardedCluster } from '../../support/sharded-cluster.js';
 import { findTestTarantool } from '../../support/tarantool.js';
@@ -23,7 +24,7 @@ import {
 /* Generated requests for groups, totals and offsets get the answers of an independent evaluation, in every kind of space. */
 
 const { engine } = await findTestTarantool();
-const rounds = process.env['FULL_SIZE'] === '1' ? 80 : 16;
+const rounds = process.env['FULL_SIZE'] === '1' ? 80 : scaleCases(16);
 // Each of two shards has more rows than one call examines.
 const sales = drawSales(new Random(seed), 4_400);
 const timeZones =

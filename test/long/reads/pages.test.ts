@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { useCluster } from '../../support/cluster.js';
 import { FakeRecords, type Filter } from '../../support/fakes/fake-records.js';
+import { scaleCases } from '../../support/needs.js';
 import { readRows } from '../../support/reads.js';
 import { waitForReplication } from '../../support/replication.js';
 import { spaces } from '../../support/spaces.js';
@@ -182,7 +183,7 @@ describe('records.pages, count and get return the same as the model, on the lead
       await expectSamePages(node, { ...request, descending: false, after: null });
       await expectSamePages(node, { ...request, descending: true, after: null });
     });
-    await fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: scaleCases(300) });
   });
 
   test('pages after any row, existing or removed', async () => {
@@ -199,7 +200,7 @@ describe('records.pages, count and get return the same as the model, on the lead
         await expectSamePages(leader, request);
       },
     );
-    await fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: scaleCases(300) });
   });
 
   test('counts with any filter', async () => {
@@ -207,7 +208,7 @@ describe('records.pages, count and get return the same as the model, on the lead
     const property = fc.asyncProperty(questions, async ({ node, filter }) => {
       expect(await countAll(queryNode(node), filter)).toBe(await countAll(askModel, filter));
     });
-    await fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: scaleCases(300) });
   });
 
   test('several pages in one call', async () => {

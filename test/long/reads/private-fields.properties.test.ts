@@ -13,6 +13,7 @@ import { FakeRecords, type Row, type Value } from '../../support/fakes/fake-reco
 import { FakeReplicaSet, unsharded } from '../../support/fakes/fake-replica-set.js';
 import { identityWith } from '../../support/fakes/identities.js';
 import { ManualClock } from '../../support/fakes/manual-clock.js';
+import { scaleCases } from '../../support/needs.js';
 import { declare, spaces as shippedSpaces } from '../../support/spaces.js';
 import { OperationGenerator, values, type GeneratedWrite, type Operation } from './generated-operations.js';
 
@@ -98,7 +99,7 @@ class World {
 }
 
 // Each schema takes a while to build, and type-graphql keeps its classes.
-const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: 7 })];
+const declarations = [shippedSpaces, ...fc.sample(declarationsOfTwo(), { numRuns: scaleCases(7) })];
 
 function declarationsOfTwo(): fc.Arbitrary<readonly Space[]> {
   const permission = fc.constantFrom({}, { permission: 'secrets:read' }, { permission: 'plans:read' });

@@ -10,7 +10,10 @@ import { useProject } from './project.js';
 
 const fields = fieldsOf('id:unsigned owner:string');
 const read = { owner: { claim: 'sub' } };
-const { cluster, post, release, save } = useProject({ notes: { fields }, memos: { fields } });
+const { cluster, post, release, save } = useProject(
+  { notes: { fields }, memos: { fields } },
+  { names: ['a1'] },
+);
 
 /** Resolves to the distinct errors of an older client that reads and writes during the release. */
 async function collectErrorsDuring(changed: object, operations: readonly string[]) {

@@ -8,7 +8,7 @@ import { run } from '../../support/adopted.js';
 import { configWith } from '../../support/callers.js';
 import { TestCluster, withSettings } from '../../support/cluster.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
-import { isBeforeRelease } from '../../support/needs.js';
+import { scaleCases } from '../../support/needs.js';
 import { waitForLinks } from '../../support/replication.js';
 import { seed } from '../../support/setup/seed.js';
 import { bucketCount, ShardedCluster } from '../../support/sharded-cluster.js';
@@ -22,7 +22,7 @@ import {
   type Field,
 } from './declarations.js';
 
-const defaultRounds = isBeforeRelease ? 10 : 6;
+const defaultRounds = scaleCases(10);
 const rounds = Number(process.env['RELEASES'] ?? defaultRounds);
 
 /** What clients have written or seen. A value that was shown once stays, until its field is erased. */

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { callerOf } from '../../support/callers.js';
 import { fieldsOf } from '../../support/existing-spaces.js';
+import { insertRows } from '../../support/insert-rows.js';
 import { GatewayProcess } from '../../support/processes/gateway-process.js';
 import { useProject } from './project.js';
 
@@ -29,10 +30,13 @@ const withLowercase = { ...withPattern, lowercase: true };
 
 test('plan names the rows that violate a new pattern or limit, and these rows can be corrected', async () => {
   // More rows than one page of values has.
-  await lua(`box.begin()
-    for id = 1, 6000 do box.space.users:insert({id, 'User' .. id .. '@X.org'}) end
-    box.space.users:insert({6001, 'secret'})
-    box.commit()`);
+  await insertRows(cluster(), {
+    space: 'users',
+    first: 1,
+    last: 6_000,
+    row: "{id, 'User' .. id .. '@X.org'}",
+  });
+  await lua(`box.space.users:insert({6001, 'secret'})`);
   await send(update(2, 'email: "hidden", photo: "aGV5IQ=="'));
 
   const output = await release(declare(withPattern, { max: 3 }));

@@ -11,6 +11,7 @@ import { waitForList } from '../../support/changes.js';
 import { useCluster, withSettings } from '../../support/cluster.js';
 import { existing, fieldsOf } from '../../support/existing-spaces.js';
 import { startGateway, type TestGateway } from '../../support/gateway.js';
+import { scaleCases } from '../../support/needs.js';
 
 /* Each row has one text in all of its text fields, which differ in their collation and their index. */
 
@@ -177,7 +178,7 @@ test('a list and a subscription have the same rows for any condition, with or wi
       expect(await followed(filter)).toEqual((await listed('word', filter)).filter((id) => id !== lastId));
   });
   await fc.assert(property, {
-    numRuns: 50,
+    numRuns: scaleCases(50),
     examples: [
       [{ contains: "o'n" }, false],
       [{ lt: '🫩' }, false],
@@ -257,7 +258,7 @@ describe.each([
       expectFound(idOf(text), given),
     );
     await fc.assert(property, {
-      numRuns: 100,
+      numRuns: scaleCases(100),
       examples: examples.map((example) => [example]),
     });
   });

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { packageRoot } from '../../../src/base/package-root.js';
 import { findFreePorts } from '../../../tools/testkit/free-ports.js';
 import { useBrowser } from '../../support/browser/browser.js';
 import { Launched } from '../../support/processes/launched.js';
+import { packOnce } from '../../support/processes/packed.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* Follows docs/tutorial.md as it ships, with the commands and files of its code blocks. Only the ports differ. */
@@ -22,7 +22,6 @@ const environment = {
   ...process.env,
   TARANTOOL: (await findTestTarantool()).path,
   PORT: String(gatewayPort),
-  CLONE: packageRoot,
   NO_COLOR: '1',
   npm_config_offline: 'true',
 };
@@ -96,7 +95,7 @@ const itemOf = (page: Page, title: string) => page.getByRole('listitem').filter(
 beforeAll(async () => {
   project = await mkdtemp(join(tmpdir(), 'tutorial-'));
   // Without the prefix, npm would look for a project in the folders above.
-  await run('npm install --prefix . "./$(npm pack --silent "$CLONE" | tail -1)"');
+  await run(`npm install --prefix . "${await packOnce()}"`);
   tutorial = withFreePorts(await read(`${installed}/docs/tutorial.md`));
 });
 

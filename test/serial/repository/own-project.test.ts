@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile, copyFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -9,6 +9,7 @@ import { waitFor } from '../../../tools/testkit/wait-for.js';
 import { readDeployed } from '../../support/hosts/deploy.js';
 import { needs } from '../../support/needs.js';
 import { Launched } from '../../support/processes/launched.js';
+import { packOnce } from '../../support/processes/packed.js';
 import { findTestTarantool } from '../../support/tarantool.js';
 
 /* A new user in a new folder: the steps of README.md, then those of docs/operations.md. Each test continues the one before. */
@@ -55,8 +56,7 @@ async function ask(gateway: Launched, query: string): Promise<object> {
   );
 }
 
-const fromTarball =
-  'npm install --offline "../$(npm pack --silent --pack-destination .. "$CLONE" | tail -1)"';
+const fromTarball = 'npm install --offline ../package.tgz';
 // A repository of its own: the clone can be shallow, detached or changed.
 const fromGit = `
   git init --quiet ../repository
@@ -80,6 +80,7 @@ describe('A project of ES modules, with the package from a git URL', needs('BEFO
 function testProject(install: string, type: 'commonjs' | 'module'): void {
   beforeAll(async () => {
     root = await mkdtemp(join(tmpdir(), 'project-'));
+    await copyFile(await packOnce(), join(root, 'package.tgz'));
     await mkdir(inProject('.'));
     await writeFile(inProject('package.json'), JSON.stringify({ name: 'shop', type }));
   });

@@ -1,11 +1,28 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { packageRoot } from '../../../src/base/package-root.js';
 
 const run = promisify(execFile);
+
+let tarball: Promise<string> | undefined;
+
+async function pack(): Promise<string> {
+  const folder = join(packageRoot, 'dist/.packed');
+  await mkdir(folder, { recursive: true });
+  const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', folder], {
+    cwd: packageRoot,
+  });
+  return join(folder, stdout.trim().split('\n').at(-1) ?? '');
+}
+
+/** Resolves to the path of the tarball of `npm pack`, which the test files of a process share. */
+export function packOnce(): Promise<string> {
+  tarball ??= pack();
+  return tarball;
+}
 
 /** The package as `npm pack` makes it, unpacked in a place of its own. */
 export class PackedGateway {
@@ -20,10 +37,7 @@ export class PackedGateway {
 
   static async make(): Promise<PackedGateway> {
     const place = await mkdtemp(join(tmpdir(), 'packed-'));
-    const { stdout } = await run('npm', ['pack', '--silent', '--pack-destination', place], {
-      cwd: packageRoot,
-    });
-    const archive = join(place, stdout.trim().split('\n').at(-1) ?? '');
+    const archive = await packOnce();
     const listed = await run('tar', ['-xvzf', archive, '-C', place]);
     const files = listed.stdout.trim().split('\n');
     return new PackedGateway(

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseTarantoolYaml } from '../../../src/config/tarantool-yaml.js';
 
-/* Tarantool 2.6 and 3.3 gave these results. test/contract/config/tarantool-yaml.test.ts compares others with the Tarantool that is installed. */
+/* Tarantool 2.6 and 3.3 gave these results. test/cluster/config/tarantool-yaml.test.ts compares others with the Tarantool that is installed. */
 
 function read(text: string): unknown {
   const { value, problems } = parseTarantoolYaml(text);

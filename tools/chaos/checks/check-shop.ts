@@ -1,3 +1,4 @@
+import { groupBy } from '../../../src/base/group-by.js';
 import type { Outcome } from '../../testkit/history.js';
 
 /** An `ok` upsert has the value 1 for `wasAdded`, otherwise 0; an `ok` payment has the new balance of the payer. */
@@ -56,6 +57,7 @@ export const checkPayments: ShopCheck = function* (operations, { wallets }) {
 export const checkLimits: ShopCheck = function* (operations, { reviews }) {
   const rows = groupBy(reviews, ({ author }) => author);
   for (const [author, own] of groupBy(operations, ({ step }) => ('author' in step ? step.author : null))) {
+    if (author === null) continue;
     const count = rows.get(author)?.length ?? 0;
     const { low, high } = rangeOf(0, own, ({ kind }) => (kind === 'add review' ? 1 : -1));
     if (count < low || count > Math.min(high, maxReviews))
@@ -67,6 +69,7 @@ export const checkLimits: ShopCheck = function* (operations, { reviews }) {
 export const checkUpserts: ShopCheck = function* (operations, { customers }) {
   const rows = groupBy(customers, ({ email }) => email);
   for (const [email, own] of groupBy(operations, ({ step }) => ('email' in step ? step.email : null))) {
+    if (email === null) continue;
     const count = rows.get(email)?.length ?? 0;
     if (count > Number(mayBeApplied(own)) || count < Number(isApplied(own)))
       yield `${email} has ${count} rows after ${describe(own)}`;
@@ -85,6 +88,7 @@ export const checkCascades: ShopCheck = function* (operations, { orders, items }
     else if (count !== itemsPerOrder) yield `order ${id} has ${count} of ${itemsPerOrder} items`;
   }
   for (const [id, own] of groupBy(operations, ({ step }) => ('order' in step ? step.order : null))) {
+    if (id === null) continue;
     const adds = own.filter(({ step }) => step.kind === 'add order');
     const removals = own.filter(({ step }) => step.kind === 'remove order');
     const isWrong = stored.has(id)
@@ -132,13 +136,3 @@ const mayBeApplied = (operations: readonly ShopOperation[]): boolean =>
 
 const describe = (operations: readonly ShopOperation[]): string =>
   operations.map(({ step, outcome }) => `${step.kind} (${outcome.kind})`).join(', ');
-
-/** Leaves out the values whose key is null. */
-function groupBy<T, K>(values: readonly T[], keyOf: (value: T) => K | null): ReadonlyMap<K, readonly T[]> {
-  const groups = new Map<K, T[]>();
-  for (const value of values) {
-    const key = keyOf(value);
-    if (key !== null) groups.set(key, [...(groups.get(key) ?? []), value]);
-  }
-  return groups;
-}

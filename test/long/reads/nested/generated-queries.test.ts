@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type GatewayWithTokens, startWithTokens } from '../../../support/callers.js';
-import { needs } from '../../../support/needs.js';
+import { needs, scaleCases } from '../../../support/needs.js';
 import { seed as firstSeed } from '../../../support/setup/seed.js';
 import { checkQueries, gatewaySettings } from './check-queries.js';
 import { Dice } from './dice.js';
@@ -19,7 +19,7 @@ const variants = [
 ] as const;
 
 describe.each(variants)('nested queries on $storage', ({ storage, worlds, queriesPerPolicy }) => {
-  const length = Number(process.env['WORLDS'] ?? worlds);
+  const length = Number(process.env['WORLDS'] ?? scaleCases(worlds));
   const seeds = Array.from({ length }, (_, index) => firstSeed + index);
 
   test.each(seeds)(

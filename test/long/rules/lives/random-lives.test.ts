@@ -1,5 +1,5 @@
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
-import { isBeforeRelease } from '../../../support/needs.js';
+import { isBeforeRelease, scaleCases } from '../../../support/needs.js';
 import { backUp, restore } from './backup-steps.js';
 import { runCardRound } from './cards/card-round.js';
 import {
@@ -24,7 +24,7 @@ import { undo } from './undo-step.js';
 
 /** A life takes minutes. An even seed has three nodes, and an odd seed has one. */
 const fixedSeeds = isBeforeRelease ? [1, 2] : [2];
-const stepsPerLife = 70;
+const stepsPerLife = scaleCases(80);
 
 /** Each with its weight. */
 const steps: readonly (readonly [Step, number])[] = [

@@ -2,9 +2,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { waitFor } from '../../../../tools/testkit/wait-for.js';
-import { useCluster, withSettings } from '../../../support/cluster.js';
-import { startGateway, type TestGateway } from '../../../support/gateway.js';
+import { waitFor } from '../../../tools/testkit/wait-for.js';
+import { useCluster, withSettings } from '../../support/cluster.js';
+import { startGateway, type TestGateway } from '../../support/gateway.js';
 
 /* Counters, upserts, children and cascades with many clients, in own operations, and through a failover. */
 
