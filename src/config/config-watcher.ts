@@ -166,9 +166,11 @@ export class ConfigWatcher {
     const { settings, login, log, reloadsSpaces = false } = this.#options;
     // A password from the environment or a file does not depend on config.yaml.
     const isPasswordSet = settings.tarantoolPassword !== null || settings.tarantoolPasswordFile !== null;
+    // Nor does one that config.yaml takes from there by a template.
+    const isTemplate = next.users.get(login.user) === null;
     const { user, password } = chooseLogin(next, {
       user: login.user,
-      password: isPasswordSet ? login.password : null,
+      password: isPasswordSet || isTemplate ? login.password : null,
     });
     if (password !== login.password)
       log.warn({ user }, `The password of ${user} has changed; restart the gateway to use it`);

@@ -107,6 +107,16 @@ describe('the watcher of config.yaml', () => {
     expect(log.lines).toEqual(['warn The password of gateway has changed; restart the gateway to use it']);
   });
 
+  test('follows the nodes if config.yaml takes the password from the environment', async () => {
+    const { watcher, changes } = await watch();
+    await write(['a', 'b'], (config) => {
+      config['config'] = { context: { secret: { from: 'env', env: 'SECRET' } } };
+      Object(config['credentials']).users.gateway.password = '{{ context.secret }}';
+    });
+    await watcher.checkNow();
+    expect(changes).toHaveLength(1);
+  });
+
   test('logs once that other spaces need a release', async () => {
     const { watcher, log } = await watch();
     await write(['a', 'b', 'c'], addSpace);
