@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { checkAccessMode, decideWebFeatures } from '../config/access-mode.js';
 import type { Address } from '../base/address.js';
@@ -226,6 +227,7 @@ async function planBackupRestoration({
   return planRestoration(nodeNames, {
     ...backup,
     cluster,
+    project: dirname(cluster.path),
     dataDir: settings.dataDir,
     tarantool,
     terminal,

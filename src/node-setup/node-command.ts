@@ -71,7 +71,7 @@ export function buildNodeCommand(
 export const breaksLuaPath = (folder: string): boolean => /[?;]/.test(folder);
 
 /** Builds a LUA_PATH that searches the project and its installed rocks first. */
-function buildLuaPath(project: string, environment: NodeJS.ProcessEnv): string {
+export function buildLuaPath(project: string, environment: NodeJS.ProcessEnv): string {
   const folders = [project, join(project, '.rocks/share/tarantool')];
   const projectPatterns = folders.map((folder) => `${folder}/?.lua;${folder}/?/init.lua`);
   // Without an inherited path, the result ends with `;;`, which stands for Lua's default path.

@@ -4,16 +4,25 @@
  */
 import { z } from 'zod';
 
+const gapSchema = z.object({ count: z.number(), from: z.string().max(50), to: z.string().max(50) });
+/** How many periods an archive cannot restore, and the times of the newest in ISO 8601. */
+export type ArchiveGap = z.infer<typeof gapSchema>;
+
 export interface ArchiveStatus {
   /** The time since the newest moment that the archive has. Up to about 2 s for a healthy archive. */
   readonly ageSeconds: number;
   /** True while the marks are fresh. A running archive can still be behind, as during its first copy. */
   readonly isRunning: boolean;
+  readonly gap?: ArchiveGap | undefined;
 }
 
 /** Several times as long as a failover, during which a running archive cannot write its marks. */
 const maxMarkAgeSeconds = 15;
 
 export const archiveStatusSchema: z.ZodType<ArchiveStatus> = z
-  .object({ age: z.number(), mark_age: z.number() })
-  .transform(({ age, mark_age }) => ({ ageSeconds: age, isRunning: mark_age <= maxMarkAgeSeconds }));
+  .object({ age: z.number(), mark_age: z.number(), gap: gapSchema.nullish() })
+  .transform(({ age, mark_age, gap }) => ({
+    ageSeconds: age,
+    isRunning: mark_age <= maxMarkAgeSeconds,
+    gap: gap ?? undefined,
+  }));

@@ -5,6 +5,8 @@ import { orNull, parseAs } from './node-status.js';
 export interface NodeDiagnosis {
   /** The time on the node's clock, in milliseconds since 1970. */
   readonly wallTimeMs: number;
+  /** Absent from nodes that run an older version of this package. */
+  readonly clock?: ClockReport | undefined;
   /** The Tarantool user of this connection. */
   readonly user: string;
   /** The privileges of this user, including those of its roles. */
@@ -35,6 +37,16 @@ export interface NodeDiagnosis {
   readonly netMsgMax: number;
   /** Tarantool's `wal_mode`. Absent from nodes that run an older version of this package. */
   readonly walMode?: string | undefined;
+}
+
+/** Whether a node trusts the clock of its host. */
+export interface ClockReport {
+  /** What the node adds to that clock. */
+  readonly correctionSeconds: number;
+  /** True if the node has started long after its last write, and nothing has confirmed its clock yet. */
+  readonly isInDoubt: boolean;
+  /** Both in seconds. */
+  readonly lastStep?: { readonly seconds: number; readonly age: number } | undefined;
 }
 
 /** What keeps the expired rows of one space from being removed. */
@@ -74,10 +86,23 @@ const expirySchema = z.object({
   refused: refusedRowsSchema.optional(),
 });
 
+const clockSchema = z
+  .object({
+    correction: z.number(),
+    is_in_doubt: z.boolean(),
+    last_step: z.object({ seconds: z.number(), age: z.number() }).optional(),
+  })
+  .transform(({ correction, is_in_doubt, last_step }) => ({
+    correctionSeconds: correction,
+    isInDoubt: is_in_doubt,
+    lastStep: last_step,
+  }));
+
 /** Validates the reply, and converts its snake_case names. */
 const diagnosisSchema = z
   .object({
     time: z.number().min(0),
+    clock: clockSchema.optional(),
     user: shortString,
     rights: z.array(grantSchema).max(1_000),
     public_rights: z.array(grantSchema).max(1_000).default([]),

@@ -6,7 +6,10 @@ import { waitForLinks } from './replication.js';
 import { findTestTarantool } from './tarantool.js';
 
 /** Which cluster a test wants; three nodes with the shipped names otherwise. */
-export interface ClusterOptions extends Pick<PrivateClusterOptions, 'names' | 'adjust' | 'links'> {
+export interface ClusterOptions extends Pick<
+  PrivateClusterOptions,
+  'names' | 'adjust' | 'links' | 'hasOwnClocks'
+> {
   /** The errors in the logs of the nodes that the test provokes. */
   readonly expectedErrors?: RegExp;
 }

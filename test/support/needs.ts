@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import type { TestOptions } from 'vitest';
 import type { Need } from '../../tools/gate/needs.js';
 import { usesVshard } from '../../tools/testkit/sharded-nodes.js';
+import { findFaketime } from '../../tools/testkit/wall-clocks.js';
 import { findChromium } from './browser/chromium.js';
 import { canBootSystemd } from './hosts/booted-hosts.js';
 import { canCreateHosts } from './hosts/hosts.js';
@@ -33,6 +34,7 @@ const probes: Record<Need, () => boolean> = {
   vshard: () => usesVshard(tarantool),
   Chromium: () => chromium !== null,
   curl: () => succeeds('curl', '--version'),
+  faketime: () => findFaketime() !== undefined,
   rclone: () => succeeds('rclone', 'version'),
   'the Git history': hasGitHistory,
   IPv6: () => hasIPv6,

@@ -1,5 +1,5 @@
 /** What a test can need. The gate installs or requires these, so it fails if a test is skipped for lack of one. */
-type SuppliedNeed = 'Chromium' | 'curl' | 'rclone' | 'the Git history';
+type SuppliedNeed = 'Chromium' | 'curl' | 'faketime' | 'rclone' | 'the Git history';
 
 /** The gate expects a skip for lack of a version only on a machine without that version. */
 type VersionNeed = 'Tarantool 2' | 'Tarantool 3';

@@ -19,6 +19,7 @@ import { findFreePorts } from './free-ports.js';
 import { Links } from './network/links.js';
 import { type Adjust, gateway, writePrivateConfig } from './private-config.js';
 import { waitFor } from './wait-for.js';
+import { WallClocks } from './wall-clocks.js';
 
 export interface PrivateClusterOptions {
   readonly tarantool: TarantoolBinary;
@@ -29,6 +30,8 @@ export interface PrivateClusterOptions {
   readonly directory?: string | undefined;
   /** `proxied`: a proxy on each link, between the nodes and from the gateway to them. */
   readonly links?: 'direct' | 'proxied';
+  /** Gives each node a wall clock of its own, which `WallClocks` sets. */
+  readonly hasOwnClocks?: boolean;
   /** Runs before the nodes are stopped. `stop` rejects with its error. */
   readonly beforeStop?: ((cluster: PrivateCluster) => Promise<void>) | undefined;
 }
@@ -105,11 +108,12 @@ export class PrivateCluster {
       return path;
     };
     const configPath = await write('config.yaml', null);
+    const clocks = options.hasOwnClocks === true ? new WallClocks(directory) : null;
     const command = async (name: string) =>
       buildNodeCommand(
         tarantool,
         { name, dataDir, configPath: isProxied ? await write(`${name}.yaml`, name) : configPath },
-        process.env,
+        { ...process.env, ...clocks?.addHost(name) },
       );
     const commands = await Promise.all(names.map(command));
     const gatewayConfig = isProxied ? await write('gateway.yaml', gateway) : configPath;

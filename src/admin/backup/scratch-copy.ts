@@ -9,7 +9,7 @@ import { backupComparisonSchema } from './comparison.js';
 import { measureFile, selectSnapshotFiles, type ShardBackup } from './manifest.js';
 import { spaceLayoutSchema } from '../steps/step-results.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
-import { getMemoryLimit, runScript } from './tarantool-script.js';
+import { getMemoryLimit, runScript, type ScriptOptions } from './tarantool-script.js';
 import type { RestoreTarget } from './targets.js';
 
 /*
@@ -17,11 +17,9 @@ import type { RestoreTarget } from './targets.js';
  * backup, or prepares its restore, without changing the original files.
  */
 
-export interface OpenBackupOptions {
+export interface OpenBackupOptions extends ScriptOptions {
   /** The folder of the backup, or the path of a single snapshot file. */
   readonly folder: string;
-  readonly tarantool: TarantoolBinary;
-  readonly signal: AbortSignal;
 }
 
 interface OpenShardOptions extends OpenBackupOptions {

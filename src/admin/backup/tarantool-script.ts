@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { OperatorError } from '../../base/errors.js';
-import { bundledApplicationDir, toNodeEnvironment } from '../../node-setup/node-command.js';
+import { buildLuaPath, bundledApplicationDir, toNodeEnvironment } from '../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../node-setup/tarantool-binary.js';
 
 /** An hour is enough to load all rows that fit into the memory of a machine. */
@@ -18,6 +18,19 @@ const shownErrorLines = 5;
 export const getMemoryLimit = (): number => Math.floor(totalmem() * memoryShare);
 
 export const takeLastLines = (output: string): string[] => output.trim().split('\n').slice(-shownErrorLines);
+
+/** A constraint of a space, or the function of an index, can call the Lua modules of the project, as it does on the nodes. */
+export const buildScriptEnvironment = (project: string): NodeJS.ProcessEnv => ({
+  ...toNodeEnvironment(process.env),
+  LUA_PATH: buildLuaPath(resolve(project), process.env),
+});
+
+export interface ScriptOptions {
+  readonly tarantool: TarantoolBinary;
+  /** The folder with the project's Lua modules. */
+  readonly project: string;
+  readonly signal: AbortSignal;
+}
 
 /** A Lua script that opens a copy of data in a Tarantool process of its own. */
 interface TarantoolScript {
@@ -35,11 +48,11 @@ interface TarantoolScript {
 /** Resolves to the output of the script. Rejects with OperatorError. */
 export async function runScript(
   { name, folder, request, subject, onOutputLine }: TarantoolScript,
-  { tarantool, signal }: { readonly tarantool: TarantoolBinary; readonly signal: AbortSignal },
+  { tarantool, project, signal }: ScriptOptions,
 ): Promise<string> {
   const running = promisify(execFile)(resolve(tarantool.path), [join(bundledApplicationDir, name)], {
     cwd: folder,
-    env: toNodeEnvironment(process.env),
+    env: buildScriptEnvironment(project),
     signal,
     timeout: loadTimeoutMs,
     killSignal: 'SIGKILL',

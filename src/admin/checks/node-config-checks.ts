@@ -2,6 +2,7 @@ import { groupBy } from '../../base/group-by.js';
 import { joinItemNames } from '../../config/instances.js';
 import { NodeError } from '../../tarantool/errors.js';
 import type { NodeDiagnosis, PrivilegeGrant } from '../../tarantool/node-diagnosis.js';
+import { clockCheck } from './clock-check.js';
 import {
   type ClusterFacts,
   type DiagnosedNode,
@@ -10,22 +11,12 @@ import {
 } from './cluster-facts.js';
 import { type DeploymentCheck, type CheckVerdict, error, ok, warning } from './findings.js';
 
-// Tarantool measures replication lag with the clocks of two nodes, so a difference between these clocks (skew) looks like lag.
-
-/** More skew is a warning: the gateway does not read from a replica that seems to lag by more than this time. */
-const skewWarningMs = 1_000;
-/** More skew is an error: a starting node that seems to lag by more than this time (`replication.sync_lag`) stays out of elections. */
-const skewErrorMs = 10_000;
-
 /**
  * The checks of the command `check` about the configuration that the nodes actually run with. Each node reports
  * that configuration as its "diagnosis".
  */
 export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFacts>>> = {
-  'clock-skew': {
-    rule: `The clocks of the nodes and of this machine differ by at most ${skewWarningMs / 1000} s.`,
-    run: checkClocks,
-  },
+  'clock-skew': clockCheck,
   rights: {
     rule: 'The user of the gateway can call the functions that the gateway needs, and nothing else.',
     run: checkPrivileges,
@@ -43,27 +34,6 @@ export const nodeConfigChecks: Readonly<Record<string, DeploymentCheck<ClusterFa
     run: checkSchema,
   },
 };
-
-function checkClocks(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
-  // The clock of each node is ahead of this machine's by `aheadMs` ± `withinMs`.
-  const skews = listDiagnosedNodes(facts).flatMap(({ name, skew }) =>
-    skew === null ? [] : [{ name, ...skew }],
-  );
-  if (skews.length === 0) return [];
-
-  const problems = skews.flatMap(({ name, aheadMs, withinMs }): readonly CheckVerdict[] => {
-    const minSkewMs = Math.abs(aheadMs) - withinMs;
-    if (minSkewMs <= skewWarningMs) return [];
-    const direction = aheadMs > 0 ? 'ahead of' : 'behind';
-    const text = `the clock of ${name} is ${Math.round(Math.abs(aheadMs))} ms ${direction} this machine's`;
-    const fix = 'synchronize all machines by NTP (chrony, systemd-timesyncd)';
-    return [minSkewMs > skewErrorMs ? error(text, fix) : warning(text, fix)];
-  });
-  if (problems.length > 0) return problems;
-
-  const maxSkewMs = Math.max(...skews.map(({ aheadMs, withinMs }) => Math.abs(aheadMs) + withinMs));
-  return ok(`at most ${Math.ceil(maxSkewMs)} ms`);
-}
 
 function checkPrivileges(facts: ClusterFacts): CheckVerdict | readonly CheckVerdict[] {
   const { user } = facts.login;

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Id } from '../../records/model/ids.js';
 import type { StepFinding } from '../../records/protocol/writes.js';
+import type { ArchiveGap } from '../../tarantool/archive-status.js';
 import { parseAs } from '../../tarantool/node-status.js';
 import {
   archivedShardSchema,
@@ -107,7 +108,7 @@ export const stepTable = {
   'archive.identify': { arguments: takesNothing, result: archivedShardSchema },
   /** Returns null if the node has other data. */
   'archive.mark': {
-    arguments: takes<{ dataId: string; archivedUntil: number | undefined }>(),
+    arguments: takes<{ dataId: string; archivedUntil: number | undefined; gap?: ArchiveGap | undefined }>(),
     result: archiveMarkSchema.nullable(),
   },
   'archive.retire': { arguments: takesNothing, result: success },

@@ -54,7 +54,7 @@ async function retireArchive({ nodes, terminal }: OperatorSession): Promise<numb
 
 async function keepArchive(
   session: OperatorSession,
-  { folder, tarantool, keepMs }: LocalBackup & { keepMs: number },
+  { folder, tarantool, project, keepMs }: LocalBackup & { keepMs: number },
 ): Promise<number> {
   const { nodes, terminal, connection } = session;
   assertSupported(session, tarantool);
@@ -73,7 +73,17 @@ async function keepArchive(
     releases.push(connection.followNodes(log));
     const tracker = await ShardTracker.open(folder, homeShard.name);
     const listSources = (shard: string) => listReplicationSources(session, shard);
-    await new Archiver({ folder, homeShard, nodes, tracker, tarantool, keepMs, listSources, report }).run();
+    await new Archiver({
+      folder,
+      homeShard,
+      nodes,
+      tracker,
+      tarantool,
+      project,
+      keepMs,
+      listSources,
+      report,
+    }).run();
   } finally {
     await releases.releaseAll();
   }

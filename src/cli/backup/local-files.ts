@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import type { OpenBackupOptions } from '../../admin/backup/scratch-copy.js';
 import { OperatorError } from '../../base/errors.js';
 import { openTerminal, type Terminal } from '../../base/terminal.js';
@@ -28,9 +28,10 @@ export async function runOnLocalBackup(
   if (tarantool === null) return exitCodes.invalidUsage;
 
   const [folder = ''] = args.operands;
+  const project = dirname(settings.clusterConfig);
   const terminal = openTerminal(process.stdout, process.env);
   try {
-    return await command({ settings, tarantool, folder: resolve(folder), terminal, signal });
+    return await command({ settings, tarantool, project, folder: resolve(folder), terminal, signal });
   } catch (cause) {
     if (!signal.aborted) throw cause;
     throw new OperatorError('Interrupted', ['the command can be repeated'], { cause });

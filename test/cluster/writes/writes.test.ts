@@ -111,9 +111,9 @@ test('`applied_at`, the order of bookmarks, rises across a failover to a node wi
   };
   await cluster().evaluate(
     leader,
-    `local clock = require('clock')
-     local time = clock.time
-     clock.time = function() return time() + 300 end`,
+    `local clock = require('replicaset.trusted_clock')
+     local now = clock.now
+     clock.now = function() return now() + 300 end`,
   );
   const before = await appliedAt();
   expect(before).toBeGreaterThan(Date.now());

@@ -34,14 +34,14 @@ interface ArchiveMoment {
 
 /** Resolves to the value of a Lua expression in each shard, by its name, at a moment of an archive. Rejects if `restore` would refuse it. */
 export function evaluateInShards(
-  { tarantool }: { readonly tarantool: TarantoolBinary },
+  { tarantool, directory }: { readonly tarantool: TarantoolBinary; readonly directory: string },
   { folder, moment }: ArchiveMoment,
   expression: string,
 ): Promise<Record<string, unknown>> {
   const terminal = openTerminal({ write: () => {} }, {});
   const { signal } = new AbortController();
   return withScratch(async (scratch) => {
-    await extractBackup({ folder, moment, scratch, tarantool, terminal, signal });
+    await extractBackup({ folder, moment, scratch, tarantool, project: directory, terminal, signal });
     const values: Record<string, unknown> = {};
     for (const { name } of (await readManifest(scratch)).shards)
       values[name] = await evaluateInFiles(tarantool, join(scratch, name), expression);

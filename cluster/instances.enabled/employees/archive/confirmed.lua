@@ -26,6 +26,7 @@ local IS_ASYNCHRONOUS_SYSTEM_SPACE = {_cluster = true, _sequence_data = true}
 ---@class Queue
 ---@field waiting LoggedTransaction[] Oldest first.
 ---@field term integer?
+---@field last_lsns table<integer, integer> The position of the last row that was read, by the id of its node.
 ---@field commit fun(transaction: LoggedTransaction)
 
 -- Commits the first `count` waiting transactions.
@@ -98,11 +99,28 @@ end
 -- By the type of the entry.
 local DECISIONS = {RAFT_CONFIRM = confirm, RAFT_ROLLBACK = roll_back, RAFT_PROMOTE = change_leader, RAFT_DEMOTE = change_leader}
 
+-- Notes the position of a row. Returns false if rows before it are missing: each node numbers its rows without gaps.
 ---@param queue Queue
+local function note_position(queue, header)
+    if header.replica_id == nil or header.group_id == LOCAL_GROUP then
+        return true
+    end
+    local last_lsn = queue.last_lsns[header.replica_id]
+    queue.last_lsns[header.replica_id] = header.lsn
+    return last_lsn == nil or header.lsn <= last_lsn + 1
+end
+
+-- Returns a description if it has stopped at missing rows.
+---@param queue Queue
+---@return string?
 local function read_log(queue, path)
     local rows = {}
     for _, row in xlog.pairs(path) do
         local header = row.HEADER
+        if not note_position(queue, header) then
+            return ('rows are missing in or before %s'):format(path)
+        end
+
         local decide = DECISIONS[header.type]
         if decide ~= nil then
             decide(queue, row.BODY)
@@ -118,18 +136,23 @@ local function read_log(queue, path)
             rows = {}
         end
     end
+    return nil
 end
 
 -- Returns an iterator over the committed transactions in the logs at `paths`. Calls on_log_read() after each log.
+-- If rows are missing, that call gets a description, and the iterator ends.
 ---@param paths string[]
----@param on_log_read fun()
+---@param on_log_read fun(damage: string?)
 ---@return fun(): LoggedTransaction?
 function confirmed.transactions(paths, on_log_read)
     return coroutine.wrap(function()
-        local queue = {waiting = {}, commit = coroutine.yield}
+        local queue = {waiting = {}, last_lsns = {}, commit = coroutine.yield}
         for _, path in ipairs(paths) do
-            read_log(queue, path)
-            on_log_read()
+            local damage = read_log(queue, path)
+            on_log_read(damage)
+            if damage ~= nil then
+                return
+            end
         end
     end)
 end

@@ -11,18 +11,21 @@ local fiber = require('fiber')
 local json = require('json')
 local scratch = require('backup.scratch')
 local statements = require('archive.statements')
+local timeline = require('archive.timeline')
 local word_indexes = require('records.catalog.word_indexes')
 
 ---@class Stop Where the replay ends. Without a field, it ends with the log. Times are microseconds since 1970.
 ---@field time integer? After the last transaction that ran at this time or earlier.
+---@field afterCount integer? With `time`: so many transactions are applied, whatever their times.
 ---@field transaction {at: integer, number: integer}? Before this transaction.
 ---@field count integer? After this number of transactions.
 
 ---@class Progress Describes the applied transactions.
 ---@field count integer
 ---@field logs integer The number of logs that have been read.
----@field time integer? The latest of their times.
+---@field time integer? The time of the last one that has a time.
 ---@field declaration string? From the last mark.
+---@field damage string? Why the last of these logs could not be read to its end.
 ---@field term integer The term of the last one.
 
 local function print_json(value)
@@ -42,9 +45,7 @@ end
 local function apply(progress, transaction, date)
     statements.run(transaction)
     progress.count = progress.count + 1
-    if date.at ~= nil then
-        progress.time = math.max(progress.time or 0, date.at)
-    end
+    progress.time = date.at or progress.time
     progress.declaration = date.declaration or progress.declaration
     progress.term = transaction.term or progress.term
     if progress.count % PROGRESS_INTERVAL == 0 then
@@ -75,30 +76,44 @@ local function is_known_as_earlier(stop, date)
     return latest ~= nil and latest <= stop.time
 end
 
--- Returns true if it has met the stop, and false if the log has ended first.
+-- Returns true if it has met the stop, and false if the log has ended first. For a time, it reads on without applying anything, because
+-- the clock can come back to that time.
 ---@param progress Progress
-local function apply_logs(request, progress)
-    local function count_log()
+---@param times Timeline?
+local function apply_logs(request, progress, times)
+    local function count_log(damage)
         progress.logs = progress.logs + 1
+        progress.damage = damage
         print_progress(progress)
     end
 
+    local stop = request.stop
+    local has_met_stop = false
     local undated = {}
     for transaction in confirmed.transactions(request.logs, count_log) do
         local date = dating.of(transaction)
-        if ends_before(request.stop, date, progress.count) then
-            return true
+        if times ~= nil then
+            timeline.add(times, transaction, date.at)
         end
 
-        table.insert(undated, {transaction = transaction, date = date})
-        if is_known_as_earlier(request.stop, date) then
-            for _, entry in ipairs(undated) do
-                apply(progress, entry.transaction, entry.date)
+        if progress.count < (stop.afterCount or 0) then
+            apply(progress, transaction, date)
+        elseif has_met_stop or ends_before(stop, date, progress.count) then
+            has_met_stop = true
+            if times == nil then
+                break
             end
-            undated = {}
+        else
+            table.insert(undated, {transaction = transaction, date = date})
+            if is_known_as_earlier(stop, date) then
+                for _, entry in ipairs(undated) do
+                    apply(progress, entry.transaction, entry.date)
+                end
+                undated = {}
+            end
         end
     end
-    return false
+    return has_met_stop
 end
 
 -- The full-text indexes count as valid only in the term that `_schema` records for them. This process has a term of its own.
@@ -134,7 +149,8 @@ local function replay(request)
     -- Nothing else runs in this process, so a long time without a yield is no error.
     fiber.set_max_slice(math.huge)
 
-    local has_met_stop = apply_logs(request, progress)
+    local times = request.stop.time and timeline.new(request.stop.time)
+    local has_met_stop = apply_logs(request, progress, times)
     statements.commit()
     carry_over_word_indexes(progress.term)
     box.snapshot()
@@ -142,6 +158,8 @@ local function replay(request)
         hasMetStop = has_met_stop,
         count = progress.count,
         time = progress.time,
+        stretches = times and times.stretches,
+        damage = progress.damage,
         declaration = progress.declaration,
         bucketCount = read_bucket_count(),
         bucketCopies = list_bucket_copies(),

@@ -89,6 +89,10 @@ local function can_join_batch(transaction)
     return true
 end
 
+local function is_vinyl(row)
+    return box.space[row.BODY.space_id].engine == 'vinyl'
+end
+
 -- The number of statements since the last commit.
 local batch_size = 0
 
@@ -112,7 +116,14 @@ function statements.run(transaction)
     if not box.is_in_txn() then
         box.begin()
     end
+    local was_vinyl = is_vinyl(transaction.rows[1])
     for _, row in ipairs(transaction.rows) do
+        -- Newer versions of Tarantool mix the engines in a transaction, but only with MVCC. Nobody sees the state between these parts.
+        if is_vinyl(row) ~= was_vinyl then
+            was_vinyl = not was_vinyl
+            box.commit()
+            box.begin()
+        end
         run_row(row)
     end
     batch_size = batch_size + #transaction.rows

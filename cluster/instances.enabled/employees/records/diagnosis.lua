@@ -9,6 +9,7 @@ local public_role = require('records.schema.public_role')
 local schema = require('records.schema.schema')
 local shard = require('records.sharding.shard')
 local spaces = require('records.catalog.spaces')
+local trusted_clock = require('replicaset.trusted_clock')
 
 -- The privileges of a user, including those of its roles: a list of {privileges, object, name}.
 local function privileges_of(user)
@@ -56,6 +57,7 @@ local function diagnosis()
         status = 'ok',
         -- Wall clock, in seconds since 1970.
         time = clock.time(),
+        clock = trusted_clock.report(),
         user = user,
         rights = privileges_of(user),
         -- Privileges that every user has, even without a login.

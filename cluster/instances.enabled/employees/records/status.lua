@@ -18,6 +18,7 @@ local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local resignation = require('replicaset.health.resignation')
 local schema = require('records.schema.schema')
+local trusted_clock = require('replicaset.trusted_clock')
 local version = require('records.releases.version')
 
 -- Changes with every start of the process, which tells a restart from a late reply.
@@ -107,7 +108,7 @@ end
 
 -- Never below 0: the time can come from an earlier leader, whose clock was ahead.
 local function seconds_since(microseconds)
-    return math.max(0, clock.time() - tonumber(microseconds) / 1e6)
+    return math.max(0, trusted_clock.now() - tonumber(microseconds) / 1e6)
 end
 
 -- Returns the seconds since the newest moment in the archive, and since the last mark; nil if the cluster has no archive.
@@ -116,7 +117,7 @@ local function archive()
     if mark == nil then
         return nil
     end
-    return {age = seconds_since(mark.archived_until), mark_age = seconds_since(mark.at)}
+    return {age = seconds_since(mark.archived_until), mark_age = seconds_since(mark.at), gap = mark.gap}
 end
 
 -- A gateway says which declaration it has: releases/gateways.lua.

@@ -12,6 +12,7 @@ local candidate_backoff = require('replicaset.candidate_backoff')
 local leadership = require('replicaset.leadership')
 local members = require('replicaset.members')
 local peers = require('replicaset.peers')
+local trusted_clock = require('replicaset.trusted_clock')
 
 -- Seconds.
 local STAGGER = 0.03
@@ -34,6 +35,8 @@ function early_election.is_leader_down(leader)
         log_length = candidate_backoff.log_length(),
         term = info.term,
         role = info.role,
+        -- For clock_survey.lua.
+        clock = trusted_clock.report(),
     }
 end
 

@@ -54,6 +54,11 @@ function transfer.use(other)
     engine = other
 end
 
+-- {name -> connection} to each peer.
+function transfer.peers()
+    return engine.peers()
+end
+
 -- The transfer in progress, or nil: {to, term, is_requested}. The last is true while the target may start its election.
 local current
 

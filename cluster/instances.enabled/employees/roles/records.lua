@@ -3,6 +3,8 @@ local agreement = require('records.schema.agreement')
 local attempts = require('records.schema.attempts')
 local batches = require('records.read.batches')
 local candidate_backoff = require('replicaset.candidate_backoff')
+local change_log = require('records.changes.log')
+local clock_survey = require('replicaset.clock_survey')
 local declaration = require('records.declaration.declaration')
 local diagnosis = require('records.diagnosis')
 local early_election = require('replicaset.early_election')
@@ -35,6 +37,7 @@ local task_calls = require('records.tasks.calls')
 local task_cleanup = require('records.tasks.cleanup')
 local transfer = require('replicaset.transfer')
 local transfer_target = require('replicaset.transfer_target')
+local trusted_clock = require('replicaset.trusted_clock')
 local validation = require('records.values.validation')
 local version_0_1 = require('records.compat.version_0_1')
 local version_0_2 = require('records.compat.version_0_2')
@@ -207,12 +210,14 @@ function role.apply_as(name, config)
         running.ensure_again()
         return
     end
+    trusted_clock.check_against_data(change_log.find_newest_time())
     local stop_ensuring, ensure_again = leadership.on_writable(ensure_schema)
     running.name, running.ensure_again, running.stops = name, ensure_again, {stop_ensuring, shard.stop}
     for fiber_name, job in pairs(SWEEPERS) do
         table.insert(running.stops, sweeper.start(fiber_name, job))
     end
     table.insert(running.stops, leadership.start())
+    table.insert(running.stops, clock_survey.start())
 end
 
 -- Called again when the configuration is reloaded.

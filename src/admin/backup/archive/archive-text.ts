@@ -1,5 +1,6 @@
 import { type ExtractedState, formatPosition, type Moment, toMilliseconds } from './moment.js';
 import type { Period } from './routes.js';
+import type { ClockStep } from './timeline.js';
 
 export const formatTime = (timeMs: number): string => new Date(timeMs).toISOString();
 
@@ -15,6 +16,11 @@ export function describeArchive(periods: readonly Period[], problems: readonly s
 
 export const describeState = ({ timeMs, position }: ExtractedState): string =>
   `The state of ${formatTime(timeMs)}. To get exactly this state on other hosts, give --position ${position}`;
+
+export function describeStep({ from, to }: ClockStep): string {
+  const direction = to > from ? 'ahead' : 'back';
+  return `stepped ${direction} from ${formatTime(toMilliseconds(from))} to ${formatTime(toMilliseconds(to))}`;
+}
 
 export function describeMoment(moment: Moment): string {
   if (moment.kind === 'time') return formatTime(moment.timeMs);

@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { OperatorError } from '../../../base/errors.js';
 import type { TarantoolBinary } from '../../../node-setup/tarantool-binary.js';
 import { attachToShards } from '../../../shards/shards.js';
+import type { ArchiveGap } from '../../../tarantool/archive-status.js';
 import type { NodeSteps } from '../../node-steps.js';
 import type { ArchiveMark } from '../../steps/step-results.js';
 import { formatTime } from './archive-text.js';
 import { listRestorablePeriods, readContents } from './contents.js';
 import type { ArchiveManifest } from './layout.js';
-import { toMilliseconds } from './moment.js';
 import type { ReplicaSettings } from './replica.js';
 import { ShardArchiver, type ShardArchiverOptions } from './shard-archiver.js';
 import type { ShardTracker } from './shard-tracker.js';
@@ -17,6 +17,8 @@ export interface ArchiverOptions extends Pick<ArchiveManifest, 'homeShard'> {
   readonly nodes: NodeSteps;
   readonly tracker: ShardTracker;
   readonly tarantool: TarantoolBinary;
+  /** The folder with the project's Lua modules. */
+  readonly project: string;
   readonly keepMs: number;
   /** Returns the nodes from which a shard is replicated. */
   readonly listSources: (shard: string) => ReplicaSettings['nodes'];
@@ -29,6 +31,7 @@ export class Archiver {
   readonly #shards = new Map<string, ShardArchiver>();
   /** Aborts if the nodes are those of another cluster. */
   readonly #refusal = new AbortController();
+  #gap: ArchiveGap | undefined;
 
   constructor(options: ArchiverOptions) {
     this.#options = options;
@@ -39,7 +42,8 @@ export class Archiver {
    * of another cluster.
    */
   async run(): Promise<void> {
-    const { nodes } = this.#options;
+    const { nodes, folder } = this.#options;
+    this.#gap = await findNewestGap(folder);
     const signal = AbortSignal.any([nodes.signal, this.#refusal.signal]);
     // A shard that is removed and added again must wait for its former run, which has the same files.
     const lastRuns = new Map<string, Promise<void>>();
@@ -57,17 +61,19 @@ export class Archiver {
   }
 
   async #archiveShard(shard: ShardArchiverOptions['shard'], signal: AbortSignal): Promise<void> {
-    const { folder, nodes, tarantool, keepMs, listSources } = this.#options;
+    const { folder, nodes, tarantool, project, keepMs, listSources } = this.#options;
     const { name } = shard;
     const archiver = new ShardArchiver({
       location: { folder, shard: name },
       shard,
       nodes: nodes.withSignal(signal),
       tarantool,
+      project,
       keepMs,
       listSources: () => listSources(name),
       assertSameCluster: () => this.#assertSameCluster(),
       getRestorableUntil: () => this.#getRestorableUntil(),
+      getGap: () => this.#gap,
       onMark: (mark) => this.#noteMark(name, mark),
       onBase: (timeMs) => this.#reportBase(name, timeMs),
       report: (text) => this.#reportAbout(name, text),
@@ -97,12 +103,12 @@ export class Archiver {
 
   /** Rejects with OperatorError if the cluster has a shard that config.yaml lacks. */
   async #noteMark(shard: string, mark: ArchiveMark): Promise<void> {
-    const { tracker, homeShard, keepMs } = this.#options;
+    const { tracker, homeShard } = this.#options;
     tracker.noteBuckets(shard, mark);
     if (shard !== homeShard.name) return;
 
     await tracker.update(mark);
-    await tracker.removeExpired(toMilliseconds(mark.at) - keepMs, [...this.#shards.keys()]);
+    await tracker.removeExpired(this.#shards.get(shard)?.keptSinceMs ?? 0, [...this.#shards.keys()]);
     const unknownShards = tracker.neededShards.filter((name) => !this.#shards.has(name));
     if (unknownShards.length > 0)
       throw new OperatorError(
@@ -116,11 +122,10 @@ export class Archiver {
   /** Reports a new base, and the gap before it if there is one. */
   async #reportBase(shard: string, timeMs: number): Promise<void> {
     const { folder, report } = this.#options;
-    const periods = listRestorablePeriods(await readContents(folder), Infinity);
-    const earlier = periods.at(-2);
-    const beginsPeriod = periods.at(-1)?.fromMs === timeMs;
-    if (beginsPeriod && earlier !== undefined)
-      report(`Gap: no time between ${formatTime(earlier.untilMs)} and ${formatTime(timeMs)} can be restored`);
+    const gap = await findNewestGap(folder);
+    this.#gap = gap;
+    if (gap?.to === formatTime(timeMs))
+      report(`Gap: no time between ${gap.from} and ${gap.to} can be restored`);
     this.#reportAbout(shard, `New base of ${formatTime(timeMs)}`);
   }
 
@@ -128,4 +133,11 @@ export class Archiver {
     const { nodes, report } = this.#options;
     report(nodes.shards.bucketCount === null ? text : `${shard}: ${text}`);
   }
+}
+
+async function findNewestGap(folder: string): Promise<ArchiveGap | undefined> {
+  const periods = listRestorablePeriods(await readContents(folder), Infinity);
+  const [before, after] = periods.slice(-2);
+  if (before === undefined || after === undefined) return undefined;
+  return { count: periods.length - 1, from: formatTime(before.untilMs), to: formatTime(after.fromMs) };
 }

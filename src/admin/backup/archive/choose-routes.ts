@@ -96,6 +96,11 @@ function selectSegments({ segments }: Route, moment: Moment): readonly Segment[]
   if (timeMs === undefined) return segments;
 
   const lastTimeMs = moment.kind === 'before' ? timeMs + maxCommitDelayMs : timeMs;
-  const lastNeeded = segments.findIndex(({ untilMs }) => untilMs > lastTimeMs);
-  return lastNeeded === -1 ? segments : segments.slice(0, lastNeeded + 1);
+  const lastEarlier = segments.findLastIndex(({ untilMs }) => untilMs <= lastTimeMs);
+  // Where the clock goes back, the later times before it can be wrong.
+  const lastStepBack = segments.findLastIndex(
+    ({ untilMs }, index) => untilMs < (segments[index - 1]?.untilMs ?? 0),
+  );
+  const lastNeeded = Math.max(lastEarlier + 1, lastStepBack);
+  return segments.slice(0, lastNeeded + 1);
 }

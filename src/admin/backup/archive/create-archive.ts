@@ -1,13 +1,17 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperatorError } from '../../../base/errors.js';
 import type { NodeSteps } from '../../node-steps.js';
 import {
   type ArchiveManifest,
+  formatFileTime,
   getManifestPath,
   getWorkRoot,
   isArchive,
   listFolder,
+  publishFile,
   publishJsonFile,
   readArchiveManifest,
 } from './layout.js';
@@ -18,7 +22,21 @@ const harmlessNames = new Set(['lost+found', '.gitignore', '.work']);
 /** Reads an archive, or creates it if the folder is missing or empty. Rejects with OperatorError if the folder has anything else. */
 export async function openArchive(folder: string, nodes: NodeSteps): Promise<ArchiveManifest> {
   if (!isArchive(folder)) await createArchive(folder, { format: 1, homeShard: await findHomeShard(nodes) });
-  return readArchiveManifest(folder);
+  const manifest = await readArchiveManifest(folder);
+  // A copy of an archive lacks this folder.
+  await createWorkRoot(folder);
+  await ensureId(folder);
+  return manifest;
+}
+
+/** The folder of an archive can be a volume that others may read, so the folders with data are private themselves. */
+const createWorkRoot = (folder: string) => mkdir(getWorkRoot(folder), { recursive: true, mode: 0o700 });
+
+/** The id begins with the date, so that a listing of copies has the newest last. Archives of version 0.6.0 get theirs here. */
+async function ensureId(folder: string): Promise<void> {
+  const path = join(folder, 'archive.id');
+  if (!existsSync(path))
+    await publishFile(path, `${formatFileTime(Date.now())}-${randomBytes(4).toString('hex')}`);
 }
 
 async function findHomeShard(nodes: NodeSteps): Promise<ArchiveManifest['homeShard']> {
@@ -36,8 +54,7 @@ async function createArchive(folder: string, manifest: ArchiveManifest): Promise
   if (names.some((name) => !harmlessNames.has(name)))
     throw new OperatorError(`${folder} has files, but is no archive`, ['name a new or empty folder']);
 
-  // The folder can be a volume that others may read, so the folders with data are private themselves.
-  await mkdir(getWorkRoot(folder), { recursive: true, mode: 0o700 });
+  await createWorkRoot(folder);
   // Keeps the data out of Git, even if the project's .gitignore does not list this folder.
   await writeFile(join(folder, '.gitignore'), '*\n');
   await publishJsonFile(getManifestPath(folder), manifest);

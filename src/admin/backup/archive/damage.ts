@@ -1,7 +1,9 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asObject } from '../../../base/json.js';
 import { measureFile } from '../manifest.js';
 import type { Base, Generation, Segment } from './layout.js';
+import { scanBlocks } from './log-blocks.js';
 
 /** What is wrong with files of an archive, by the path of the segment, or the folder of the base. */
 export type Damage = ReadonlyMap<string, string>;
@@ -19,7 +21,7 @@ export async function findDamage(files: {
     }
   }
   for (const { path, checksum } of files.segments) {
-    const problem = await checkFile(path, checksum);
+    const problem = (await checkFile(path, checksum)) ?? (await checkBlocks(path));
     if (problem !== null) damage.set(path, problem);
   }
   return damage;
@@ -40,6 +42,12 @@ async function checkFile(path: string, checksum: string): Promise<string | null>
     if (asObject(error)['code'] === 'ENOENT') return `${path} is missing`;
     throw error;
   }
+}
+
+/** Version 0.6.0 copied damaged blocks into segments, whose own checksums then match. */
+async function checkBlocks(path: string): Promise<string | null> {
+  const segment = await readFile(path);
+  return scanBlocks(segment).end === segment.length ? null : `${path} is damaged`;
 }
 
 /** Describes each hole in the numbers of the segments after the first base. */

@@ -1,10 +1,10 @@
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperatorError } from '../../../base/errors.js';
 import type { Terminal } from '../../../base/terminal.js';
 import { findBucketProblems, measureFile, type ShardBackup, writeManifest } from '../manifest.js';
 import { assertSameMajorVersion, type OpenBackupOptions } from '../scratch-copy.js';
-import { describeMoment, formatTime } from './archive-text.js';
+import { describeMoment, describeStep, formatTime } from './archive-text.js';
 import { decideSettlement, findMissingReceivers } from './bucket-owners.js';
 import { chooseIntactRoutes, getTime, type ShardRoute } from './choose-routes.js';
 import { getReplicaFolder, readArchiveManifest } from './layout.js';
@@ -17,7 +17,8 @@ import {
   toMilliseconds,
 } from './moment.js';
 import { replayLogs, type ReplayResult, settleBuckets } from './replay.js';
-import { BrokenLogError, readNewPieces } from './segments.js';
+import { BrokenLogError, DamagedLogError, readNewPieces } from './segments.js';
+import { locateTime, type TimeLocation } from './timeline.js';
 
 /* Turns one moment of an archive into an ordinary backup in a temporary folder. From there on, a restore is that of any backup. */
 
@@ -35,6 +36,8 @@ interface ReplayedShard extends ReplayResult {
   readonly timeMs: number;
   /** False if the log ends before the moment. */
   readonly hasReachedMoment: boolean;
+  /** Undefined unless the moment is a time. */
+  readonly location: TimeLocation | undefined;
 }
 
 /** @throws OperatorError if the operator has chosen a moment. For a folder that is no archive. */
@@ -54,6 +57,7 @@ export async function extractBackup(options: ExtractOptions): Promise<ExtractedS
   for (const base of bases) assertSameMajorVersion(options.tarantool, base.tarantool);
 
   const replayedShards = await replayShards(routes, options);
+  assertClearTime(replayedShards, options);
   const timeMs = Math.min(...replayedShards.map((shard) => shard.timeMs));
   const refuse = (problems: readonly string[]) =>
     new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
@@ -62,7 +66,9 @@ export async function extractBackup(options: ExtractOptions): Promise<ExtractedS
     ]);
   const shortShards = replayedShards.filter(({ hasReachedMoment }) => !hasReachedMoment);
   if (shortShards.length > 0)
-    throw refuse(shortShards.map(({ name }) => `the log of ${name} ends without reaching it`));
+    throw refuse(
+      shortShards.map(({ name, damage }) => damage ?? `the log of ${name} ends without reaching it`),
+    );
   const missingReceivers = findMissingReceivers(replayedShards);
   if (missingReceivers.length > 0)
     throw new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
@@ -85,7 +91,23 @@ export async function extractBackup(options: ExtractOptions): Promise<ExtractedS
   if (bucketProblems.length > 0) throw refuse(bucketProblems);
 
   await writeManifest(scratch, manifest);
-  return { timeMs: moment.kind === 'time' ? moment.timeMs : timeMs, position };
+  return { timeMs, position };
+}
+
+/** @throws OperatorError with the positions that the wanted time can mean, if a clock has stepped around that time */
+function assertClearTime(shards: readonly ReplayedShard[], { folder, moment }: ExtractOptions): void {
+  for (const shard of shards) {
+    const { name, location } = shard;
+    if (location?.kind !== 'unclear') continue;
+
+    const listPositions = (count: number) =>
+      shards.map((other) => (other === shard ? { ...other.position, count } : other.position));
+    throw new OperatorError(`${folder} cannot restore ${describeMoment(moment)}`, [
+      ...location.steps.map((step) => `the clock of ${name} ${describeStep(step)}`),
+      'choose another time, or one of these states, of which the first is the oldest:',
+      ...location.counts.map((count) => `--position ${formatPosition(listPositions(count))}`),
+    ]);
+  }
 }
 
 async function replayShards(
@@ -126,15 +148,21 @@ async function replayShard(shardRoute: ShardRoute, options: ExtractOptions): Pro
   const { moment, scratch } = options;
   const { base, generation } = route;
   const target = join(scratch, shard);
-  await rm(target, { recursive: true, force: true });
 
   const needsTail = route.isOpen && segments.length === route.segments.length;
-  const tail = needsTail ? await copyTail(shardRoute, options) : [];
-  const logs = [...segments.map(({ path }) => path), ...tail];
-  const result = await replayLogs({ shard, base, logs, moment, target }, options);
+  const tail = needsTail ? await copyTail(shardRoute, options) : { paths: [] };
+  const logs = [...segments.map(({ path }) => path), ...tail.paths];
+  const replay = (afterCount: number) =>
+    replayLogs({ shard, base, logs, moment, afterCount, target }, options);
 
-  const { count } = result;
-  const timeMs = Math.max(base.timeMs, toMilliseconds(result.time ?? 0));
+  let result = await replay(0);
+  const location = moment.kind === 'time' ? locateTime(result.stretches, moment.timeMs) : undefined;
+  const hasStoppedAtWrongTime = location?.kind === 'found' && location.afterCount > result.count;
+  if (hasStoppedAtWrongTime) result = await replay(location.afterCount);
+
+  const { count, time, damage = tail.damage } = result;
+  const timeMs = time === undefined ? base.timeMs : toMilliseconds(time);
+  const endsAtNewest = moment.kind === 'newest' && damage === undefined;
   const endsAtTime = moment.kind === 'time' && moment.timeMs <= timeMs;
   const endsAtPosition = findShardPosition(moment, shard)?.count === count;
   return {
@@ -142,15 +170,17 @@ async function replayShard(shardRoute: ShardRoute, options: ExtractOptions): Pro
     name: shard,
     position: { shard, generation, base: base.firstSegment, count },
     timeMs,
-    hasReachedMoment: result.hasMetStop || moment.kind === 'newest' || endsAtTime || endsAtPosition,
+    location,
+    damage,
+    hasReachedMoment: result.hasMetStop || endsAtNewest || endsAtTime || endsAtPosition,
   };
 }
 
-/** Copies the part of the replica's log that is in no segment yet. Resolves to the paths of the copies. */
+/** Copies the part of the replica's log that is in no segment yet, up to any damage. Resolves to the paths of the copies. */
 async function copyTail(
   { shard, route }: ShardRoute,
   { folder, scratch }: ExtractOptions,
-): Promise<string[]> {
+): Promise<{ paths: string[]; damage?: string }> {
   const replicaFolder = getReplicaFolder({ folder, shard }, route.generation);
   const paths: string[] = [];
   try {
@@ -160,10 +190,11 @@ async function copyTail(
       paths.push(path);
     }
   } catch (error) {
+    if (error instanceof DamagedLogError) return { paths, damage: error.damage };
     // A copy of an archive has no files of the replica, or outdated ones.
     if (!(error instanceof BrokenLogError)) throw error;
   }
-  return paths;
+  return { paths };
 }
 
 /** Ends the moves of the shard's buckets, and describes its files. */

@@ -4,6 +4,7 @@ import type { GenerationWriter } from './generation-writer.js';
 import { toMilliseconds } from './moment.js';
 import type { ArchiveReplica, ReplicaSettings } from './replica.js';
 import { decideReplicaHealth, type WrittenMark } from './replica-health.js';
+import { isBaseDue } from './retention.js';
 import { BrokenLogError } from './segments.js';
 
 /* While the anonymous replica runs, this watches it, and copies its files into segments and bases. */
@@ -11,8 +12,6 @@ import { BrokenLogError } from './segments.js';
 const pollIntervalMs = 250;
 /** A copy of the closed files on another host lacks at most this much. */
 const segmentIntervalMs = 60_000;
-/** A restore replays the log of at most this time. */
-const baseIntervalMs = 86_400_000;
 /** A mark is lost only if this many polls in a row miss it: its confirmation reaches the replica's log a moment before it takes effect. */
 const pollsToConfirmBreak = 8;
 
@@ -29,7 +28,8 @@ export interface FollowOptions {
   /** Gets the time, in microseconds, of each mark that can be restored. */
   readonly onArchived: (markAt: number) => void;
   readonly onBase: (timeMs: number) => Promise<void>;
-  readonly onSegments: () => Promise<void>;
+  /** Called after new segments, and after a new base. */
+  readonly onFiles: () => Promise<void>;
 }
 
 /** One run of the replica. */
@@ -37,7 +37,7 @@ export class ReplicaFollower {
   readonly #options: FollowOptions;
   /** The time of the newest mark in the replica's log, in microseconds. */
   #markAt: number | undefined;
-  #newestBaseMs: number | undefined;
+  #baseTimesMs: readonly number[] = [];
 
   constructor(options: FollowOptions) {
     this.#options = options;
@@ -45,8 +45,8 @@ export class ReplicaFollower {
 
   /** Runs until the signal aborts, or something fails. Always rejects, after it has stopped the replica and closed the last segment. */
   async run(): Promise<never> {
-    const { replica, writer } = this.#options;
-    this.#newestBaseMs = (await writer.read()).bases.at(-1)?.timeMs;
+    const { replica } = this.#options;
+    await this.#readBaseTimes();
 
     const ended = new AbortController();
     const signal = AbortSignal.any([this.#options.signal, ended.signal]);
@@ -69,7 +69,7 @@ export class ReplicaFollower {
       const writtenMark = getWrittenMark();
       const status = await replica.readStatus();
       this.#markAt = status.markAt;
-      if (status.markAt !== undefined && this.#newestBaseMs !== undefined) onArchived(status.markAt);
+      if (status.markAt !== undefined && this.#baseTimesMs.length > 0) onArchived(status.markAt);
 
       const health = decideReplicaHealth(status, writtenMark);
       if (health.kind === 'stopped') throw new OperatorError('The replica has stopped', [health.reason]);
@@ -84,38 +84,46 @@ export class ReplicaFollower {
     let nextSegmentAt = performance.now();
     for (;;) {
       await delay(pollIntervalMs, undefined, { signal });
-      const isBaseDue = this.#isBaseDue();
-      if (!isBaseDue && performance.now() < nextSegmentAt) continue;
+      const needsBase = this.#needsBase();
+      if (!needsBase && performance.now() < nextSegmentAt) continue;
 
       // A snapshot lets the replica remove old logs, so they must be copied first.
       await this.#closeSegments();
-      if (isBaseDue) await this.#addBase(signal);
+      if (needsBase) await this.#addBase(signal);
       nextSegmentAt = performance.now() + segmentIntervalMs;
     }
   }
 
-  /** With a short `--keep`, bases come as often, so that the archive keeps at most twice that time. */
-  #isBaseDue(): boolean {
+  async #readBaseTimes(): Promise<void> {
+    const { bases } = await this.#options.writer.read();
+    this.#baseTimesMs = bases.map(({ timeMs }) => timeMs);
+  }
+
+  #needsBase(): boolean {
     if (this.#markAt === undefined) return false;
-    if (this.#newestBaseMs === undefined) return true;
-    const ageMs = toMilliseconds(this.#markAt) - this.#newestBaseMs;
-    return ageMs >= Math.min(baseIntervalMs, this.#options.keepMs);
+    const { keepMs } = this.#options;
+    return isBaseDue(this.#baseTimesMs, {
+      keepMs,
+      leaderTimeMs: toMilliseconds(this.#markAt),
+      hostTimeMs: Date.now(),
+    });
   }
 
   async #closeSegments(): Promise<void> {
     if (this.#markAt === undefined) return;
     await this.#options.writer.closeSegments(toMilliseconds(this.#markAt));
-    await this.#options.onSegments();
+    await this.#options.onFiles();
   }
 
   async #addBase(signal: AbortSignal): Promise<void> {
-    const { replica, writer, tarantoolVersion, onBase } = this.#options;
+    const { replica, writer, tarantoolVersion, onFiles, onBase } = this.#options;
     const { files, member } = await replica.writeSnapshot();
     const timeMs = toMilliseconds(await this.#waitForNextMark(signal));
     await this.#closeSegments();
 
     await writer.addBase({ tarantool: tarantoolVersion, timeMs, member, files });
-    this.#newestBaseMs = timeMs;
+    await this.#readBaseTimes();
+    await onFiles();
     await onBase(timeMs);
   }
 

@@ -10,6 +10,7 @@ import { dataFileSchema, flushToDisk, shardNameSchema } from '../manifest.js';
  * The files of an archive:
  *
  *   archive.json                            identifies the cluster
+ *   archive.id                              a name that no other archive has, for the folder of a copy
  *   shards-TIME.json                        lists the shards that a restore needs from TIME on
  *   SHARD/generation-1/base-7/              a base: a snapshot, and base.json. Its log begins with segment 7
  *   SHARD/generation-1/7-TIME-SHA256.xlog   a segment: a piece of the log. With the earlier ones, it has all writes until TIME
@@ -115,13 +116,16 @@ export async function readJsonFile<Content>(path: string, schema: z.ZodType<Cont
 }
 
 /** Adds a file to the folder of an archive. The file appears complete. */
-export async function publishJsonFile(path: string, content: object): Promise<void> {
+export async function publishFile(path: string, text: string): Promise<void> {
   const folder = dirname(path);
   const draftPath = join(getWorkRoot(folder), '.draft.json');
-  await writeFile(draftPath, `${JSON.stringify(content, null, 2)}\n`, { flush: true });
+  await writeFile(draftPath, `${text}\n`, { flush: true });
   await rename(draftPath, path);
   await flushToDisk(folder);
 }
+
+export const publishJsonFile = (path: string, content: object): Promise<void> =>
+  publishFile(path, JSON.stringify(content, null, 2));
 
 /** Lists the generations, oldest first. */
 export async function listGenerations(location: ShardLocation): Promise<readonly Generation[]> {

@@ -17,7 +17,7 @@ export interface ShardPosition {
 
 /** The state to which a moment has led. */
 export interface ExtractedState {
-  /** The wanted time, or else that of the last transaction. With shards, the earliest of those. */
+  /** The time of the last transaction. With shards, the earliest of those. */
   readonly timeMs: number;
   /** The value for `--position`. */
   readonly position: string;

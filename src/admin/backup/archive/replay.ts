@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises';
 import { join, normalize, resolve } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../../base/json.js';
@@ -8,6 +9,7 @@ import { getMemoryLimit, runScript } from '../tarantool-script.js';
 import type { Settlement } from './bucket-owners.js';
 import type { Base } from './layout.js';
 import { findShardPosition, type Moment } from './moment.js';
+import { stretchSchema } from './timeline.js';
 
 const filesSchema = z.array(z.string().transform((path) => normalize(path))).transform(selectSnapshotFiles);
 
@@ -28,8 +30,12 @@ const outputSchema = z.object({
     hasMetStop: z.boolean(),
     /** The number of applied transactions. */
     count: z.number(),
-    /** The latest of their times, in microseconds. */
+    /** The time of the last one that has a time, in microseconds. */
     time: z.number().optional(),
+    /** Empty unless the moment is a time. */
+    stretches: z.array(stretchSchema).default([]),
+    /** Why the logs could not be read to their end. */
+    damage: z.string().optional(),
     /** The hash of the spaces that the leader served at the last mark. */
     declaration: z.string().optional(),
     /** Absent if the replica set was no shard at that moment. */
@@ -46,13 +52,15 @@ interface ReplayRequest {
   /** The paths of the segments to apply. */
   readonly logs: readonly string[];
   readonly moment: Moment;
+  /** So many transactions are applied even if they are later than the moment. */
+  readonly afterCount: number;
   /** The folder that receives the resulting snapshot. */
   readonly target: string;
 }
 
 /** Applies logs to a copy of a base, until a moment. Rejects with OperatorError. */
 export async function replayLogs(
-  { shard, base, logs, moment, target }: ReplayRequest,
+  { shard, base, logs, moment, afterCount, target }: ReplayRequest,
   options: OpenBackupOptions & { readonly terminal: Terminal },
 ): Promise<ReplayResult> {
   let progress = { logs: 0, transactions: 0 };
@@ -64,7 +72,11 @@ export async function replayLogs(
 
   // The script runs in another folder.
   const absoluteLogs = logs.map((path) => resolve(path));
-  const request = { memory: getMemoryLimit(), logs: absoluteLogs, stop: toStop(moment, shard) };
+  const request = {
+    memory: getMemoryLimit(),
+    logs: absoluteLogs,
+    stop: { ...toStop(moment, shard), afterCount },
+  };
   const script = {
     name: 'archive/replay.lua',
     folder: target,
@@ -73,6 +85,7 @@ export async function replayLogs(
     onOutputLine,
   };
   async function copyAndReplay(): Promise<string> {
+    await rm(target, { recursive: true, force: true });
     for (const { name } of base.files)
       await copyDataFile(join(base.folder, name), { to: join(target, name), uuid: base.member });
     return runScript(script, options);

@@ -6,10 +6,10 @@ import { z } from 'zod';
 import { runWithTimeout } from '../../../base/clock.js';
 import { OperatorError } from '../../../base/errors.js';
 import { parseJson } from '../../../base/json.js';
-import { bundledApplicationDir, toNodeEnvironment } from '../../../node-setup/node-command.js';
+import { bundledApplicationDir } from '../../../node-setup/node-command.js';
 import type { TarantoolBinary } from '../../../node-setup/tarantool-binary.js';
 import { selectSnapshotFiles } from '../manifest.js';
-import { getMemoryLimit, loadTimeoutMs, takeLastLines } from '../tarantool-script.js';
+import { buildScriptEnvironment, getMemoryLimit, loadTimeoutMs, takeLastLines } from '../tarantool-script.js';
 
 /** The status is read from memory. But the replica replies to nothing while it builds an index for a release. */
 const statusTimeoutMs = 300_000;
@@ -57,10 +57,13 @@ export class ArchiveReplica {
   #errorOutput = '';
   #exitReason: string | undefined;
 
-  static spawn(tarantool: TarantoolBinary, folder: string): ArchiveReplica {
+  static spawn(
+    tarantool: TarantoolBinary,
+    { folder, project }: { folder: string; project: string },
+  ): ArchiveReplica {
     const script = join(bundledApplicationDir, 'archive/replica.lua');
     // In a process group of its own, it does not get the Ctrl-C of the terminal. The command stops it.
-    const options = { cwd: folder, env: toNodeEnvironment(process.env), detached: true };
+    const options = { cwd: folder, env: buildScriptEnvironment(project), detached: true };
     return new ArchiveReplica(spawn(resolve(tarantool.path), [script], options));
   }
 

@@ -27,10 +27,11 @@ export function listRoutes(generations: readonly Generation[], damaged: Readonly
     const usableSegments = generation.segments.filter(({ path }) => !damaged.has(path));
     for (const base of generation.bases) {
       const segments = takeRun(usableSegments, base.firstSegment);
-      const last = segments.at(-1);
-      if (damaged.has(base.folder) || last === undefined || last.untilMs < base.timeMs) continue;
+      // Later segments have earlier times only if the clock has gone back.
+      const last = segments.findLast(({ untilMs }) => untilMs >= base.timeMs);
+      if (damaged.has(base.folder) || last === undefined) continue;
 
-      const isOpen = last === newestSegment;
+      const isOpen = segments.at(-1) === newestSegment;
       routes.push({ generation: generation.number, base, segments, untilMs: last.untilMs, isOpen });
     }
   }
@@ -46,19 +47,22 @@ function takeRun(segments: readonly Segment[], first: number): readonly Segment[
 
 /** Returns the route with the least to replay until a time, or undefined if no route leads there. */
 export function findRouteTo(routes: readonly Route[], timeMs: number): Route | undefined {
-  return routes.findLast(
-    ({ base, untilMs, isOpen }) => base.timeMs <= timeMs && (timeMs <= untilMs || isOpen),
-  );
+  const leadsThere = ({ base, untilMs, isOpen }: Route) =>
+    base.timeMs <= timeMs && (timeMs <= untilMs || isOpen);
+  // After a base of a later time, the clock must have gone back. The log of an earlier base shows that step to the replay.
+  const firstLater = routes.findIndex(({ base }) => base.timeMs > timeMs);
+  const earlierRoutes = firstLater === -1 ? routes : routes.slice(0, firstLater);
+  return earlierRoutes.findLast(leadsThere) ?? routes.findLast(leadsThere);
 }
 
 /** Returns the periods that the routes can restore, oldest first. */
 export const listPeriods = (routes: readonly Route[]): Period[] =>
   joinPeriods(routes.map(({ base, untilMs }) => ({ fromMs: base.timeMs, untilMs })));
 
-/** Joins the periods that overlap or touch. They must be ordered by their beginnings. */
+/** Joins the periods that overlap or touch. */
 export function joinPeriods(periods: readonly Period[]): Period[] {
   const joined: Period[] = [];
-  for (const period of periods) {
+  for (const period of periods.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const previous = joined.at(-1);
     const touches = previous !== undefined && period.fromMs <= previous.untilMs + 1;
     if (touches) joined.splice(-1, 1, { ...previous, untilMs: Math.max(previous.untilMs, period.untilMs) });
@@ -72,24 +76,4 @@ export function findNearestTime(periods: readonly Period[], timeMs: number): num
   const candidates = periods.map(({ fromMs, untilMs }) => Math.min(Math.max(timeMs, fromMs), untilMs));
   const [nearest] = candidates.toSorted((a, b) => Math.abs(a - timeMs) - Math.abs(b - timeMs));
   return nearest;
-}
-
-/**
- * Returns the files and folders that no time from `cutoffMs` on needs. The newest base and its log always stay. Bases come before their
- * segments, so that a removal which is interrupted leaves no base without its log.
- */
-export function findExpiredPaths(generations: readonly Generation[], cutoffMs: number): string[] {
-  const routes = listRoutes(generations, new Set());
-  const routeToCutoff = findRouteTo(routes, cutoffMs);
-  const oldestNeeded = routeToCutoff ?? routes.find(({ base }) => base.timeMs > cutoffMs);
-  if (oldestNeeded === undefined) return [];
-
-  const { firstSegment } = oldestNeeded.base;
-  return generations.flatMap(({ number, folder, bases, segments }) => {
-    if (number < oldestNeeded.generation) return [folder];
-    if (number > oldestNeeded.generation) return [];
-    const expiredBases = bases.filter((base) => base.firstSegment < firstSegment);
-    const expiredSegments = segments.filter((segment) => segment.number < firstSegment);
-    return [...expiredBases.map((base) => base.folder), ...expiredSegments.map(({ path }) => path)];
-  });
 }

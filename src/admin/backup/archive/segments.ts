@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { OperatorError } from '../../../base/errors.js';
 import { checksumLength, listFolder, type Segment } from './layout.js';
-import { findEndOfBlocks, findFirstBlock } from './log-blocks.js';
+import { findFirstBlock, scanBlocks } from './log-blocks.js';
 
 /*
  * A segment is a copy of the next blocks of a log of the anonymous replica. Its header has one more line than that of its source, which
@@ -30,6 +30,17 @@ export class BrokenLogError extends OperatorError {
   }
 }
 
+/** A log of the replica has a block that does not match its checksum. */
+export class DamagedLogError extends BrokenLogError {
+  readonly damage: string;
+
+  constructor(path: string) {
+    const damage = `${path} is damaged`;
+    super(damage);
+    this.damage = damage;
+  }
+}
+
 const logNamePattern = /^\d{20}\.xlog$/;
 const positionPattern = /^Source: (\d{20}\.xlog) (\d+)$/m;
 
@@ -38,7 +49,7 @@ export const computeChecksum = (content: Buffer): string =>
 
 /**
  * Yields what the replica's logs have after the segment `last`, or all of it: one piece for each log. Throws BrokenLogError if these logs
- * do not continue that segment.
+ * do not continue that segment, and DamagedLogError after the last block before any damage.
  */
 export async function* readNewPieces(
   replicaFolder: string,
@@ -57,18 +68,19 @@ export async function* readNewPieces(
 
     const offset = source === start?.source ? start.offset : 0;
     if (offset > log.length) throw new BrokenLogError(`${path} has become shorter`);
-    const piece = cutPiece(log, { source, offset });
+    const { end, isDamaged } = scanBlocks(log, offset);
+    const piece = cutPiece(log, { source, offset, end });
     if (piece !== null) yield piece;
+    if (isDamaged) throw new DamagedLogError(path);
   }
 }
 
-/** Returns the complete blocks of a log from a position on, or null if there are none. */
-function cutPiece(log: Buffer, { source, offset }: LogPosition): LogPiece | null {
+/** Returns the blocks of a log from a position until the offset `end`, or null if there are none. */
+function cutPiece(log: Buffer, { source, offset, end }: LogPosition & { end: number }): LogPiece | null {
   const firstBlock = findFirstBlock(log);
   if (firstBlock === null) return null;
   const start = Math.max(firstBlock, offset);
-  const end = findEndOfBlocks(log, start);
-  if (end === start) return null;
+  if (end <= start) return null;
 
   const sourceHeader = log.toString('latin1', 0, firstBlock).trimEnd();
   const header = Buffer.from(`${sourceHeader}\nSource: ${source} ${end}\n\n`, 'latin1');

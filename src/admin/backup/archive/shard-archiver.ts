@@ -1,6 +1,7 @@
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { getErrorMessage, OperatorError } from '../../../base/errors.js';
 import type { TarantoolBinary } from '../../../node-setup/tarantool-binary.js';
+import type { ArchiveGap } from '../../../tarantool/archive-status.js';
 import type { NodeSteps } from '../../node-steps.js';
 import type { ArchivedShard, ArchiveMark } from '../../steps/step-results.js';
 import { explainFileError } from '../scratch-copy.js';
@@ -10,7 +11,7 @@ import { getWorkFolder, listFolder, listGenerations, type ShardLocation } from '
 import { toMilliseconds } from './moment.js';
 import { FailureReport, repeat } from './repeat.js';
 import { ArchiveReplica, type ReplicaSettings } from './replica.js';
-import { findExpiredPaths } from './routes.js';
+import { findOldestKeptRoute, listPathsBefore } from './retention.js';
 import { BrokenLogError } from './segments.js';
 
 /* Keeps the archive of a replica set: has the leader write marks, and runs an anonymous replica, which it restarts after any failure. */
@@ -28,6 +29,7 @@ export interface ShardArchiverOptions {
   readonly shard: NodeSteps['shards']['all'][number];
   readonly nodes: NodeSteps;
   readonly tarantool: TarantoolBinary;
+  readonly project: string;
   readonly keepMs: number;
   /** Returns the nodes to replicate from. */
   readonly listSources: () => ReplicaSettings['nodes'];
@@ -35,6 +37,7 @@ export interface ShardArchiverOptions {
   readonly assertSameCluster: () => Promise<void>;
   /** Returns the newest time that the whole archive can restore, in microseconds, if that is known. */
   readonly getRestorableUntil: () => number | undefined;
+  readonly getGap: () => ArchiveGap | undefined;
   readonly onMark: (mark: ArchiveMark) => Promise<void>;
   readonly onBase: (timeMs: number) => Promise<void>;
   readonly report: (text: string) => void;
@@ -46,6 +49,7 @@ export class ShardArchiver {
   readonly #replicaFailures: FailureReport;
   #writtenMark: ArchiveMark | undefined;
   #archivedUntil: number | undefined;
+  #keptSinceMs = 0;
   #failedLoads = 0;
 
   constructor(options: ShardArchiverOptions) {
@@ -57,6 +61,11 @@ export class ShardArchiver {
   /** The time of the newest mark that can be restored, in microseconds. */
   get archivedUntil(): number | undefined {
     return this.#archivedUntil;
+  }
+
+  /** The times before this one have expired. */
+  get keptSinceMs(): number {
+    return this.#keptSinceMs;
   }
 
   /** Resolves when the signal has aborted, and the last segment is closed. Reports all failures, and never rejects. */
@@ -82,8 +91,8 @@ export class ShardArchiver {
   }
 
   async #writeMark({ dataId }: ArchivedShard, { onOtherData }: { onOtherData: () => void }): Promise<void> {
-    const { nodes, shard, getRestorableUntil, onMark } = this.#options;
-    const request = { dataId, archivedUntil: getRestorableUntil() };
+    const { nodes, shard, getRestorableUntil, getGap, onMark } = this.#options;
+    const request = { dataId, archivedUntil: getRestorableUntil(), gap: getGap() };
     const { result: mark } = await nodes.runOnLeader(shard, 'archive.mark', request);
     if (mark === null) return onOtherData();
 
@@ -94,12 +103,12 @@ export class ShardArchiver {
 
   /** Runs the replica until it fails. If it can never go on, removes its files, so that the next run begins a new generation. */
   async #runReplica(identity: ArchivedShard, signal: AbortSignal): Promise<void> {
-    const { location, tarantool, keepMs, listSources, onBase, report } = this.#options;
+    const { location, tarantool, project, keepMs, listSources, onBase, report } = this.#options;
     // On a full disk, this can make room for the replica.
     await this.#removeExpiredFiles();
     await assertFreeSpace(location.folder);
     const { writer, hasData } = await this.#openGeneration();
-    const replica = ArchiveReplica.spawn(tarantool, writer.replicaFolder);
+    const replica = ArchiveReplica.spawn(tarantool, { folder: writer.replicaFolder, project });
     const stopReplica = () => void replica.stop();
     signal.addEventListener('abort', stopReplica);
     try {
@@ -117,7 +126,7 @@ export class ShardArchiver {
         getWrittenMark: () => this.#writtenMark,
         onArchived: (markAt) => this.#noteArchived(markAt),
         onBase,
-        onSegments: () => this.#removeExpiredFiles(),
+        onFiles: () => this.#removeExpiredFiles(),
       }).run();
     } catch (error) {
       if (!(error instanceof BrokenLogError)) throw error;
@@ -171,9 +180,14 @@ export class ShardArchiver {
   async #removeExpiredFiles(): Promise<void> {
     if (this.#writtenMark === undefined) return;
     const { location, keepMs } = this.#options;
-    const nowMs = toMilliseconds(this.#writtenMark.at);
-    const paths = findExpiredPaths(await listGenerations(location), nowMs - keepMs);
-    for (const path of paths) await rm(path, { recursive: true, force: true });
+    const retention = { keepMs, leaderTimeMs: toMilliseconds(this.#writtenMark.at), hostTimeMs: Date.now() };
+    const generations = await listGenerations(location);
+    const oldestKept = findOldestKeptRoute(generations, retention);
+    if (oldestKept === undefined) return;
+
+    this.#keptSinceMs = Math.min(oldestKept.base.timeMs, retention.hostTimeMs);
+    for (const path of listPathsBefore(generations, oldestKept))
+      await rm(path, { recursive: true, force: true });
   }
 }
 

@@ -70,3 +70,23 @@ test(
     expect(findCommittedKeys(writes)).toEqual([1, 2, 5]);
   },
 );
+
+test('nothing after a missing row is committed', needs('Tarantool 3'), () => {
+  const writes = `sync:insert({1}) async:insert({2}) sync:insert({3})
+    local xlog, rows = require('xlog'), {}
+    for _, row in xlog.pairs(log) do
+      if row.BODY.space_id ~= async.id then table.insert(rows, row) end
+    end
+    xlog.pairs = function() return ipairs(rows) end`;
+  expect(findCommittedKeys(writes)).toEqual([1]);
+});
+
+test('a transaction over memtx and vinyl is replayed', needs('Tarantool 3'), () => {
+  const writes = `local vinyl = box.schema.space.create('vinyl', {engine = 'vinyl'})
+    vinyl:create_index('primary')
+    box.snapshot()
+    log = ('%020d.xlog'):format(box.info.signature)
+    local function insert(space, id) return {HEADER = {type = 'INSERT'}, BODY = {space_id = space.id, tuple = {id}}} end
+    require('archive.statements').run({rows = {insert(async, 1), insert(vinyl, 2), insert(sync, 3)}})`;
+  expect(findCommittedKeys(writes)).toEqual([1, 2, 3]);
+});

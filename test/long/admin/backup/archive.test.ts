@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -125,17 +125,32 @@ describe('an archive', needs('Tarantool 3'), () => {
     needs('Tarantool 3', 'rclone'),
     async () => {
       const archive = startArchive(cluster(), folder());
-      const recipe = /^rclone (.+) \/var\S+ remote:\S+$/m.exec(await readFile('docs/archive.md', 'utf8'));
-      const options = (recipe?.[1] ?? '').replaceAll("'", '').split(' ');
-      const copy = () => promisify(execFile)('rclone', [...options, folder(), folder('remote')]);
+      const [recipe = ''] = /^archive=[^`]+/m.exec(await readFile('docs/archive.md', 'utf8')) ?? [];
+      function copy(source = folder()) {
+        const script = recipe
+          .replace('/var/backups/employees', source)
+          .replace('remote:employees', folder('remote'));
+        return promisify(execFile)('sh', ['-c', script]);
+      }
       await copy();
       await lua(`box.space.employees:update(1, {{'=', 'position', 'Copied'}})`);
       await waitUntilArchived(cluster());
       await stopArchive(archive);
       await copy();
 
-      expect(await readdir(folder('remote'))).not.toContain('.work');
-      const newest = { folder: folder('remote'), moment: { kind: 'newest' } } as const;
+      // A new disk: first empty, and then with another archive of the same cluster.
+      await mkdir(folder('new disk'));
+      await expect(copy(`"${folder('new disk')}"`)).rejects.toThrow('archive.id');
+      const next = startArchive(cluster(), folder('new disk'));
+      await next.waitForOutput(/New base/, 60_000);
+      await stopArchive(next);
+      await copy(`"${folder('new disk')}"`);
+
+      const copies = (await readdir(folder('remote'))).toSorted();
+      expect(copies).toHaveLength(2);
+      const firstCopy = folder(`remote/${copies[0]}`);
+      expect(await readdir(firstCopy)).not.toContain('.work');
+      const newest = { folder: firstCopy, moment: { kind: 'newest' } } as const;
       expect(await evaluateInArchive(cluster(), newest, 'box.space.employees:get(1).position')).toBe(
         'Copied',
       );

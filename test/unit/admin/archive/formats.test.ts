@@ -1,21 +1,49 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { formatSegmentName, parseSegmentName } from '../../../../src/admin/backup/archive/layout.js';
-import { findEndOfBlocks, findFirstBlock } from '../../../../src/admin/backup/archive/log-blocks.js';
+import { computeCrc, findFirstBlock, scanBlocks } from '../../../../src/admin/backup/archive/log-blocks.js';
 import { formatPosition, parsePosition } from '../../../../src/admin/backup/archive/moment.js';
 
 const header = Buffer.from('XLOG\n0.13\nVClock: {}\n\n');
 const endOfLog = Buffer.from('d510aded', 'hex');
 
+function encodeNumber(value: number): Buffer {
+  if (value < 0x80) return Buffer.of(value);
+  if (value < 0x100) return Buffer.of(0xcc, value);
+  const [tag, digits] = value < 0x10000 ? ['cd', 4] : ['ce', 8];
+  return Buffer.from(tag + value.toString(16).padStart(digits, '0'), 'hex');
+}
+
 /** A block whose rows look like markers of blocks. */
 function createBlock(rowBytes: number): Buffer {
-  const block = Buffer.alloc(19 + rowBytes, 'd5ba0bab', 'hex');
-  if (rowBytes < 0x80) block.writeUInt8(rowBytes, 4);
-  else if (rowBytes < 0x100) block.set([0xcc, rowBytes], 4);
-  else if (rowBytes < 0x10000) block.writeUIntBE(0xcd0000 + rowBytes, 4, 3);
-  else block.writeUIntBE(0xce00000000 + rowBytes, 4, 5);
-  return block;
+  const marker = Buffer.from('d5ba0bab', 'hex');
+  const rows = Buffer.alloc(rowBytes, marker);
+  const fields = Buffer.concat([marker, ...[rowBytes, 0, computeCrc(rows)].map(encodeNumber)]);
+  const paddingBytes = 18 - fields.length;
+  return Buffer.concat([fields, Buffer.of(0xa0 + paddingBytes), Buffer.alloc(paddingBytes), rows]);
 }
+
+test('a changed bit in the marker, the length or the rows of any block is found', () => {
+  const sizes = fc.array(fc.integer({ min: 1, max: 300 }), { maxLength: 2 });
+  const changed = createBlock(40);
+  const offset = fc.oneof(fc.nat(4), fc.integer({ min: 19, max: changed.length - 1 }));
+  const shape = fc.record({ before: sizes, after: sizes, offset, bit: fc.nat(7), isClosed: fc.boolean() });
+  fc.assert(
+    fc.property(shape, (drawn) => {
+      const intact = Buffer.concat([header, ...drawn.before.map(createBlock)]);
+      const log = Buffer.concat([
+        intact,
+        changed,
+        ...drawn.after.map(createBlock),
+        ...(drawn.isClosed ? [endOfLog] : []),
+      ]);
+      const position = intact.length + drawn.offset;
+      log.writeUInt8(log.readUInt8(position) ^ (1 << drawn.bit), position);
+      expect(scanBlocks(log)).toEqual({ end: intact.length, isDamaged: true });
+    }),
+    { numRuns: 400 },
+  );
+});
 
 test('a log that is cut anywhere ends after its last complete block', () => {
   const rowBytes = fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 65_530, max: 65_540 }));
@@ -31,7 +59,7 @@ test('a log that is cut anywhere ends after its last complete block', () => {
         expectedEnd += block.length;
       }
       expect(findFirstBlock(log)).toBe(header.length);
-      expect(findEndOfBlocks(log, header.length)).toBe(expectedEnd);
+      expect(scanBlocks(log)).toEqual({ end: expectedEnd, isDamaged: false });
     }),
   );
 });

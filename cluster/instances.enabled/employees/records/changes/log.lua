@@ -17,6 +17,7 @@ local fiber = require('fiber')
 local internal_spaces = require('records.storage.internal_spaces')
 local leadership = require('replicaset.leadership')
 local msgpack = require('msgpack')
+local trusted_clock = require('replicaset.trusted_clock')
 
 local log = {
     -- No declared space can have this name.
@@ -83,8 +84,20 @@ function log.names()
     end, log.index(), ''
 end
 
+-- The time of the newest entry of any space, in seconds; nil if there is none.
+function log.find_newest_time()
+    if log.index() == nil then
+        return nil
+    end
+    local newest
+    for name in log.names() do
+        newest = math.max(newest or 0, tonumber(log.last(name).at) / 1e6)
+    end
+    return newest
+end
+
 local function now()
-    return math.floor(1e6 * fiber.time())
+    return math.floor(1e6 * trusted_clock.now_cached())
 end
 
 -- Adds an entry in the open transaction, which must commit before any other does. Returns its number.

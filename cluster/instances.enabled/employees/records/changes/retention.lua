@@ -1,17 +1,17 @@
 -- Limits the change log by age, rows and bytes: the leader removes the oldest entries. An entry is the position from which
 -- the next one is read, so it has the age of the next one, and the newest entry of a space stays.
-local fiber = require('fiber')
 local indexes = require('records.catalog.indexes')
 local leadership = require('replicaset.leadership')
 local log = require('records.changes.log')
 local recorder = require('records.changes.recorder')
 local slices = require('records.storage.slices')
 local sweeper = require('records.storage.sweeper')
+local trusted_clock = require('replicaset.trusted_clock')
 
 -- A job of storage/sweeper.lua.
 local retention = {condition = log.has_grown}
 
--- Seconds. A laptop that slept overnight can continue, and a leader whose clock is hours ahead removes nothing recent.
+-- Seconds. A laptop that slept overnight can continue.
 local DEFAULT_TTL = 86400
 -- About 20 MB with the rows of the example; 20 s of the fastest writes through a gateway.
 local DEFAULT_MAX_ROWS = 200000
@@ -52,7 +52,7 @@ local function expired()
     end
     -- Above the limits.
     local rows, bytes = space:len() - settings.max_rows, tonumber(space:bsize()) - settings.max_bytes
-    local expired_at = 1e6 * (fiber.time() - settings.ttl)
+    local expired_at = 1e6 * (trusted_clock.earliest() - settings.ttl)
     local slice = slices.start()
     while #queues > 0 and #found < MAX_BATCH and (#found < MIN_BATCH or not slice:is_over()) do
         local oldest = queues[1]

@@ -2,10 +2,10 @@
 local admission = require('replicaset.joins.admission')
 local archive_mark = require('records.storage.archive_mark')
 local buckets = require('records.catalog.buckets')
-local clock = require('clock')
 local leadership = require('replicaset.leadership')
 local own_file = require('records.releases.own_file')
 local steps = require('records.operator.steps')
+local trusted_clock = require('replicaset.trusted_clock')
 local vshard = require('records.catalog.vshard')
 
 local archive = {}
@@ -56,7 +56,7 @@ end)
 
 -- Writes a mark. Returns its time, a position in the log of this node that includes its confirmation, and the state of the sharding.
 -- Returns nil, and writes nothing, if the archive has identified other data.
----@param request {dataId: string, archivedUntil: integer?}
+---@param request {dataId: string, archivedUntil: integer?, gap: table?}
 archive.mark = steps.writing_on_leader(function(request)
     if request.dataId ~= get_data_id() then
         return nil
@@ -64,9 +64,14 @@ archive.mark = steps.writing_on_leader(function(request)
     admission.wait()
 
     box.begin({is_sync = true})
-    local at = math.floor(1e6 * clock.time())
+    local at = math.floor(1e6 * trusted_clock.now())
     local previous = archive_mark.read() or {archived_until = at}
-    local mark = {at = at, archived_until = request.archivedUntil or previous.archived_until, declaration = own_file.hash}
+    local mark = {
+        at = at,
+        archived_until = request.archivedUntil or previous.archived_until,
+        declaration = own_file.hash,
+        gap = request.gap,
+    }
     box.space._schema:replace({archive_mark.KEY, mark})
     leadership.commit()
     return {at = at, nodeId = box.info.id, lsn = box.info.lsn, hasBuckets = has_buckets(), weights = read_weights()}

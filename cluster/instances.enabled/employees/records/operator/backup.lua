@@ -9,6 +9,7 @@ local fio = require('fio')
 local leadership = require('replicaset.leadership')
 local shard = require('records.sharding.shard')
 local steps = require('records.operator.steps')
+local trusted_clock = require('replicaset.trusted_clock')
 local vshard = require('records.catalog.vshard')
 
 -- The command renews the lease every second.
@@ -140,7 +141,7 @@ backup.snapshot = with_lease(function(lease)
     wait_for_moves(lease)
     steps.wait_until(is_no_snapshot_running, SNAPSHOT_TIMEOUT_SECONDS, 'another snapshot is still being written after %d s')
 
-    local time = fiber.time()
+    local time = trusted_clock.now()
     local ok, err = pcall(box.snapshot)
     if not has_kept_leading(lease) then
         return nil

@@ -10,6 +10,7 @@ local archive_mark = {
 ---@field at integer When the mark was written.
 ---@field archived_until integer The time of the newest mark in the archive. Until the archive has one, the time of the first mark.
 ---@field declaration string The hash of the spaces that the leader served.
+---@field gap {count: integer, from: string, to: string}? How many periods the archive cannot restore, and the newest of them.
 
 -- Returns nil if the cluster has no archive.
 ---@return ArchiveMark?

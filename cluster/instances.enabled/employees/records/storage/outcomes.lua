@@ -11,6 +11,7 @@ local msgpack = require('msgpack')
 local ownership = require('records.catalog.ownership')
 local internal_spaces = require('records.storage.internal_spaces')
 local sweeper = require('records.storage.sweeper')
+local trusted_clock = require('replicaset.trusted_clock')
 
 local outcomes = {
     -- Limits the rows that a write returns. The WAL has them twice, as rows and as the outcome, and followers
@@ -76,7 +77,7 @@ end
 -- Returns `applied_at` for the next write: the wall clock in milliseconds, but above all earlier values. The caller
 -- must not yield before the commit, so that the WAL has the writes in this order.
 function outcomes.next_applied_at()
-    local now = math.floor(clock.time() * 1000)
+    local now = math.floor(trusted_clock.now() * 1000)
     -- `last_applied_at` covers unconfirmed outcomes, which can be invisible.
     last_applied_at = math.max(now, last_applied_at + 1, newest_applied_at() + 1)
     return last_applied_at

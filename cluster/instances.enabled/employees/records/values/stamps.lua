@@ -1,12 +1,12 @@
 -- Automatic timestamps, for the fields that are declared with `default: now` or `on_update: now`. They have whole milliseconds, so
 -- that clients can send them back unchanged for optimistic locking. `field.type.at(ms)` makes the stored value for a time.
-local fiber = require('fiber')
+local trusted_clock = require('replicaset.trusted_clock')
 
 local stamps = {}
 
--- Returns the milliseconds since 1970. fiber.time() advances only at a yield, so all rows of a memtx transaction get one time.
+-- Returns the milliseconds since 1970. The time advances only at a yield, so all rows of a memtx transaction get one time.
 local function now_ms()
-    return math.floor(1000 * fiber.time())
+    return math.floor(1000 * trusted_clock.now_cached())
 end
 
 -- Returns the value to store in an existing row that lacks the field. `field.implied` comes first: it is the default that clients

@@ -1,0 +1,61 @@
+import { formatDuration } from '../../base/format-duration.js';
+import { type ClusterFacts, type DiagnosedNode, listDiagnosedNodes } from './cluster-facts.js';
+import { type CheckVerdict, type DeploymentCheck, error, ok, warning } from './findings.js';
+
+// Tarantool measures replication lag with the clocks of two nodes, so a difference between these clocks (skew) looks like lag.
+
+/** More skew is a warning: the gateway does not read from a replica that seems to lag by more than this time. */
+const skewWarningMs = 1_000;
+/** More skew is an error: a starting node that seems to lag by more than this time (`replication.sync_lag`) stays out of elections. */
+const skewErrorMs = 10_000;
+/** A clock that has been corrected can step again, so its step is reported for a while. */
+const stepMemorySeconds = 3_600;
+
+const fix = 'synchronize all machines by NTP (chrony, systemd-timesyncd)';
+
+export const clockCheck: DeploymentCheck<ClusterFacts> = {
+  rule: `The clocks of the nodes and of this machine differ by at most ${skewWarningMs / 1000} s, and do not step.`,
+  run: (facts) => {
+    const nodes = listDiagnosedNodes(facts);
+    return [...checkSkews(nodes), ...nodes.flatMap(checkTrust)];
+  },
+};
+
+function checkSkews(nodes: readonly DiagnosedNode[]): readonly CheckVerdict[] {
+  // The clock of each node is ahead of this machine's by `aheadMs` ± `withinMs`.
+  const skews = nodes.flatMap(({ name, skew }) => (skew === null ? [] : [{ name, ...skew }]));
+  if (skews.length === 0) return [];
+
+  const problems = skews.flatMap(({ name, aheadMs, withinMs }): readonly CheckVerdict[] => {
+    const minSkewMs = Math.abs(aheadMs) - withinMs;
+    if (minSkewMs <= skewWarningMs) return [];
+    const direction = aheadMs > 0 ? 'ahead of' : 'behind';
+    const text = `the clock of ${name} is ${Math.round(Math.abs(aheadMs))} ms ${direction} this machine's`;
+    return [minSkewMs > skewErrorMs ? error(text, fix) : warning(text, fix)];
+  });
+  if (problems.length > 0) return problems;
+
+  const maxSkewMs = Math.max(...skews.map(({ aheadMs, withinMs }) => Math.abs(aheadMs) + withinMs));
+  return [ok(`at most ${Math.ceil(maxSkewMs)} ms`)];
+}
+
+function checkTrust({ name, diagnosis: { clock } }: DiagnosedNode): readonly CheckVerdict[] {
+  if (clock === undefined) return [];
+  const { isInDoubt, correctionSeconds, lastStep } = clock;
+  if (isInDoubt) {
+    const text = `${name} has not confirmed its clock since its start, so expiry, schedules and delayed tasks wait`;
+    return [
+      warning(
+        text,
+        'if that clock is right, wait for a majority of the nodes, or two minutes on a single node',
+      ),
+    ];
+  }
+  if (correctionSeconds !== 0) {
+    const difference = `${formatDuration(Math.abs(correctionSeconds))} ${correctionSeconds < 0 ? 'ahead' : 'behind'}`;
+    return [warning(`${name} does not use its clock, which is ${difference}`, fix)];
+  }
+  if (lastStep === undefined || lastStep.age > stepMemorySeconds) return [];
+  const step = `${formatDuration(Math.abs(lastStep.seconds))} ${lastStep.seconds > 0 ? 'ahead' : 'back'}`;
+  return [warning(`the clock of ${name} stepped ${step}, ${formatDuration(lastStep.age)} ago`, fix)];
+}
