@@ -25,7 +25,7 @@ fails, 2 for invalid arguments. Ctrl-C ends the faults early; recovery and check
 
 export const usage = {
   chaos: `Usage: npm run chaos -- [--minutes M] [--seed N] [--faults LIST] [--starve N] [--archive]
-                        [--tasks] [--json FILE] [--keep DIR]
+                        [--tasks] [--clocks] [--json FILE] [--keep DIR]
 
 Starts three nodes with a proxy on each link, a gateway and its clients, injects faults, and
 compares the responses that the clients received with the final state of the nodes.
@@ -42,6 +42,8 @@ ${Object.entries(faultDescriptions)
                  and restores all nodes, and restores 20 random moments. Needs Tarantool 3
   --tasks        also runs tasks that move money and call a receiver, on two more gateways,
                  which are killed and frozen now and then
+  --clocks       also steps the clocks of nodes and gateways, while rows expire. Includes
+                 --archive and --tasks, and needs libfaketime
 ${commonUsage}`,
   drill: `Usage: npm run drill -- [--kills N] [--signal NAME] [--seconds S] [--json FILE] [--keep DIR]
 
@@ -67,7 +69,7 @@ export function parseArguments(
 ): ChaosArguments | { readonly kind: 'help' } {
   const problems: string[] = [];
   const own = mode === 'chaos' ? ['minutes', 'seed', 'faults', 'starve'] : ['kills', 'signal', 'seconds'];
-  const flags = mode === 'chaos' ? ['archive', 'tasks'] : [];
+  const flags = mode === 'chaos' ? ['archive', 'tasks', 'clocks'] : [];
   const given = readOptions(args, { withValue: [...own, 'json', 'keep'], flags }, problems);
   if (given.has('help')) return { kind: 'help' };
   const plan: RunPlan =
@@ -78,8 +80,9 @@ export function parseArguments(
           seed: readInteger(given, 'seed', { usual: newSeed(), from: 0, to: maxSeed }, problems),
           kinds: readKinds(given.get('faults'), problems),
           busyProcesses: readInteger(given, 'starve', { usual: 0, from: 0, to: 64 }, problems),
-          hasArchive: given.has('archive'),
-          hasTasks: given.has('tasks'),
+          hasArchive: given.has('archive') || given.has('clocks'),
+          hasTasks: given.has('tasks') || given.has('clocks'),
+          stepsClocks: given.has('clocks'),
         }
       : {
           mode,

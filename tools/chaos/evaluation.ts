@@ -53,7 +53,7 @@ export function evaluate(run: Run): readonly Check[] {
       problems: [...run.deaths, ...run.logErrors.lines],
     },
     { name: 'failover', basis: `${run.faults.length} faults`, problems: run.problems },
-    ...(run.taskChecks ?? []),
+    ...run.taskChecks,
     ...(run.archive?.checks ?? []),
   ];
 }

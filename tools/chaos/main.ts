@@ -87,11 +87,9 @@ interface OpenOptions {
   readonly directory: string;
 }
 
-async function openTarget(
-  { mode }: RunPlan,
-  { terminal, shutdown, directory }: OpenOptions,
-): Promise<Target> {
+async function openTarget(plan: RunPlan, { terminal, shutdown, directory }: OpenOptions): Promise<Target> {
   const { signal } = shutdown;
+  const { mode } = plan;
   const running = mode === 'drill' ? await findRunningCluster(terminal, signal) : null;
   if (running !== null) {
     shutdown.onForced = () => running.cluster.recoverNow();
@@ -102,6 +100,7 @@ async function openTarget(
     tarantool,
     directory,
     links: mode === 'drill' ? 'direct' : 'proxied',
+    hasOwnClocks: plan.mode === 'chaos' && plan.stepsClocks,
   });
   return terminal.showProgress(`Starting three nodes of Tarantool ${tarantool.version}`, starting);
 }

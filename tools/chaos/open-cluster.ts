@@ -9,6 +9,7 @@ import { sectionOf, type Adjust, writeOperations } from '../testkit/private-conf
 import { waitFor } from '../testkit/wait-for.js';
 import { ledgerSpaces } from './clients/ledger.js';
 import { shopOperations, shopSpaces } from './clients/shop.js';
+import { holdSpaces } from './clocks/holds.js';
 import { RunningCluster, type TargetCluster } from './faults/running-cluster.js';
 import { paymentSpaces } from './tasks/payments.js';
 
@@ -18,7 +19,7 @@ export interface Target<Cluster extends TargetCluster = TargetCluster> {
   readonly configuration: Configuration;
 }
 
-/** Declares `departments`, to which employees refer, the spaces and operations of the shop, and the spaces of the ledger and the payments. */
+/** Declares `departments`, to which employees refer, the spaces and operations of the shop, and the spaces of the other trials. */
 export async function startPrivateCluster(
   options: Omit<PrivateClusterOptions, 'adjust'>,
 ): Promise<Target<PrivateCluster>> {
@@ -34,7 +35,7 @@ export async function startPrivateCluster(
 
 function declareSpaces(config: Parameters<Adjust>[0]): void {
   const spaces = sectionOf(config, 'roles_cfg', 'roles.records', 'spaces');
-  Object.assign(spaces, shopSpaces, ledgerSpaces, paymentSpaces);
+  Object.assign(spaces, shopSpaces, ledgerSpaces, paymentSpaces, holdSpaces);
   spaces['departments'] = {
     fields: [
       { name: 'id', type: 'unsigned' },

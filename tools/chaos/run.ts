@@ -14,11 +14,13 @@ import { findLogErrors } from '../testkit/log-errors.js';
 import { PrivateCluster } from '../testkit/private-cluster.js';
 import { SeededRandom } from '../testkit/random.js';
 import { waitFor } from '../testkit/wait-for.js';
+import { WallClocks } from '../testkit/wall-clocks.js';
 import { ArchiveTrial } from './archive/archive-trial.js';
 import { startClients } from './client-pool.js';
 import type { Action } from './checks/action.js';
 import { LiveLists } from './clients/live-lists.js';
 import { startLiveQueries } from './clients/live-queries.js';
+import { ClockTrial, gatewayHost } from './clocks/clock-trial.js';
 import { type DrillPlan, type RunContext, type TimelineEvent, runDrill } from './drill.js';
 import { findBrokenReads, readFinalState, removeRows } from './final-state.js';
 import { type InjectedFault, Injector } from './faults/injector.js';
@@ -34,6 +36,7 @@ export type RunPlan =
       readonly busyProcesses: number;
       readonly hasArchive: boolean;
       readonly hasTasks: boolean;
+      readonly stepsClocks: boolean;
     } & SchedulePlan)
   | ({ readonly mode: 'drill' } & DrillPlan);
 
@@ -79,15 +82,15 @@ export async function runFaults(options: RunOptions) {
     const queries = other && startLiveQueries([served.url, other.url], load.clients.counterId);
     releases.push(async () => queries?.stop());
     const trial = other && (await startArchiveTrial(options, other, releases));
-    const taskTrial = await startTaskTrial(options, releases);
-    const injectingIntoNodes = injectFaults(options, load);
-    const injecting = taskTrial?.disturbDuring(injectingIntoNodes) ?? injectingIntoNodes;
+    const taskTrials = await startTaskTrials(options, releases);
+    let injecting = injectFaults(options, load);
+    for (const taskTrial of taskTrials) injecting = taskTrial.disturbDuring(injecting);
     const injected = await (trial?.disturbDuring(injecting) ?? injecting);
     const recovered = await recover(target, load);
     const feed = (await liveLists?.finish(served.createApi())) ?? null;
     const liveQueries = (await queries?.finish(served.client)) ?? [];
     const counts = await readFinalCounts(served);
-    const taskChecks = (await taskTrial?.finish()) ?? null;
+    const taskChecks = (await Promise.all(taskTrials.map(async (taskTrial) => taskTrial.finish()))).flat();
     const archive = (await trial?.finish((phase) => showPhase(options, phase))) ?? null;
     await releases.releaseAll();
     const { history, clients, api } = load;
@@ -153,12 +156,14 @@ async function startArchiveTrial(options: RunOptions, { client }: Served, releas
   return ArchiveTrial.start({ cluster, client, seed: plan.seed, signal, releases });
 }
 
-/** Resolves to null for a run without `--tasks`. */
-async function startTaskTrial({ plan, target: { cluster } }: RunOptions, releases: DisposeStack) {
-  if (plan.mode !== 'chaos' || !plan.hasTasks || !(cluster instanceof PrivateCluster)) return null;
-  const trial = new TaskTrial({ cluster, seed: plan.seed, releases });
-  await trial.start();
-  return trial;
+/** Resolves to the trials of `--tasks` and `--clocks`. */
+async function startTaskTrials({ plan, target: { cluster } }: RunOptions, releases: DisposeStack) {
+  if (plan.mode !== 'chaos' || !plan.hasTasks || !(cluster instanceof PrivateCluster)) return [];
+  const environment = plan.stepsClocks ? new WallClocks(cluster.directory).addHost(gatewayHost) : {};
+  const options = { cluster, seed: plan.seed, releases, environment };
+  const trials = [new TaskTrial(options), ...(plan.stepsClocks ? [new ClockTrial(options)] : [])];
+  for (const trial of trials) await trial.start();
+  return trials;
 }
 
 function showPhase({ progress }: RunOptions, phase: string): void {

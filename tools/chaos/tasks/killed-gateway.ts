@@ -15,6 +15,7 @@ interface GatewaySite {
   readonly project: string;
   readonly port: number;
   readonly receiverUrl: string;
+  readonly environment: Readonly<Record<string, string>>;
 }
 
 /** A gateway in a process of its own, which is killed or frozen now and then. */
@@ -31,13 +32,14 @@ export class KilledGateway {
   }
 
   async start(): Promise<void> {
-    const { project, port, receiverUrl } = this.#site;
+    const { project, port, receiverUrl, environment } = this.#site;
     const command = {
       name: 'task gateway',
       program: process.execPath,
       args: [bundledProgram, 'serve'],
       cwd: project,
       environment: {
+        ...environment,
         PORT: String(port),
         CLUSTER_CONFIG: join(project, 'config.yaml'),
         RATE_LIMIT: '0',

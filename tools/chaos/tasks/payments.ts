@@ -30,10 +30,11 @@ export const orderPayment = mutation(
   () => true,
 );`;
 
-export const readPaymentState = `return {
+export const readPaymentState = `local queue = box.space['records.tasks'].index.queue
+return {
   balances = box.space.purses:pairs():map(function(row) return row[2] end):totable(),
   numbers = box.space.payments:pairs():map(function(row) return row[2] end):totable(),
-  tasks = box.space['records.tasks']:count(),
+  tasks = queue:count('pay') + queue:count('countPayment'),
 }`;
 export const paymentStateSchema = z.object({
   balances: z.array(z.number()),

@@ -1,32 +1,18 @@
-import { once } from 'node:events';
-import { copyFile, mkdir } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import { join } from 'node:path';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { DisposeStack } from '../../../src/base/dispose-stack.js';
-import { findFreePorts } from '../../testkit/free-ports.js';
-import type { PrivateCluster } from '../../testkit/private-cluster.js';
-import { writeOperations } from '../../testkit/private-config.js';
 import { SeededRandom } from '../../testkit/random.js';
 import { waitFor } from '../../testkit/wait-for.js';
 import type { Check } from '../checks/check.js';
-import { KilledGateway } from './killed-gateway.js';
+import type { KilledGateway } from './killed-gateway.js';
 import { checkPayments, paymentOperations, paymentStateSchema, readPaymentState } from './payments.js';
+import { sendMutation, startTaskProject, type TrialOptions } from './task-project.js';
 
 const clientCount = 4;
 const orderPauseMs = 40;
-/** A client gives up a frozen gateway after this time, and asks the other one. */
-const orderTimeoutMs = 1_000;
 /** The receiver responds slowly, so that each fault meets running tasks. */
 const receiverDelayMs = 100;
 /** Enough for a lease, and for the backoffs after several failed attempts. */
 const drainTimeoutMs = 120_000;
-
-interface TrialOptions {
-  readonly cluster: PrivateCluster;
-  readonly seed: number;
-  readonly releases: DisposeStack;
-}
 
 /** Orders payments from two gateways that run tasks, and that are killed and frozen during the faults of the nodes. */
 export class TaskTrial {
@@ -43,22 +29,14 @@ export class TaskTrial {
   }
 
   async start(): Promise<void> {
-    const { cluster, releases } = this.#options;
-    const project = join(cluster.directory, 'tasks');
-    await mkdir(project);
-    await copyFile(cluster.gatewayDefinition.path, join(project, 'config.yaml'));
-    await writeOperations(join(project, 'config.yaml'), paymentOperations);
-
-    const [receiverPort = 0, ...ports] = await findFreePorts(3);
-    await this.#startReceiver(receiverPort);
-    const receiverUrl = `http://127.0.0.1:${receiverPort}`;
-    this.#gateways = ports.map((port) => new KilledGateway({ project, port, receiverUrl }));
-    for (const gateway of this.#gateways) {
-      releases.push(() => gateway.stop());
-      await gateway.start();
-    }
-
-    releases.push(() => this.#released.abort());
+    const project = {
+      name: 'tasks',
+      operations: paymentOperations,
+      receive: this.#receive.bind(this),
+      gatewayCount: 2,
+    };
+    this.#gateways = await startTaskProject(project, this.#options);
+    this.#options.releases.push(() => this.#released.abort());
     this.#clients = Promise.all(Array.from({ length: clientCount }, () => this.#runClient()));
   }
 
@@ -102,17 +80,10 @@ export class TaskTrial {
     );
   }
 
-  async #startReceiver(port: number): Promise<void> {
-    const server = createServer((request, response) => {
-      const [, number, id = ''] = (request.url ?? '').split('/');
-      this.#calls.set(Number(number), [...(this.#calls.get(Number(number)) ?? []), id]);
-      setTimeout(() => response.end(), receiverDelayMs);
-    });
-    this.#options.releases.push(() => {
-      server.closeAllConnections();
-      server.close();
-    });
-    await once(server.listen(port, '127.0.0.1'), 'listening');
+  #receive(request: IncomingMessage, response: ServerResponse): void {
+    const [, number, id = ''] = (request.url ?? '').split('/');
+    this.#calls.set(Number(number), [...(this.#calls.get(Number(number)) ?? []), id]);
+    setTimeout(() => response.end(), receiverDelayMs);
   }
 
   /** Repeats each order with its idempotency key, on the gateways in turn, until it is acknowledged. */
@@ -121,27 +92,12 @@ export class TaskTrial {
     while (!this.#ordersEnded.signal.aborted && !released.aborted) {
       const number = this.#orderCount;
       this.#orderCount += 1;
+      const order = `orderPayment(number: ${number}, idempotencyKey: "payment-${number}")`;
       let isAcknowledged = false;
       for (let turn = number; !isAcknowledged && !released.aborted; turn += 1) {
-        isAcknowledged = await sendOrder(this.#gateways[turn % this.#gateways.length]?.url ?? '', number);
+        isAcknowledged = await sendMutation(this.#gateways[turn % this.#gateways.length]?.url ?? '', order);
         await delay(orderPauseMs);
       }
     }
-  }
-}
-
-/** Resolves to true if the order is acknowledged. Never rejects. */
-async function sendOrder(url: string, number: number): Promise<boolean> {
-  const query = `mutation { orderPayment(number: ${number}, idempotencyKey: "payment-${number}") }`;
-  try {
-    const response = await fetch(`${url}/graphql`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ query }),
-      signal: AbortSignal.timeout(orderTimeoutMs),
-    });
-    return (await response.text()).includes('"orderPayment":true');
-  } catch {
-    return false;
   }
 }

@@ -26,6 +26,7 @@ test(
         busyProcesses: 0,
         hasArchive: true,
         hasTasks: false,
+        stepsClocks: false,
       },
       target: await startPrivateCluster({ tarantool, directory, links: 'proxied' }),
       directory,

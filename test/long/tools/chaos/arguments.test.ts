@@ -25,6 +25,7 @@ describe('The arguments of npm run chaos', () => {
       busyProcesses: 0,
       hasArchive: false,
       hasTasks: false,
+      stepsClocks: false,
     };
     expect(parse('chaos')).toEqual({ kind: 'run', plan, json: null, directory: null });
   });
@@ -51,6 +52,7 @@ describe('The arguments of npm run chaos', () => {
       busyProcesses: 8,
       hasArchive: true,
       hasTasks: false,
+      stepsClocks: false,
     };
     expect(parse('chaos', ...args)).toEqual({ kind: 'run', plan, json: 'a', directory: 'b' });
     expect(parse('chaos', '--faults', 'all')).toMatchObject({ plan: { kinds: faultKinds } });

@@ -129,7 +129,7 @@ export async function createRun(options: FixtureOptions = {}, changes: Partial<R
       buffer: none,
     },
     feed: null,
-    taskChecks: null,
+    taskChecks: [],
     archive: null,
     liveQueries: [],
     elections: 1,
