@@ -265,11 +265,12 @@ local function serve(request, options, hash, author, extras)
         space = step.space and step.space.name, author = author, presets = extras.presets,
         is_in_task_bucket = tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         apply = function()
+            local read_rejection = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
             if request.is_probe then
                 -- Raised, so that it is not stored.
                 error({status = 'rejected', code = 'KEY_UNUSED'}, 0)
             end
-            local outcome = reads ~= nil and repeated_reads.verify(reads, spaces.catalog(hash), is_vinyl)
+            local outcome = read_rejection
                 or step.authorize and step.authorize()
                 or tasks ~= nil and tasks_in_write.apply(tasks, write.bucket)
                 or steps.apply(step, {omits_rows = request.omits_rows})
