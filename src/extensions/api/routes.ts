@@ -25,6 +25,8 @@ interface RouteDeclaration<Path extends string, Written extends SpaceName> {
   readonly public?: boolean;
   /** For a public route: its HTML can submit a form, and it accepts requests from the pages of any origin. */
   readonly forms?: boolean;
+  /** The headers by which the handler identifies its caller, such as `x-api-key`. A retry with other values is refused. */
+  readonly callerHeaders?: readonly string[];
   /**
    * The permissions that the client needs, all of them. By default, it needs the permissions to read every space and
    * field, and to write the spaces in `writes`.

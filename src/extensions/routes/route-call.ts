@@ -33,7 +33,7 @@ export interface RouteRequest {
   readonly signal: AbortSignal;
 }
 
-interface RouteCall extends RouteMatch {
+interface RouteCall extends RouteMatch, Pick<CallOptions, 'decideErrorStatus'> {
   readonly request: RouteRequest;
   readonly context: CustomCallContext;
 }
@@ -41,12 +41,19 @@ interface RouteCall extends RouteMatch {
 interface CallOptions {
   readonly context: CustomOperationContext;
   readonly turns: TurnQueue;
+  /** Returns the status that the client would get for an error of the handler. */
+  readonly decideErrorStatus: (error: unknown) => number;
 }
 
 const isFailure = ({ status }: RouteResponse): boolean => status >= 400;
 
 /** True for a status that asks the client to send the same request again. */
-const isTemporaryFailure = ({ status }: RouteResponse): boolean => status === 429 || status >= 500;
+const isTemporaryFailure = (status: number): boolean => status === 429 || status >= 500;
+
+/** True for a status by which a handler refuses the sender. */
+const isRefusal = (status: number): boolean => status === 401 || status === 403;
+
+const hash = (data: Buffer | string): string => createHash('sha256').update(data).digest('base64');
 
 /** Resolves to the response once the writes have committed. Rejects with the errors of a custom mutation. */
 export async function callRoute(
@@ -56,7 +63,7 @@ export async function callRoute(
 ): Promise<RouteResponse> {
   const { route } = match;
   const context = createCallContext(route, options.context);
-  const call = { ...match, request, context };
+  const call = { ...match, request, context, decideErrorStatus: options.decideErrorStatus };
 
   const isGet = isSafeMethod(request.method);
   const operation = { ...route, root: isGet ? 'GetRoute' : 'Route', args: {} } as const;
@@ -78,15 +85,18 @@ export async function callRoute(
   );
 }
 
-/** Returns what a retry must have in common with the first request. Headers can differ, because senders sign each delivery anew. */
+/** Returns what a retry must have in common with the first request. Other headers can differ, because senders sign each delivery anew. */
 function describeRequest({ route, request, context }: RouteCall): Input {
-  const { method, url, body } = request;
+  const { method, url, headers, body } = request;
+  const callerValues = route.callerHeaders.map((name) => headers.get(name));
   return {
     method,
     target: url.pathname + url.search,
-    bodyHash: createHash('sha256').update(body).digest('base64'),
+    bodyHash: hash(body),
     // A response can be personal, even if its rows are not. The subject of a public route is only a network address.
     subject: route.isPublic ? null : context.identity.subject,
+    // The values are secrets. Without them the key is absent, so that a retry matches a request through version 0.6.0.
+    ...(callerValues.length > 0 && { callerHash: hash(JSON.stringify(callerValues)) }),
   };
 }
 
@@ -109,21 +119,17 @@ async function runHandler(
   return callWithDeadline(run, route, context);
 }
 
-function isUnauthenticated(result: Attempt<RouteResponse>['result']): boolean {
-  if ('value' in result) return result.value.status === 401;
-  return result.error instanceof OperationError && result.error.code === 'UNAUTHENTICATED';
-}
-
 /** Sends the write of an attempt to the leader, and resolves to the response of the first request with the idempotency key. */
 async function applyAttempt(
   { result, write }: Attempt<RouteResponse>,
-  { route, request, context }: RouteCall,
+  { route, request, context, decideErrorStatus }: RouteCall,
   idempotencyKey: string,
 ): Promise<RouteResponse> {
   const response = 'value' in result ? result.value : null;
-  // A sender that the handler has not authenticated must neither get a stored response nor use up a key.
-  if (isUnauthenticated(result)) return unwrap(result);
-  const canBeRetry = request.headers.has('idempotency-key');
+  const status = 'value' in result ? result.value.status : decideErrorStatus(result.error);
+  // A refused sender must neither get a stored response nor use up a key. With a fresh key, the leader only checks the reads.
+  const key = isRefusal(status) ? randomUUID() : idempotencyKey;
+  const canBeRetry = !isRefusal(status) && request.headers.has('idempotency-key');
   if (!canBeRetry && isEmpty(write)) return unwrap(result);
 
   const ownResponse = response === null ? undefined : encodeStoredResponse(response, randomUUID());
@@ -131,12 +137,12 @@ async function applyAttempt(
     ...write,
     response: ownResponse,
     // A temporary failure is not stored, so that a retry can succeed.
-    isProbe: response !== null && isTemporaryFailure(response),
+    isProbe: isRefusal(status) || isTemporaryFailure(status),
     isRepeatableByAnyone: route.isPublic,
   };
   let storedResponse: string | undefined;
   try {
-    const outcome = await context.store.write(fullWrite, idempotencyKey, route.name);
+    const outcome = await context.store.write(fullWrite, key, route.name);
     storedResponse = outcome.response;
   } catch (error) {
     if (error instanceof KeyUnusedError) return unwrap(result);

@@ -33,6 +33,8 @@ export interface Route
   readonly isPublic: boolean;
   /** True if its pages may submit forms, and if it accepts forms from any page. */
   readonly forms: boolean;
+  /** The headers that must be equal in a retry: in lower case, and sorted. */
+  readonly callerHeaders: readonly string[];
 }
 
 interface RouteProject {
@@ -46,6 +48,12 @@ const pathSchema = z.string("must be a path, such as '/invoices/:id'").superRefi
   if (problem !== null) context.addIssue(problem);
 });
 
+const headerNameProblem = "must be the name of a header, such as 'x-api-key'";
+const headerNameSchema = z
+  .string(headerNameProblem)
+  .regex(/^[\w!#$%&'*+.^`|~-]+$/, headerNameProblem)
+  .toLowerCase();
+
 function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) {
   const methods = z.array(buildChoiceSchema(routeMethods)).min(1, 'must not be empty');
   const declaration = z.strictObject({
@@ -53,6 +61,7 @@ function buildDeclarationSchema({ spaces, isSelectOnly = false }: RouteProject) 
     path: pathSchema,
     public: z.boolean('must be true or false').default(false),
     forms: z.boolean('must be true or false').default(false),
+    callerHeaders: z.array(headerNameSchema, "must be a list, such as ['x-api-key']").default([]),
     permission: permissionsSchema.optional(),
     rows: buildChoiceSchema(['all', 'visible']).optional(),
     cost: z.int().nonnegative().default(defaultCost),
@@ -100,6 +109,7 @@ export function parseRoute(given: NamedCode, project: RouteProject): Route | str
     run: data.run,
     methods: [...new Set(method.includes('GET') ? [...method, 'HEAD'] : method)],
     isPublic,
+    callerHeaders: [...new Set(options.callerHeaders)].toSorted(),
     permissions: permission ?? defaultPermissions,
     isolation: isolation ?? project.isolation,
     writes: [...new Set(writes)],

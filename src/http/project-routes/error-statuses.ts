@@ -1,4 +1,6 @@
+import { locatedError } from 'graphql';
 import { errorCodes, isErrorCode, type ErrorCode } from '../../graphql/errors/error-codes.js';
+import { formatError } from '../../graphql/errors/format-error.js';
 import type { recordErrorMessages } from '../../records/model/errors.js';
 
 const statusesByCode: Partial<Record<ErrorCode, number>> = {
@@ -29,8 +31,11 @@ const statusesBySuffix: Record<keyof typeof recordErrorMessages, number> = {
   _OUT_OF_RANGE: 422,
 };
 
-/** Returns the HTTP status with which a route reports an error code. */
-export function decideErrorStatus(code: string): number {
+/** Returns the HTTP status with which a route reports an error. */
+export function decideErrorStatus(thrown: unknown): number {
+  // With a path, the error counts as that of a resolver, which is masked unless its code is known.
+  const error = locatedError(thrown, undefined, ['route']);
+  const code = String(formatError({ message: error.message }, error).extensions?.['code']);
   if (isErrorCode(code)) {
     const defaultStatus = errorCodes[code].retryable ? 503 : 400;
     return statusesByCode[code] ?? defaultStatus;

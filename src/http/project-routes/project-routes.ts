@@ -107,10 +107,10 @@ async function serve(
   let response: RouteResponse;
   try {
     admit(route, request.method, context);
-    response = await callRoute(match, routeRequest, { context, turns: routes.turns });
+    response = await callRoute(match, routeRequest, { context, turns: routes.turns, decideErrorStatus });
   } catch (error) {
     const failure = formatFailure(error, { pipeline, context, route });
-    observed.status = decideErrorStatus(String(failure.extensions?.['code']));
+    observed.status = decideErrorStatus(error);
     context.tracker.end([failure]);
     if (failure.extensions?.['retryable'] === true) void reply.header('retry-after', '1');
     return reply.code(observed.status).send({ errors: [failure] });

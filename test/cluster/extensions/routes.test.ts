@@ -38,3 +38,19 @@ test('rejected writes replace the response by their error', async () => {
   expect(await send('/notes/1', 'b', 'rejected')).toEqual(rejected);
   expect(await send('/notes/2', 'B')).toMatchObject({ status: 400, code: 'BAD_USER_INPUT' });
 });
+
+test.each([
+  { failure: 'a 403', account: 2, fail: () => 403 },
+  { failure: 'an error', account: 3, fail: () => Promise.reject(new Error('A defect')) },
+])('a serializable route runs again if the row behind $failure has changed', async ({ account, fail }) => {
+  probe.behave = async ({ name }) => {
+    if (name !== 'deposit') return undefined;
+    probe.behave = () => 200;
+    await gateway.ask(`mutation { updateAccount(input: { id: ${account}, balance: 7 }) { bookmark } }`);
+    return fail();
+  };
+  expect(await send(`/accounts/${account}`, '1', `changed${account}`)).toMatchObject({
+    status: 200,
+    before: '7',
+  });
+});

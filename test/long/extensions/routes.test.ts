@@ -122,6 +122,7 @@ describe('a retry', () => {
   test.each([
     { status: 400, account: 4, retry: { status: 400, isReplayed: true }, balance: 0 },
     { status: 401, account: 5, retry: { status: 200, isReplayed: false }, balance: 1 },
+    { status: 403, account: 12, retry: { status: 200, isReplayed: false }, balance: 1 },
     { status: 429, account: 6, retry: { status: 200, isReplayed: false }, balance: 1 },
     { status: 500, account: 7, retry: { status: 200, isReplayed: false }, balance: 1 },
   ])(
@@ -136,11 +137,12 @@ describe('a retry', () => {
     },
   );
 
-  test('after a thrown error needs a new key', async () => {
+  test('after a thrown error is a new attempt', async () => {
     probe.behave = () => Promise.reject(new Error('A defect'));
     expect(await send('/accounts/8', '1', 'thrown')).toMatchObject({ status: 500 });
     probe.behave = () => 200;
-    expect(await send('/accounts/8', '1', 'thrown')).toMatchObject(reused);
+    expect(await send('/accounts/8', '1', 'thrown')).toMatchObject({ status: 200, isReplayed: false });
+    expect(await readBalance(8)).toBe(1);
   });
 
   test('gets the first random id, also in vinyl', async () => {

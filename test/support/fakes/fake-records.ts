@@ -53,6 +53,7 @@ interface WriteRequest extends Write {
   readonly deadline: number;
   readonly repeatable_by?: string;
   readonly identity?: string;
+  readonly response?: string;
 }
 
 /** As Tarantool orders values: null first, strings by their collation or their bytes. Great integers and decimals are text. */
@@ -279,8 +280,14 @@ export class FakeRecords {
         ? known.reply
         : { status: 'rejected', code: 'IDEMPOTENCY_KEY_REUSED' };
     }
+    if ('is_probe' in request) return { status: 'rejected', code: 'KEY_UNUSED' };
     const before = [...this.#spaces.values()].map(({ rows, log }) => ({ rows, log, copy: new Map(rows) }));
-    const reply: Reply = { ...this.#apply(request), applied_at: Math.floor(wallClockMs) };
+    const { response } = request;
+    const reply: Reply = {
+      ...this.#apply(request),
+      applied_at: Math.floor(wallClockMs),
+      ...(response !== undefined && { response }),
+    };
     if (reply.status === 'rejected') {
       for (const { rows, copy } of before) {
         rows.clear();

@@ -39,6 +39,7 @@ test.each([
   [`method: 'GET', path: '/a', public: true, permission: 'employees:read'`, 'reads no token'],
   [`method: 'GET', path: '/a', rows: 'all'`, "is required with rows: 'all'"],
   [`method: 'GET', path: '/a', permission: 'refunds:grant'`, 'grant it under access'],
+  [`method: 'POST', path: '/a', callerHeaders: ['api key']`, 'must be the name of a header'],
   [`method: 'GET', path: '/a', timeout: 1`, 'timeout'],
 ])('a route with %s is refused', (declaration, text) => expectProblem(loadRoutes([declaration]), text));
 
