@@ -60,7 +60,7 @@ export class AccessPolicy {
 
   /** Returns the identity with the permissions that `access` adds to those from the settings. */
   apply(identity: Identity): Identity {
-    const { grantee, permissions: own } = identity;
+    const { grantee } = identity;
     if (this.#access === null || grantee === undefined) return identity;
 
     if (grantee.kind === 'unrestricted-without-visitors') {
@@ -68,7 +68,10 @@ export class AccessPolicy {
       return { ...identity, permissions: this.ofVisitors, claims: {} };
     }
 
-    const sets = grantee.kind === 'visitor' ? [this.ofVisitors] : this.#listSetsOfUser(grantee.roles);
+    const reread = grantee.kind === 'user' ? grantee.reread?.(this.roles) : undefined;
+    const own = reread?.permissions ?? identity.permissions;
+    const sets =
+      grantee.kind === 'visitor' ? [this.ofVisitors] : this.#listSetsOfUser(reread?.roles ?? grantee.roles);
     const has = (permission: string) => own.has(permission) || sets.some((set) => set.has(permission));
     return { ...identity, permissions: { has } };
   }

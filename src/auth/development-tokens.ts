@@ -9,7 +9,7 @@ import type { AccessSource } from './access-policy.js';
 import { InvalidTokenError } from './errors.js';
 import { allowAll, type Identity } from './identity.js';
 import { listProjectPermissions } from './permission-names.js';
-import { collectRolePermissions, readRolesClaim, type RolePermissions } from './roles.js';
+import { collectRolePermissions, grantRoles, type RolePermissions } from './roles.js';
 import { parseBearerToken } from './token-authenticator.js';
 import { maxTokenLength, verifySignature } from './verify-token.js';
 import { checkUser, InvalidViewerError, parseClaims, viewerClaim, viewerSchema } from './viewer.js';
@@ -89,9 +89,11 @@ export class DevelopmentTokens {
     const expiresAt = Number(claims.exp) * 1_000;
 
     if (viewer.kind === 'user') {
-      const roles = readRolesClaim(claims, this.#options.settings.jwtRolesClaim);
-      const permissions = this.#resolvePermissions(viewer, roles);
-      return { subject: viewer.sub, permissions, grantee: { kind: 'user', roles }, claims, expiresAt };
+      const { jwtRolesClaim: claimName, jwtRolePermissions: rolePermissions } = this.#options.settings;
+      const granted = grantRoles(claims, { claimName, rolePermissions }, (roles) =>
+        this.#resolvePermissions(viewer, roles),
+      );
+      return { subject: viewer.sub, ...granted, claims, expiresAt };
     }
     if (viewer.kind === 'visitor') {
       const permissions = new Set(this.#options.settings.anonymousPermissions);

@@ -5,7 +5,17 @@ import { getClientNetwork } from './client-network.js';
 /** The client as `access` of config.yaml sees it. */
 export type Grantee =
   | { readonly kind: 'visitor' }
-  | { readonly kind: 'user'; readonly roles: readonly string[] }
+  | {
+      readonly kind: 'user';
+      readonly roles: readonly string[];
+      /**
+       * Set if the token has its roles in one string, whose meaning depends on the roles of `access`. Returns the roles in that
+       * string, and the permissions that replace those of the identity.
+       */
+      readonly reread?: (
+        declaredRoles: readonly string[],
+      ) => Pick<Identity, 'permissions'> & { readonly roles: readonly string[] };
+    }
   // A local client without a token. Its open connections become those of a visitor when `access` gets the key `visitors`.
   | { readonly kind: 'unrestricted-without-visitors' };
 

@@ -1,5 +1,6 @@
 import { findClaim, type Claims } from '../base/claims.js';
 import { deprecatedPermissions } from '../base/deprecated-names.js';
+import type { Identity } from './identity.js';
 
 /** Maps each role that a token can have to the permissions that the role grants. */
 export type RolePermissions = ReadonlyMap<string, readonly string[]>;
@@ -43,12 +44,57 @@ function splitAndTrim(text: string, separator: string): string[] {
   return text.split(separator).map((part) => part.trim());
 }
 
+export const splitWords = (text: string): readonly string[] => text.split(' ').filter((word) => word !== '');
+
 /** Returns the roles in a token. The claim may be an array or a space-separated string; other values give no roles. */
-export function readRolesClaim(claims: Claims, claimName: string): readonly string[] {
+export function readRolesClaim(
+  claims: Claims,
+  claimName: string,
+  knownRoles: readonly string[] = [],
+): readonly string[] {
   const value = findClaim(claims, claimName);
-  if (typeof value === 'string') return value.split(' ').filter((role) => role !== '');
+  if (typeof value === 'string') return parseRolesString(value, knownRoles);
   if (Array.isArray(value)) return value.filter((role) => typeof role === 'string');
   return [];
+}
+
+/**
+ * A string is a list like the `scope` of OAuth, or the only role of a user, whose name can have spaces. Words that can be either
+ * grant nothing: with a known role `billing admin`, the string `staff billing admin` has only the role `staff`.
+ */
+function parseRolesString(text: string, knownRoles: readonly string[]): readonly string[] {
+  const words = splitWords(text);
+  const canBeList = words.every((word) => knownRoles.includes(word));
+  if (knownRoles.includes(text) && !canBeList) return [text];
+
+  const ambiguousIndexes = new Set<number>();
+  for (const roleWords of knownRoles.map(splitWords).filter(({ length }) => length > 1)) {
+    for (const start of words.keys()) {
+      const spellsRole = roleWords.every((word, offset) => words[start + offset] === word);
+      if (spellsRole) for (const offset of roleWords.keys()) ambiguousIndexes.add(start + offset);
+    }
+  }
+  return words.filter((_word, index) => !ambiguousIndexes.has(index));
+}
+
+interface RoleSettings {
+  readonly claimName: string;
+  readonly rolePermissions: RolePermissions;
+}
+
+/** Returns the parts of an identity that depend on the roles in its token. `toPermissions` applies the settings to these roles. */
+export function grantRoles(
+  claims: Claims,
+  { claimName, rolePermissions }: RoleSettings,
+  toPermissions: (roles: readonly string[]) => Identity['permissions'],
+): Pick<Identity, 'permissions' | 'grantee'> {
+  const reread = (declaredRoles: readonly string[]) => {
+    const roles = readRolesClaim(claims, claimName, [...declaredRoles, ...rolePermissions.keys()]);
+    return { roles, permissions: toPermissions(roles) };
+  };
+  const { roles, permissions } = reread([]);
+  const isString = typeof findClaim(claims, claimName) === 'string';
+  return { permissions, grantee: { kind: 'user', roles, ...(isString && { reread }) } };
 }
 
 /** Returns the union of the permissions of the roles. An unknown role grants nothing. */

@@ -3,7 +3,7 @@ import { LRUCache } from 'lru-cache';
 import type { Clock } from '../base/clock.js';
 import { InvalidTokenError, UnauthenticatedError } from './errors.js';
 import type { Authenticator, Identity } from './identity.js';
-import { collectRolePermissions, readRolesClaim, type RolePermissions } from './roles.js';
+import { collectRolePermissions, grantRoles, type RolePermissions } from './roles.js';
 import { verifyToken, type TokenKeys, type TokenRules } from './verify-token.js';
 
 interface TokenAuthenticatorOptions {
@@ -48,9 +48,10 @@ export function createTokenAuthenticator(options: TokenAuthenticatorOptions): Au
     // The version is read first: if the keys change during the verification, the entry must count as outdated.
     const { version } = keys;
     const { subject, expiresAt, claims } = await verifyToken(token, { keys, rules, now: clock.date() });
-    const roles = readRolesClaim(claims, rolesClaim);
-    const permissions = collectRolePermissions(roles, rolePermissions);
-    const identity: Identity = { subject, permissions, grantee: { kind: 'user', roles }, claims, expiresAt };
+    const granted = grantRoles(claims, { claimName: rolesClaim, rolePermissions }, (roles) =>
+      collectRolePermissions(roles, rolePermissions),
+    );
+    const identity: Identity = { subject, ...granted, claims, expiresAt };
 
     // The version is null if the keys were fetched only during this verification. The token is then cached at its next use.
     if (version !== null) cache.set(tokenHash, { identity, expiresAt, version });

@@ -1,5 +1,6 @@
 import { AccessPolicy } from '../../auth/access-policy.js';
 import { listProjectPermissions } from '../../auth/permission-names.js';
+import { splitWords } from '../../auth/roles.js';
 import { closedToVisitorsWarning, decideAccessMode, servesVisitors } from '../../config/access-mode.js';
 import type { Configuration } from '../../config/configuration.js';
 import { listDeclaredFieldPermissions, toReadPermission } from '../../records/model/permissions.js';
@@ -50,9 +51,22 @@ export const visitorsCheck: DeploymentCheck<Configuration> = {
 };
 
 export const rolesCheck: DeploymentCheck<Configuration> = {
-  rule: 'No role can both read private fields and manage the cluster.',
-  run: checkRoleSeparation,
+  rule: 'No role can both read private fields and manage the cluster, or has an ambiguous name.',
+  run: (configuration) => [checkRoleSeparation(configuration), ...warnOfAmbiguousRoles(configuration)],
 };
+
+/** Warns of each role whose name, as the string in a token, could also be a list that has another role. */
+function warnOfAmbiguousRoles(configuration: Configuration): readonly CheckVerdict[] {
+  const roles = [...mapRolesToPermissions(configuration).keys()];
+  return roles.flatMap((role) => {
+    const otherRoles = splitWords(role).filter((word) => word !== role && roles.includes(word));
+    if (otherRoles.length === 0) return [];
+    return warning(
+      `the role "${role}" is ambiguous: in a token whose roles are one string, its words do not grant ${otherRoles.join(' or ')}`,
+      'give the role a name without spaces',
+    );
+  });
+}
 
 /** Warns of roles that can both manage the cluster and read a private field: a field with its own permission. */
 function checkRoleSeparation(configuration: Configuration): CheckVerdict {

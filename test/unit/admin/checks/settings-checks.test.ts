@@ -107,6 +107,13 @@ describe('the checks of the settings', () => {
     expect(await problemsOf(production())).toEqual({});
   });
 
+  test('name a role that has another role among its words', async () => {
+    const JWT_ROLE_PERMISSIONS = 'admin=cluster:read;billing admin=employees:read;help desk=employees:read';
+    const { roles } = await problemsOf({ ...production(), JWT_ROLE_PERMISSIONS });
+    expect(roles).toContain('warning: the role "billing admin" is ambiguous');
+    expect(roles).not.toContain('help desk');
+  });
+
   test('count the permissions of access, and report visitors that are not served', async () => {
     const access = "access: { visitors: ['*:write'], users: ['salaries:read'], roles: { ops: [] } }";
     await writeFile(own, (await readFile(own, 'utf8')).replace('roles.records:\n', `$&    ${access}\n`));
