@@ -11,7 +11,13 @@ import type { ErrorCode } from '../graphql/errors/error-codes.js';
 import { formatError } from '../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { joinWave } from '../base/waves.js';
-import { buildErrorBody, HttpRequestError, getRoutePath, chooseRequestId } from './operation-request.js';
+import {
+  asksForWebSocket,
+  buildErrorBody,
+  HttpRequestError,
+  getRoutePath,
+  chooseRequestId,
+} from './operation-request.js';
 import { enableLingeringClose, endWithError } from './raw-response.js';
 import { addJsonBodyParser, createBodyTooLargeError, createUnsupportedMediaError } from './request-body.js';
 
@@ -32,6 +38,12 @@ const receiveTimeoutMs = 60_000;
 // The maximum size of the URL and the headers together, with room for a query that is sent by GET.
 // Longer URLs are refused by most proxies, and by some browsers.
 const maxHeadBytes = 64 * 1024;
+
+const nodeServerOptions = {
+  maxHeaderSize: maxHeadBytes,
+  // A request that offers another protocol, such as `Upgrade: h2c`, is served as plain HTTP. Node.js 20 ignores this option.
+  shouldUpgradeCallback: asksForWebSocket,
+};
 
 /** Replaces Fastify's schema compilers, which no route needs. They would be 20 % of the modules loaded at startup. */
 const buildDisabledCompiler = () => () => {
@@ -54,7 +66,7 @@ export function createApp(options: AppOptions): FastifyInstance {
     genReqId: ({ headers }) => chooseRequestId(headers),
     // During a shutdown, requests on open connections are still served.
     return503OnClosing: false,
-    http: { maxHeaderSize: maxHeadBytes },
+    http: nodeServerOptions,
     clientErrorHandler: endInvalidRequest,
     // Clients join paths to a base URL with or without a slash at its end.
     routerOptions: { ignoreTrailingSlash: true, ignoreDuplicateSlashes: true },

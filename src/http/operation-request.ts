@@ -160,3 +160,6 @@ export function chooseRequestId(headers: IncomingHttpHeaders): string {
   const isSafe = typeof proposedId === 'string' && safeRequestId.test(proposedId);
   return isSafe ? proposedId : randomUUID();
 }
+
+export const asksForWebSocket = ({ headers }: { readonly headers: IncomingHttpHeaders }): boolean =>
+  headers.upgrade?.toLowerCase() === 'websocket';

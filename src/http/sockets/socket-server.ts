@@ -16,7 +16,7 @@ import { ActiveOperations } from '../active-operations.js';
 import { readCredentials } from '../authentication.js';
 import type { ConnectionLimiter } from '../connection-limiter.js';
 import { foreignHostMessage, hasLoopbackHost, type PageOrigins } from '../cross-origin.js';
-import { HttpRequestError, getRoutePath, chooseRequestId } from '../operation-request.js';
+import { asksForWebSocket, HttpRequestError, getRoutePath, chooseRequestId } from '../operation-request.js';
 import { endWithError } from '../raw-response.js';
 import { keepAliveFrame, legacyProtocol, LegacySocketAdapter } from './legacy-protocol.js';
 import { createMessageSocket, type MessageSocket } from './message-socket.js';
@@ -74,7 +74,7 @@ export class SocketServer {
   /** Handles the upgrade requests of a server from now on, and starts to ping clients. */
   attach(server: HttpServer): void {
     server.on('upgrade', (request, socket, head) => {
-      if (request.headers.upgrade?.toLowerCase() === 'websocket') this.#upgrade(request, socket, head);
+      if (asksForWebSocket(request)) this.#upgrade(request, socket, head);
       else serveWithoutUpgrade(server, request, { socket, head });
     });
     this.#heartbeat = setInterval(() => void this.#pingClients(), pingIntervalMs);
@@ -202,7 +202,7 @@ export class SocketServer {
 /**
  * Serves a request that offers another protocol, such as `Upgrade: h2c` of Java's HttpClient, as plain HTTP. Node has
  * already detached the socket from its HTTP parser. So the request is pushed back into the socket without its `Upgrade`
- * header, and the socket is handed to the server as a new connection.
+ * header, and the socket is handed to the server as a new connection. Only a Node.js without `shouldUpgradeCallback` needs this.
  */
 function serveWithoutUpgrade(
   server: HttpServer,

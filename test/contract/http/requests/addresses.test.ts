@@ -1,6 +1,6 @@
-import { request } from 'node:http';
+import { Agent, request } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { type GatewayUnderTest, startGateway } from '../gateway-under-test.js';
 import { openSocket } from '../raw-socket.js';
 
@@ -123,21 +123,31 @@ describe('/graphql in a browser', () => {
   });
 });
 
-test('a request that offers HTTP/2, as of Java, is served with HTTP/1.1', async () => {
-  const body = JSON.stringify(operation).padEnd(200_000);
-  const headers = {
-    connection: 'Upgrade, HTTP2-Settings',
-    upgrade: 'h2c',
-    'http2-settings': 'AAEAAEAAAAIAAAABAAMAAABkAAQBAAAAAAUAAEAA',
-    'content-type': 'application/json',
-    'content-length': String(body.length),
-  };
-  const response = await new Promise<string>((resolve, reject) => {
-    const sent = request(`${gateway.url}/graphql`, { method: 'POST', headers, agent: false }, (received) =>
-      resolve(readText(received)),
-    );
-    sent.on('error', reject);
-    sent.end(body);
-  });
-  expect(JSON.parse(response)).toEqual(served);
-});
+test.each([
+  [100, {}],
+  [200_000, {}],
+  [200_000, { 'transfer-encoding': 'chunked' }],
+  [200_000, { expect: '100-continue' }],
+])(
+  'requests of %i bytes with %j that offer HTTP/2, as of Java, are served with HTTP/1.1',
+  async (bytes, moreHeaders) => {
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    onTestFinished(() => agent.destroy());
+    const headers = {
+      connection: 'Upgrade, HTTP2-Settings',
+      upgrade: 'h2c',
+      'http2-settings': 'AAEAAEAAAAIAAAABAAMAAABkAAQBAAAAAAUAAEAA',
+      'content-type': 'application/json',
+      ...moreHeaders,
+    };
+    const send = () =>
+      new Promise<string>((resolve, reject) => {
+        const sent = request(`${gateway.url}/graphql`, { method: 'POST', headers, agent }, (received) =>
+          resolve(readText(received)),
+        );
+        sent.on('error', reject);
+        sent.end(JSON.stringify(operation).padEnd(bytes));
+      });
+    expect([JSON.parse(await send()), JSON.parse(await send())]).toEqual([served, served]);
+  },
+);
