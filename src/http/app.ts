@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
+import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Logger } from 'pino';
 import {
   ForbiddenError,
@@ -20,6 +20,7 @@ import {
 } from './operation-request.js';
 import { enableLingeringClose, endWithError } from './raw-response.js';
 import { addJsonBodyParser, createBodyTooLargeError, createUnsupportedMediaError } from './request-body.js';
+import { dataHeaders } from './security-headers.js';
 
 interface AppOptions {
   readonly logger: Logger;
@@ -68,6 +69,10 @@ export function createApp(options: AppOptions): FastifyInstance {
     return503OnClosing: false,
     http: nodeServerOptions,
     clientErrorHandler: endInvalidRequest,
+    frameworkErrors: (error, _request, reply) => {
+      options.onRejection('BAD_REQUEST');
+      sendInvalidPath(error, reply);
+    },
     // Clients join paths to a base URL with or without a slash at its end.
     routerOptions: { ignoreTrailingSlash: true, ignoreDuplicateSlashes: true },
   });
@@ -172,6 +177,16 @@ function addNotFoundHandler(app: FastifyInstance, methods: AppOptions['methods']
       .header('allow', allowedMethods)
       .send(buildErrorBody('METHOD_NOT_ALLOWED', message));
   });
+}
+
+/** Responds to a request whose path the router has refused. No hook runs for such a request. */
+function sendInvalidPath({ statusCode = 400 }: FastifyError, reply: FastifyReply): void {
+  const message =
+    statusCode === 414
+      ? 'A segment of the path is too long'
+      : 'The path is not valid: encode its segments with encodeURIComponent';
+  const headers = { ...dataHeaders, 'x-request-id': reply.request.id };
+  void reply.code(statusCode).headers(headers).send(buildErrorBody('BAD_REQUEST', message));
 }
 
 /** Responds to a request that Node cannot parse or has not received in time, and ends its connection. */

@@ -4,7 +4,7 @@ import type { FastifyInstance } from 'fastify';
  * The headers that keep browsers from rendering, framing, sniffing or embedding a response that is not a page. The list
  * is minimal, because each header takes about one percent of the time of a small request.
  */
-const dataHeaders = {
+export const dataHeaders = {
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
   'x-content-type-options': 'nosniff',
   'cross-origin-resource-policy': 'same-origin',

@@ -100,9 +100,24 @@ function describeRequest({ route, request, context }: RouteCall): Input {
   };
 }
 
-/** A body that is no JSON is a mistake of the client, and not of the handler. */
-function blameClient(error: unknown): never {
-  throw error instanceof SyntaxError ? new OperationError('BAD_REQUEST', 'The body is not JSON') : error;
+/** Makes a request and its clones report a body that cannot be parsed as a mistake of the client. Returns the request. */
+function blameClientForBody(request: Request): Request {
+  const guard = (parse: () => Promise<unknown>, message: string) => () => {
+    // Reading a body twice is a mistake of the handler.
+    if (request.bodyUsed || request.body?.locked === true) return parse();
+    return parse().catch(() => {
+      throw new OperationError('BAD_REQUEST', message);
+    });
+  };
+  const clone = request.clone.bind(request);
+  return Object.assign(request, {
+    json: guard(request.json.bind(request), 'The body is not JSON'),
+    formData: guard(
+      request.formData.bind(request),
+      'The body is not a form: send application/x-www-form-urlencoded or multipart/form-data',
+    ),
+    clone: () => blameClientForBody(clone()),
+  });
 }
 
 async function runHandler(
@@ -111,11 +126,9 @@ async function runHandler(
 ): Promise<RouteResponse> {
   const { method, url, headers, body, signal } = request;
   const freshRequest = new Request(url, { method, headers, signal, body: body.length > 0 ? body : null });
-  const readJson = freshRequest.json.bind(freshRequest);
-  Object.assign(freshRequest, { json: () => readJson().catch(blameClient) });
   const caller = createPublicCaller(context.identity);
   const run = async () =>
-    readResponse(await route.run(freshRequest, db, caller, { ...params }), route, signal);
+    readResponse(await route.run(blameClientForBody(freshRequest), db, caller, { ...params }), route, signal);
   return callWithDeadline(run, route, context);
 }
 

@@ -51,6 +51,14 @@ const routes = parseRoutes({
   mistake: route({ method: 'GET', path: '/mistakes/:name' }, (_request, _db, _caller, { name }) => {
     return mistakes[name]?.() ?? new Response(null, { status: 404 });
   }),
+  form: route(
+    { method: 'POST', path: '/form/:how', public: true, forms: true },
+    async (request, _db, _caller, { how }) => {
+      if (how === 'twice') await request.text();
+      if (how === 'clone') await request.clone().json();
+      return Response.json(Object.fromEntries(await request.formData()));
+    },
+  ),
   both: route({ method: ['GET', 'POST'], path: '/both', writes: ['employees'] }, (_request, db) => {
     db.employees.remove(1);
     return new Response();
@@ -135,6 +143,29 @@ describe('a request', () => {
       const response = await fetch(`${local.url}/routes/echo`, { method: 'POST', body, duplex: 'half' });
       expect(await response.json()).toMatchObject({ body: btoa(text) });
     }
+  });
+
+  test('with a body that the handler cannot parse is a bad request', async () => {
+    const sendAs = (how: string, type: string) =>
+      send(local, `POST /form/${how}`, { body: 'a=b', headers: { 'content-type': type } });
+    const formType = 'application/x-www-form-urlencoded';
+    expect((await sendAs('once', formType)).body).toEqual({ a: 'b' });
+    for (const type of ['application/json', 'multipart/form-data', 'multipart/form-data; boundary=x'])
+      expect(await sendAs('once', type)).toMatchObject(withCode(400, 'BAD_REQUEST'));
+    expect(await sendAs('clone', formType)).toMatchObject(withCode(400, 'BAD_REQUEST'));
+    expect(await sendAs('twice', formType)).toMatchObject(withCode(500, 'INTERNAL_SERVER_ERROR'));
+  });
+
+  test.each([
+    [400, '/routes/100%'],
+    [400, '/graphql%ff'],
+    [414, `/export/${'a'.repeat(200)}.csv`],
+  ])('with a path that the router refuses gets %i in the format of other errors', async (status, path) => {
+    const response = await fetch(local.url + path);
+    expect({ status: response.status, body: await response.json() }).toMatchObject(
+      withCode(status, 'BAD_REQUEST'),
+    );
+    expect(response.headers.has('x-request-id')).toBe(true);
   });
 
   test('needs a valid idempotency key', async () => {
