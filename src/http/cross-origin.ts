@@ -36,6 +36,13 @@ export class PageOrigins {
     this.#corsOrigins = new Set(options.corsOrigins);
   }
 
+  /** The origins that `allows` accepts, as sources of a Content-Security-Policy, which cannot name IPv6 addresses or ranges. */
+  get policySources(): readonly string[] {
+    const localSources =
+      this.#options.hostNames === 'loopback' ? ['http://localhost:*', 'http://127.0.0.1:*'] : [];
+    return ["'self'", ...this.#corsOrigins, ...localSources];
+  }
+
   /** True for pages of the gateway itself, of CORS_ORIGINS and, if only this machine is served, of any local server. */
   allows(headers: IncomingHttpHeaders): boolean {
     const { origin } = headers;

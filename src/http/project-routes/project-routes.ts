@@ -119,7 +119,7 @@ async function serve(
   observed.status = response.status;
   context.tracker.end();
   warnOfReservedHeaders(response, route, options);
-  setResponseHeaders(reply, response, route);
+  setResponseHeaders(reply, response, { route, origins: options.origins });
   return reply.code(response.status).send(response.body.length > 0 ? response.body : undefined);
 }
 

@@ -2,6 +2,7 @@ import type { FastifyReply } from 'fastify';
 import type { RouteResponse } from '../../extensions/routes/responses.js';
 import type { Route } from '../../extensions/routes/route.js';
 import { addVary } from '../compression.js';
+import type { PageOrigins } from '../cross-origin.js';
 
 /*
  * Routes share their origin with the console, whose storage can hold the token of an operator. A handler can return what a user has
@@ -11,7 +12,9 @@ import { addVary } from '../compression.js';
 const pageLimits = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'";
 /** `sandbox` gives a document an origin of its own, and allows no scripts. This covers HTML, SVG and XML. */
 const policyWithoutForms = `sandbox allow-downloads; ${pageLimits}`;
-const policyWithForms = `sandbox allow-downloads allow-forms; form-action 'self'; ${pageLimits}`;
+/** Chromium also applies `form-action` to a redirect that follows the form, such as back to the application. */
+const buildPolicyWithForms = ({ policySources }: PageOrigins): string =>
+  `sandbox allow-downloads allow-forms; form-action ${policySources.join(' ')}; ${pageLimits}`;
 
 /**
  * Matches each content type that a browser would run as a script or a worker, because the console allows those of its own origin.
@@ -35,7 +38,11 @@ export const isReservedHeader = (name: string): boolean =>
   reservedHeaders.some((pattern) => pattern.test(name));
 
 /** Sets the headers of a handler's response, except those that are reserved. The server's hooks have set `nosniff` and CORS. */
-export function setResponseHeaders(reply: FastifyReply, response: RouteResponse, route: Route): void {
+export function setResponseHeaders(
+  reply: FastifyReply,
+  response: RouteResponse,
+  { route, origins }: { readonly route: Route; readonly origins: PageOrigins },
+): void {
   const headers = response.headers.filter(([name]) => !transportHeader.test(name) && !isReservedHeader(name));
   if (response.isReplayed) headers.push(['idempotent-replayed', 'true']);
 
@@ -47,7 +54,10 @@ export function setResponseHeaders(reply: FastifyReply, response: RouteResponse,
     // A shared cache must not give the response to other users.
     if (name === 'cache-control' && !route.isPublic) addVary(reply, 'authorization');
   }
-  void reply.header('content-security-policy', route.forms ? policyWithForms : policyWithoutForms);
+  void reply.header(
+    'content-security-policy',
+    route.forms ? buildPolicyWithForms(origins) : policyWithoutForms,
+  );
 
   // The hook for CORS has set this header if a page of an allowed origin has sent the request.
   const exposedNames = reply.getHeader('access-control-expose-headers');

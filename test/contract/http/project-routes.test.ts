@@ -250,6 +250,14 @@ describe('access', () => {
 });
 
 describe('a response', () => {
+  test('lets its form lead only to the gateway and to CORS_ORIGINS', async () => {
+    const { headers } = await fetch(`${closed.url}/routes/form/once`, {
+      method: 'POST',
+      body: new URLSearchParams('a=b'),
+    });
+    expect(headers.get('content-security-policy')).toContain("form-action 'self' https://app.example;");
+  });
+
   test('keeps its bytes and its headers, except those that are reserved', async () => {
     const query = 'cache-control=max-age=1&content-length=9&set-cookie=a=b&content-security-policy=x';
     const response = await fetch(`${closed.url}/routes/headers?${query}`);

@@ -42,6 +42,8 @@ const routes = parseRoutes({
   confirm: route(
     { method: ['GET', 'POST'], path: '/confirm', public: true, forms: true },
     async (request) => {
+      const next = new URL(request.url).searchParams.get('next');
+      if (request.method === 'POST' && next !== null) return Response.redirect(next, 303);
       const body =
         request.method === 'GET'
           ? `<form method="post"><button name="a" value="b">Yes</button></form><script>${script}</script>`
@@ -152,6 +154,20 @@ test('the page of a route with forms posts its form, and still runs no script', 
   await page.getByText('a=b').waitFor();
   await page.goto(`${gateway.url}/livez`);
   expect(await page.evaluate('localStorage.length')).toBe(0);
+});
+
+test('a form can redirect to an application of CORS_ORIGINS, or on a local gateway to a local one', async () => {
+  await using deployed = await startGateway({
+    routes,
+    settings: { hostNames: 'any', corsOrigins: [controlUrl] },
+  });
+  const next = controlUrl + toPath({ body: `<script>document.write('Back in ' + origin)</script>` });
+  for (const { url } of [deployed, gateway]) {
+    const { page } = await visit(`${url}/routes/confirm?next=${encodeURIComponent(next)}`, { forgives });
+    await page.getByRole('button').click();
+    await page.getByText('Back in').waitFor();
+    expect(await page.locator('body').innerText()).toBe(`Back in ${controlUrl}`);
+  }
 });
 
 test('a body that is no JSON is a bad request', async () => {
