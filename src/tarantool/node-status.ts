@@ -100,6 +100,9 @@ export interface DeclarationStatus {
   readonly hasGateways?: boolean | undefined;
   /** The hosts from which gateways of version 0.5.0 have recently polled the node. Absent if there are none, and from older nodes. */
   readonly olderGatewayHosts?: readonly string[] | undefined;
+  /** The names of renamed, hidden and erased fields. Absent if there are none, and from nodes before version 0.7. */
+  readonly formerFields?:
+    readonly { readonly space: string; readonly names: readonly string[] }[] | undefined;
   /** The last release that the command `employee-gateway release` has completed; null before the first. */
   readonly release: { readonly id: string; readonly hash: string } | null;
   /** True if the node does not know the declaration of the gateway that polls it, and asks for a summary (the outline). */
@@ -223,17 +226,21 @@ const declarationSchema = z
     of_gateways: z.array(text).max(100).default([]),
     has_gateways: z.boolean().optional(),
     older_gateways: z.array(text).max(100).optional(),
+    former_fields: z.array(z.object({ space: z.string(), names: z.array(z.string()) })).optional(),
     release: orNull(z.object({ id: text, hash: text })),
     needs_outline: z.boolean().default(false),
   })
-  .transform(({ age, of_gateways, has_gateways, older_gateways, needs_outline, ...otherFields }) => ({
-    ...otherFields,
-    ageSeconds: age,
-    ofGateways: of_gateways,
-    hasGateways: has_gateways,
-    olderGatewayHosts: older_gateways,
-    needsOutline: needs_outline,
-  }));
+  .transform(
+    ({ age, of_gateways, has_gateways, older_gateways, former_fields, needs_outline, ...otherFields }) => ({
+      ...otherFields,
+      ageSeconds: age,
+      ofGateways: of_gateways,
+      hasGateways: has_gateways,
+      olderGatewayHosts: older_gateways,
+      formerFields: former_fields,
+      needsOutline: needs_outline,
+    }),
+  );
 
 const bucketsSchema = z.object({
   readable: z.string().regex(/^[\d,-]*$/),

@@ -4,6 +4,7 @@ local archive_mark = require('records.storage.archive_mark')
 local capacity = require('records.storage.capacity')
 local clock = require('clock')
 local fiber = require('fiber')
+local former_fields = require('records.releases.former_fields')
 local gateways = require('records.releases.gateways')
 local own_file = require('records.releases.own_file')
 local shard = require('records.sharding.shard')
@@ -101,6 +102,7 @@ local function declaration(caller)
         of_gateways = gateways.others(),
         has_gateways = gateways.any_agrees(),
         older_gateways = gateways.older_hosts(),
+        former_fields = former_fields.list(),
         release = stored.announced(),
     }
 end
