@@ -5,6 +5,7 @@ import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
 import { fromPlainRow, toPlainRow } from '../values.js';
+import { createLostFieldGuard } from './lost-fields.js';
 
 /*
  * A project's custom operations work with rows as plain objects. The gateway works with masked rows, which hide the fields
@@ -36,8 +37,9 @@ export class PlainRows {
   async toPlain(space: Space, rows: readonly MaskedRow[], store: Store): Promise<Input[]> {
     const hasFieldRules = store.hasFieldRules(space);
     const revealedRows = await store.revealAll(space, rows);
+    const guard = createLostFieldGuard(space, store);
     return revealedRows.map((row) => {
-      const plain = addFormerProperties(space, toPlainRow(space, row));
+      const plain = guard(addFormerProperties(space, toPlainRow(space, row)));
       if (hasFieldRules) {
         this.#originals.set(plain, row);
         this.#originals.set(buildRowKey(space, row.id), row);

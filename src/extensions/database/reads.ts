@@ -25,6 +25,7 @@ import { maxRowsPerCall, type DatabaseUser } from '../declaration.js';
 import { fromPlainRow, toPlainGroupKey } from '../values.js';
 import type { InputPaths } from './input-paths.js';
 import { assertKnownKeys, checkFilter, parsePassedId, pickByGraphqlName } from './inputs.js';
+import { createLostFieldGuard } from './lost-fields.js';
 import { addFormerProperties, withPresentProperties } from './plain-rows.js';
 
 /*
@@ -195,7 +196,11 @@ async function readGroups(
   const groups = await store.read({ kind: 'groups', space, filter, mode: leaderMode, grouping });
   const defaultOrder = parseGroupOrder(space, null, grouping.by);
   const sortedGroups = selectTopGroups(groups, { order: defaultOrder, grouping, limit: groups.length });
-  return sortedGroups.map((group) => toPlainGroup(space, group, grouping));
+  const guard = createLostFieldGuard(space, store);
+  return sortedGroups.map((group) => {
+    const { by, count, sum } = toPlainGroup(space, group, grouping);
+    return { by: guard(by), count, sum: guard(sum) };
+  });
 }
 
 /** Resolves the field names in `by` and `sum`. Unlike the GraphQL API, `db` has no grouping by month or day, no minimum and no maximum. */
@@ -213,7 +218,7 @@ function parseGroupingOptions(space: Space, options: GroupsOptions) {
 }
 
 /** Converts a group, whose keys and sums are lists in the order of `grouping`, to objects with the names of the fields. */
-function toPlainGroup(space: Space, group: RowGroup, grouping: RowGrouping): Input {
+function toPlainGroup(space: Space, group: RowGroup, grouping: RowGrouping) {
   const keyEntries = grouping.by.map(({ field }, index) => [
     field.graphqlName,
     toPlainGroupKey(field, group.by[index]),

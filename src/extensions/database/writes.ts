@@ -170,7 +170,9 @@ function separateChildren(
   input: Input,
   spaces: readonly Space[],
 ): { values: Input; childRelations: readonly ChildRelation[] } {
-  const namedRelations = listChildRelations(space, spaces).filter(({ name }) => name in asObject(input));
+  // A list can have the name of an erased field, which a plain row has as a property that is not enumerable.
+  const givenNames = Object.keys(asObject(input));
+  const namedRelations = listChildRelations(space, spaces).filter(({ name }) => givenNames.includes(name));
   // The input is not copied here, so that later checks can still refuse a value that is no plain object.
   if (namedRelations.length === 0) return { values: input, childRelations: [] };
 

@@ -139,6 +139,7 @@ export function parseSpace(
     constraints: [],
 
     renamedFrom: keys.renamed_from ?? null,
+    removedFields: (keys.removed ?? []).filter((removed) => typeof removed === 'string'),
     hasMutations: !isReadOnly && keys.mutations !== false,
     incrementName: avoidTakenNames('increment', fieldNames),
   };

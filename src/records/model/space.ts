@@ -109,6 +109,8 @@ export interface Space {
   /** False if writes are acknowledged before a majority of the nodes has them. */
   readonly isSync: boolean;
   readonly fields: NonEmptyFields;
+  /** The names in `removed`: the fields to erase. */
+  readonly removedFields: readonly string[];
   /** The primary key. */
   readonly key: NonEmptyFields;
   /** The indexes over several fields, without those of `unique`. */

@@ -1,5 +1,6 @@
 import type { ClosableGenerator } from '../../base/closable-generator.js';
 import { NotAvailableError } from '../../replicaset/errors.js';
+import { isNameOfSpace } from '../model/former-names.js';
 import { toReadPermission } from '../model/permissions.js';
 import { getRowClass, type Row } from '../model/row.js';
 import type { Space, SpaceField } from '../model/space.js';
@@ -95,6 +96,14 @@ export class Store {
   /** True in select-only mode: the nodes do not run our Lua role. */
   get isSelectOnly(): boolean {
     return this.#services.cluster.isSelectOnly === true;
+  }
+
+  /** Returns the names that fields of a space had earlier, as config.yaml spelled them. A name can be in use again. */
+  listFormerFieldNames(space: Space): readonly string[] {
+    const { nodes } = this.#services.cluster.home.view;
+    const reported = nodes.flatMap(({ status }) => status?.declaration?.formerFields ?? []);
+    const storedNames = reported.flatMap((entry) => (isNameOfSpace(entry.space, space) ? entry.names : []));
+    return [...new Set([...space.removedFields, ...storedNames])];
   }
 
   /** Returns a store of the same caller for another operation, such as one event of a subscription. */

@@ -1,0 +1,74 @@
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { route } from '../../../src/extensions/api.js';
+import { parseRoute } from '../../../src/extensions/routes/route.js';
+import { FakeRecords } from '../../support/fakes/fake-records.js';
+import { declare } from '../../support/spaces.js';
+import { startGateway, type GatewayUnderTest } from '../http/gateway-under-test.js';
+
+/* Custom code that is older than the declaration. */
+
+const id = { name: 'id', type: 'unsigned' };
+const spaces = declare({
+  workers: {
+    removed: ['fax_number', 'tags', 'then'],
+    fields: [id, { name: 'pay', type: 'unsigned', renamed_from: 'wage' }],
+  },
+  tags: { fields: [id, { name: 'worker_id', type: 'unsigned', references: 'workers' }] },
+});
+
+const declared = route(
+  { method: 'POST', path: '/:source/:name', writes: Object(['workers']) },
+  async (_request, db, _caller, { source, name }) => {
+    const { workers } = Object(db);
+    const row = await workers.get(1);
+    const [group] = await workers.groups({ sum: ['pay'] });
+    workers.update(1, row);
+    if (source === 'assigned') row[name] = 1;
+    const value = source === 'group' ? group.sum[name] : row[name];
+    return Response.json({ value, row: structuredClone(row) });
+  },
+);
+
+let gateway: GatewayUnderTest;
+beforeAll(async () => {
+  const parsed = parseRoute({ ...declared, name: 'read', place: 'routes.ts:1' }, { spaces });
+  if (Array.isArray(parsed)) throw new Error(parsed.join());
+  gateway = await startGateway({
+    spaces,
+    routes: [parsed],
+    rows: new FakeRecords(spaces, { workers: [[1, 5]] }),
+  });
+
+  const formerFields = [
+    { space: 'workers', names: ['salary', 'income', 'wage', 'pay'] },
+    { space: 'tags', names: ['color'] },
+  ];
+  const declaration = {
+    hash: 'a',
+    ageSeconds: 1,
+    ofGateways: [],
+    release: null,
+    needsOutline: false,
+    formerFields,
+  };
+  gateway.replicaSet.observeNode(gateway.replicaSet.view.leader ?? '', {}, { declaration });
+});
+afterAll(() => gateway.stop());
+
+const read = (path: string) => fetch(`${gateway.url}/routes/${path}`, { method: 'POST' });
+
+test.each([
+  ['row', 'faxNumber'],
+  ['row', 'salary'],
+  ['group', 'income'],
+])('a %s throws when its lost field %s is read', async (source, name) => {
+  expect((await read(`${source}/${name}`)).status).toBe(500);
+  expect(gateway.logged()).toContain(`${name} is no longer a field of workers`);
+});
+
+test('a row with lost fields can be awaited, copied, written and extended', async () => {
+  const row = { id: 1, pay: 5, wage: 5 };
+  expect(await (await read('row/wage')).json()).toEqual({ value: 5, row });
+  expect(await (await read('row/color')).json()).toEqual({ row });
+  expect(await (await read('assigned/salary')).json()).toEqual({ value: 1, row: { ...row, salary: 1 } });
+});
