@@ -92,7 +92,7 @@ export class Attempt {
     const log: ReadLog = { reads: [], before: () => undefined };
     const plainStore = openStore(clock.now() + timeoutMs);
     const store = isolation === 'serializable' ? plainStore.withLog(log) : plainStore;
-    const input = buildTaskInput(this.#task, kind, spaces);
+    const input = buildTaskInput(this.#task, kind, { spaces, store });
     const work = new UnitOfWork(kind, input, { spaces, store, plainRows: new PlainRows(store) });
 
     const timeOut = () =>

@@ -1,4 +1,5 @@
 import { OperationError } from '../extensions/api.js';
+import { createLostFieldGuard } from '../extensions/database/lost-fields.js';
 import { addFormerProperties } from '../extensions/database/plain-rows.js';
 import { parseTaskArguments } from '../extensions/tasks/task-arguments.js';
 import type { TaskKind } from '../extensions/tasks/task-kind.js';
@@ -8,6 +9,7 @@ import { parseRows, Row } from '../records/model/row.js';
 import { findSpace, type Space } from '../records/model/space.js';
 import type { ClaimedTask } from '../records/protocol/task-calls.js';
 import type { Input } from '../records/query/inputs.js';
+import type { Store } from '../records/store/store.js';
 
 /**
  * Returns the first argument for the function of a task: its arguments, its change, or the time of its schedule.
@@ -16,13 +18,13 @@ import type { Input } from '../records/query/inputs.js';
 export function buildTaskInput(
   { args, at, change }: ClaimedTask,
   kind: TaskKind,
-  spaces: readonly Space[],
+  { spaces, store }: { readonly spaces: readonly Space[]; readonly store: Store },
 ): Input {
   const { name, on, times } = kind;
   if (args !== undefined && on === undefined && times === undefined) return parseStoredArguments(args, kind);
   if (at !== undefined && times !== undefined) return { at: new Date(at).toISOString() };
   if (change !== undefined && on !== undefined && isNameOfSpace(change.space, on.space))
-    return toPlainChange(change, findSpace(change.space, spaces));
+    return toPlainChange(change, findSpace(change.space, spaces), store);
 
   if (args === undefined && at === undefined && change === undefined)
     throw new OperationError('NO_INPUT', 'This task has no rows to run with: cancel it');
@@ -41,7 +43,8 @@ function parseStoredArguments(json: string, kind: TaskKind): Input {
   }
 }
 
-function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space): Input {
+function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space, store: Store): Input {
+  const guard = createLostFieldGuard(space, store);
   function toPlain(values: readonly unknown[] | null | undefined): Input | null {
     const [row] = values == null ? [] : parseRows(space, [values], change.columns);
     if (row === undefined) return null;
@@ -53,7 +56,7 @@ function toPlainChange(change: NonNullable<ClaimedTask['change']>, space: Space)
           space.fields.filter(({ isKey }) => !isKey),
         )
       : row;
-    return addFormerProperties(space, toPlainRow(space, shownRow));
+    return guard(addFormerProperties(space, toPlainRow(space, shownRow)));
   }
   const at = new Date(change.at).toISOString();
   const plain = { kind: change.kind, at, before: toPlain(change.before), after: toPlain(change.after) };
