@@ -10,6 +10,7 @@ import { OperatorError } from '../base/errors.js';
 import { closedToVisitorsWarning } from '../config/access-mode.js';
 import type { ClusterDefinition } from '../config/cluster-config.js';
 import type { Configuration } from '../config/configuration.js';
+import { warnOfDoubledFields } from '../extensions/database/plain-rows.js';
 import { loadProject } from '../extensions/load.js';
 import { findStaleTypesWarnings } from '../extensions/space-types.js';
 import { buildGatewaySchema } from '../graphql/build-schema.js';
@@ -129,7 +130,9 @@ function runWithPrintedPlan(
 async function inspectProject(configuration: Configuration): Promise<ProjectReport> {
   const { cluster, settings } = configuration;
   const warnings = [...configuration.warnings];
-  const { operations, routes, plugins } = await loadProject(cluster, { warn: (text) => warnings.push(text) });
+  const { operations, routes, tasks, plugins } = await loadProject(cluster, {
+    warn: (text) => warnings.push(text),
+  });
   checkPlugins(plugins, settings);
   // The schema is built only to raise its errors. `undefined` selects the default resolver classes.
   buildGatewaySchema(cluster.spaces, undefined, operations);
@@ -139,7 +142,9 @@ async function inspectProject(configuration: Configuration): Promise<ProjectRepo
   if (mayBeClosed) warnings.push(closedToVisitorsWarning);
 
   warnings.push(...(await findStaleTypesWarnings(cluster)));
-  return { warnings, hasOperations: operations.length > 0 || routes.length > 0 };
+  const hasOperations = operations.length > 0 || routes.length > 0 || tasks.length > 0;
+  if (hasOperations) warnings.push(...warnOfDoubledFields(cluster.spaces));
+  return { warnings, hasOperations };
 }
 
 /** Returns the plan with the obstacles and warnings that only this command can find, not the leaders. */

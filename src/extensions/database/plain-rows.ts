@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getFormerNameMap, withPresentKeys } from '../../records/model/former-names.js';
-import type { Space } from '../../records/model/space.js';
+import { listDeclaredSpaces, type Space } from '../../records/model/space.js';
 import type { Input } from '../../records/query/inputs.js';
 import type { MaskedRow } from '../../records/store/masks.js';
 import type { Store } from '../../records/store/store.js';
@@ -114,4 +114,16 @@ function equalsValueAsRead(row: Input, fieldName: string, value: unknown): boole
   const valuesAsRead: unknown = Reflect.get(row, valuesAsReadKey);
   if (typeof valuesAsRead !== 'object' || valuesAsRead === null) return false;
   return isDeepStrictEqual(Reflect.get(valuesAsRead, fieldName), value);
+}
+
+/** Returns a warning for each field that a plain row has under two names. Code that copies rows relies on both, so neither can be hidden. */
+export function warnOfDoubledFields(spaces: readonly Space[]): readonly string[] {
+  return listDeclaredSpaces(spaces).flatMap((space) =>
+    [...getFormerNameMap(space)]
+      .filter(([, present]) => space.fields.some(({ graphqlName }) => graphqlName === present))
+      .map(
+        ([former, present]) =>
+          `In custom code, a row of ${space.name} has both ${present} and ${former} until renamed_from is removed. Code that withholds the value must leave out both: const { ${present}, ${former}, ...rest } = row`,
+      ),
+  );
 }

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { route } from '../../../src/extensions/api.js';
+import { warnOfDoubledFields } from '../../../src/extensions/database/plain-rows.js';
 import { parseRoute } from '../../../src/extensions/routes/route.js';
 import { FakeRecords } from '../../support/fakes/fake-records.js';
 import { declare } from '../../support/spaces.js';
@@ -71,4 +72,10 @@ test('a row with lost fields can be awaited, copied, written and extended', asyn
   expect(await (await read('row/wage')).json()).toEqual({ value: 5, row });
   expect(await (await read('row/color')).json()).toEqual({ row });
   expect(await (await read('assigned/salary')).json()).toEqual({ value: 1, row: { ...row, salary: 1 } });
+});
+
+test('a field that rows have under two names gets a warning', () => {
+  expect(warnOfDoubledFields(spaces)).toEqual([
+    expect.stringContaining('const { pay, wage, ...rest } = row'),
+  ]);
 });

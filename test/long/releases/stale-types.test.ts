@@ -1,10 +1,10 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fieldsOf } from '../../support/existing-spaces.js';
-import { useProject } from './project.js';
+import { patience, useProject } from './project.js';
 
-const { cluster, command, release } = useProject(
+const { cluster, command, release, send } = useProject(
   { invitations: { fields: fieldsOf('id:unsigned code:string') } },
   { names: ['instance001'] },
 );
@@ -25,4 +25,33 @@ test('check and plan warn about types from before a rename, until the command ha
   expect(await command('types')).toMatchObject({ code: 0 });
   expect(await readFile(join(folder, 'spaces.d.ts'), 'utf8')).toContain('secret: string');
   expect((await command('check')).output).not.toContain(warning);
+});
+
+test('a release warns of a field with two names, and code that reads a lost name throws', async () => {
+  const folder = join(cluster().directory, 'operations');
+  await mkdir(folder, { recursive: true });
+  const source = `import { query, t } from 'employee-gateway';
+    export const read = query({ args: { name: t.string }, returns: t.string }, ({ name }, db) =>
+      db.workers.get(1).then((row) => String(row[name])).catch((error) => error.message));`;
+  await writeFile(join(folder, 'read.js'), source);
+  await release({
+    workers: {
+      fields: fieldsOf('id:unsigned salary:unsigned fax:string desk:string'),
+      rows: [[1, 5, 'f', 'd']],
+    },
+  });
+
+  const renamed = fieldsOf('id:unsigned pay:unsigned', { pay: { renamed_from: 'salary' } });
+  expect(await release({ workers: { fields: renamed, removed: ['fax'] } })).toContain(
+    'has both pay and salary',
+  );
+  expect(await send('{ read(name: "salary") }')).toEqual({ read: '5' });
+
+  await release({ workers: { fields: fieldsOf('id:unsigned pay:unsigned') } });
+  for (const name of ['salary', 'fax', 'desk']) {
+    const read = expect.stringContaining(`${name} is no longer a field of workers`);
+    await expect
+      .poll(() => send(`{ read(name: "${name}") }`), { timeout: patience.timeoutMs })
+      .toEqual({ read });
+  }
 });
