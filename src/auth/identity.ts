@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../base/clock.js';
+import type { Permissions } from '../records/model/permissions.js';
 import { getClientNetwork } from './client-network.js';
 
 /** The client as `access` of config.yaml sees it. */
@@ -27,7 +28,7 @@ export interface Identity {
    * The granted permissions, such as `employees:read`. An authenticator grants only those of the settings, because a
    * cached identity outlives a release. AccessPolicy adds those of config.yaml.
    */
-  readonly permissions: { has(permission: string): boolean };
+  readonly permissions: Permissions;
   /** Absent if `access` of config.yaml does not apply to the client. */
   readonly grantee?: Grantee;
   /**

@@ -65,7 +65,7 @@ function guardResolver(
   const guardedResolve: FieldResolver = (source, args, context, info) => {
     const permission = findMissingPermission(context);
     if (permission === undefined) return resolve(source, args, context, info);
-    return context.deniedFields.deny({ coordinate, permission, info });
+    return context.deniedFields.deny({ coordinate, permission, info }, context.identity);
   };
 
   // If a resolver only reads a property, the gateway's executor can read that property itself (with `read`, if present),
@@ -94,10 +94,10 @@ export class DeniedFields {
    * Makes a field null. Throws an error for each of the first `maxErrors` fields, and then one summary error. Later
    * fields are only counted in that summary, and return null.
    */
-  deny({ coordinate, permission, info }: DeniedField): null {
+  deny({ coordinate, permission, info }: DeniedField, { permissions }: Identity): null {
     this.#count += 1;
     if (this.#count <= maxErrors) {
-      const { message, extensions } = describeMissingPermission(coordinate, permission);
+      const { message, extensions } = describeMissingPermission(coordinate, permission, permissions);
       throw createWithoutStack(() => new FieldDeniedError(message, info, extensions));
     }
 

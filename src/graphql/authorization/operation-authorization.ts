@@ -47,11 +47,7 @@ export function createOperationAuthorizer(
         const required = fieldPermissions.get(coordinate) ?? [];
         const missing = required.find((permission) => !identity.permissions.has(permission));
         if (missing !== undefined) {
-          return createForbiddenError(
-            describeMissingPermission(coordinate, missing),
-            selected.root,
-            identity,
-          );
+          return createForbiddenError({ coordinate, permission: missing }, selected.root, identity);
         }
       }
     }
@@ -65,13 +61,15 @@ function hasAllPermissions({ permissions }: Identity, required: ReadonlySet<stri
 }
 
 function createForbiddenError(
-  { message, extensions }: ReturnType<typeof describeMissingPermission>,
+  { coordinate, permission }: { readonly coordinate: string; readonly permission: string },
   node: FieldNode,
-  { subject }: Identity,
+  { subject, permissions }: Identity,
 ): GraphQLError {
+  const { message, extensions } = describeMissingPermission(coordinate, permission, permissions);
   const path = [(node.alias ?? node.name).value];
   // A visitor is a client without a token.
-  const advice = isVisitorSubject(subject) ? ': sign in, and send the token' : '';
+  const canTokenHelp = isVisitorSubject(subject) && permissions.unattainable?.has(permission) !== true;
+  const advice = canTokenHelp ? ': sign in, and send the token' : '';
   return new GraphQLError(message + advice, {
     nodes: node,
     path,

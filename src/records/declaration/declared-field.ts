@@ -203,8 +203,9 @@ function parseLimits(
   const declaredLimits = [keys.min, keys.max].filter((limit) => limit !== undefined);
   const holdsIds = field.isSerial || field.references !== null;
   if (typeLimits === undefined || holdsIds) {
+    const suffix = field.references === null ? '' : ', not for references';
     if (declaredLimits.length > 0)
-      report(path, 'min and max are for strings, bytes and numbers only, not for references');
+      report(path, `min and max are for strings, bytes and numbers only${suffix}`);
     return field.isSerial ? idLimits : noLimits;
   }
 

@@ -52,8 +52,9 @@ function findListProblem(
   field: SpaceField,
   declaredKeys: readonly string[],
 ): string | null {
-  if (field.type !== 'string' || field.references !== null || isId(field))
+  if (field.references !== null || isId(field))
     return 'is for strings only, not for references or a key named id';
+  if (field.type !== 'string') return 'is for strings only';
   if (values.length === 0 || values.length > maxValues) return `must be a list of 1 to ${maxValues} texts`;
 
   const conflictingKey = freeTextKeys.find((key) => declaredKeys.includes(key));

@@ -122,12 +122,14 @@ const keyChecks: Partial<Record<keyof DeclaredFieldKeys, KeyCheck>> = {
     return null;
   },
   pattern({ type, references }, { pattern = '' }) {
-    if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+    if (references !== null) return 'is for strings only, not for references';
+    if (type !== 'string') return 'is for strings only';
     // Only the gateway can parse a pattern, so the nodes do not report its mistakes.
     return pattern === '' ? 'must not be empty' : findPatternProblem(pattern);
   },
   collation({ type, references, collation }) {
-    if (type !== 'string' || references !== null) return 'is for strings only, not for references';
+    if (references !== null) return 'is for strings only, not for references';
+    if (type !== 'string') return 'is for strings only';
     return collation === null ? 'must be unicode_ci' : null;
   },
   inverse({ references, inverse }) {

@@ -86,18 +86,30 @@ export function createFormerPermissions(spaces: readonly Space[]): (given: Permi
   };
 }
 
+const allPermissions: Permissions = { has: () => true };
+
+/** True if a further permission can make a rule match fewer rows. */
+const negatesPermission = (rule: Rule): boolean =>
+  flattenRule(rule).some((part) => part.kind === 'not' && listPermissionsInRule(part).length > 0);
+
 /** Creates a function that extends a caller's permissions by the pseudo-permissions of rules. */
 export function createRulePermissions(spaces: readonly Space[]): (given: Permissions) => Permissions {
   const pseudoPermissionTests = new Map<string, (given: Permissions) => boolean>();
+  const unattainable = new Set<string>();
   for (const [path, rule] of spaces.flatMap(({ rules }) => [...rules])) {
     // `decideRule` returns null if the result depends on the row.
     const matchesAllRows = (given: Permissions) => decideRule(rule, given) === true;
     const canMatchRow = (given: Permissions) => decideRule(rule, given) !== false;
-    for (const name of toAllRowsPermissions(path)) pseudoPermissionTests.set(name, matchesAllRows);
-    for (const name of toSomeRowsPermissions(path)) pseudoPermissionTests.set(name, canMatchRow);
+    const register = (name: string, test: (given: Permissions) => boolean): void => {
+      pseudoPermissionTests.set(name, test);
+      if (!test(allPermissions) && !negatesPermission(rule)) unattainable.add(name);
+    };
+    for (const name of toAllRowsPermissions(path)) register(name, matchesAllRows);
+    for (const name of toSomeRowsPermissions(path)) register(name, canMatchRow);
   }
 
   return (given) => ({
+    unattainable,
     has: (name) => {
       const test = pseudoPermissionTests.get(name);
       return test === undefined ? given.has(name) : test(given);
@@ -108,15 +120,22 @@ export function createRulePermissions(spaces: readonly Space[]): (given: Permiss
 const pseudoPermissionPattern = /^(all|some) of (.*)/;
 
 /** Returns the message and the extensions of the error for a missing permission. `coordinate` is like `Employee.salary`. */
-export function describeMissingPermission(coordinate: string, permission: string) {
+export function describeMissingPermission(coordinate: string, permission: string, given?: Permissions) {
   const [, quantifier, rule] = pseudoPermissionPattern.exec(permission) ?? [];
   if (rule === undefined) {
-    const extensions = { code: 'FORBIDDEN', coordinate, permission };
-    return { message: `${coordinate} needs the permission ${permission}`, extensions };
+    const message = `${coordinate} needs the permission ${permission}`;
+    return { message, extensions: { code: 'FORBIDDEN', coordinate, permission } };
+  }
+
+  const extensions = { code: 'FORBIDDEN', coordinate, rule };
+  if (given?.unattainable?.has(permission) === true) {
+    const reason =
+      quantifier === 'all' ? 'must match every row, and no permission makes it do so' : 'matches no row';
+    return { message: `${coordinate} is closed to all users: the rule ${rule} ${reason}`, extensions };
   }
 
   const requirement =
     quantifier === 'all' ? 'matches every row, such as by a permission that it names' : 'can match a row';
   const message = `${coordinate} needs a token for which the rule ${rule} ${requirement}`;
-  return { message, extensions: { code: 'FORBIDDEN', coordinate, rule } };
+  return { message, extensions };
 }

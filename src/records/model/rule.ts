@@ -6,7 +6,10 @@ import type { StoredValue } from '../values/stored-value.js';
  */
 
 /** The permissions that a caller has. */
-export type Permissions = Pick<ReadonlySet<string>, 'has'>;
+export interface Permissions extends Pick<ReadonlySet<string>, 'has'> {
+  /** The pseudo-permissions of rules (permissions.ts) that no token can have. */
+  readonly unattainable?: ReadonlySet<string>;
+}
 
 /** A filter that depends on the caller. Fields have their names in the declaration. */
 export type Rule =

@@ -59,9 +59,9 @@ function fillRow(space: Space, input: Input, { values, path, parentReference }: 
     }
 
     const fieldPath = `${path}.${field.graphqlName}`;
-    // GraphQL validation normally rejects a missing required field. But a renamed field can be given under either name, so the
-    // schema makes both names optional, and the check is made here.
-    if (value === null && field.renamedFrom !== null)
+    // GraphQL validation normally rejects a missing required field. But it does not see the rows of custom code, and both
+    // names of a renamed field are optional in the schema.
+    if (value === null)
       throw new BadInputError(fieldPath, 'is required', [createRequiredInputError(fieldPath)]);
     values[index] = parseValueToStore(value, field, fieldPath);
   });

@@ -287,7 +287,11 @@ export class Access {
     if (missingPermission === undefined) return;
 
     const coordinate = `${space.names.type}.${hiddenField?.graphqlName}`;
-    const { message, extensions } = describeMissingPermission(coordinate, missingPermission);
+    const { message, extensions } = describeMissingPermission(
+      coordinate,
+      missingPermission,
+      this.#caller.permissions,
+    );
     throw new GraphQLError(message, { extensions });
   }
 

@@ -94,7 +94,7 @@ const declarations: readonly Story[] = [
     [
       'spaces.as.fields[0].lowercase: is not for a key or a reference: ids are stored exactly as given',
       'spaces.as.fields[1].lowercase: is for strings only',
-      'spaces.as.fields[1].pattern: is for strings only, not for references',
+      'spaces.as.fields[1].pattern: is for strings only',
       'spaces.as.fields[2].lowercase: is not for a key or a reference: ids are stored exactly as given',
       'spaces.as.fields[2].pattern: is for strings only, not for references',
       'spaces.as.fields[3].values: cannot be combined with lowercase',
@@ -277,8 +277,8 @@ const declarations: readonly Story[] = [
       ),
       'spaces.tasks.fields[1].values[10]: is to_do in GraphQL, and so is values[9]',
       'spaces.tasks.fields[1].values[11]: is _2xl in GraphQL, and so is values[5]',
-      'spaces.tasks.fields[2].values: is for strings only, not for references or a key named id',
-      'spaces.tasks.fields[2].collation: is for strings only, not for references',
+      'spaces.tasks.fields[2].values: is for strings only',
+      'spaces.tasks.fields[2].collation: is for strings only',
       'spaces.tasks.fields[3].values: must be a list of 1 to 500 texts',
       'spaces.tasks.fields[3].collation: must be unicode_ci',
       'spaces.tasks.fields[4].values: must be a list',
@@ -412,7 +412,7 @@ const declarations: readonly Story[] = [
     [
       'spaces.rooms.fields[1]: min is greater than max',
       'spaces.rooms.fields[2]: min is greater than max',
-      'spaces.rooms.fields[3]: min and max are for strings, bytes and numbers only, not for references',
+      'spaces.rooms.fields[3]: min and max are for strings, bytes and numbers only',
       'spaces.rooms.fields[4].default: is outside its limits',
       'spaces.rooms.fields[5].default: must be of type unsigned',
       'spaces.rooms.fields[6].default: is not for a nullable or unique field',

@@ -52,7 +52,8 @@ end
 local function parse_limits(given, field, place, report)
     local limits, path = field.type.limits, place.path
     if limits == nil or field.is_serial or field.references ~= nil then
-        report(path, (given.min or given.max) and 'min and max are for strings, bytes and numbers only, not for references')
+        local suffix = field.references ~= nil and ', not for references' or ''
+        report(path, (given.min or given.max) and 'min and max are for strings, bytes and numbers only' .. suffix)
         if field.is_serial or (field.references ~= nil and place.outline_of(field.references).is_serial) then
             return 1, MAX_ID
         end
@@ -70,8 +71,10 @@ local function parse_limits(given, field, place, report)
 end
 
 local function problem_with_collation(field)
-    if field.type_name ~= 'string' or field.references ~= nil then
+    if field.references ~= nil then
         return 'is for strings only, not for references'
+    elseif field.type_name ~= 'string' then
+        return 'is for strings only'
     end
     return field.collation ~= 'unicode_ci' and 'must be unicode_ci'
 end
@@ -89,8 +92,10 @@ end
 
 -- Only the gateway parses and evaluates a pattern.
 local function problem_with_pattern(field, pattern)
-    if field.type_name ~= 'string' or field.references ~= nil then
+    if field.references ~= nil then
         return 'is for strings only, not for references'
+    elseif field.type_name ~= 'string' then
+        return 'is for strings only'
     end
     return pattern == '' and 'must not be empty'
 end

@@ -13,8 +13,10 @@ local function graphql_name_of(value)
 end
 
 local function problem_with_field(given, is_whole_key)
-    if given.type ~= 'string' or given.references ~= nil or (is_whole_key and names.snake(tostring(given.name)) == 'id') then
+    if given.references ~= nil or (is_whole_key and names.snake(tostring(given.name)) == 'id') then
         return 'is for strings only, not for references or a key named id'
+    elseif given.type ~= 'string' then
+        return 'is for strings only'
     elseif #given.values < 1 or #given.values > MAX_VALUES then
         return ('must be a list of 1 to %d texts'):format(MAX_VALUES)
     end

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { parseDeclaration } from '../../../src/records/declaration/declaration.js';
+import { findSpace } from '../../../src/records/model/space.js';
+import { parseNewRow } from '../../../src/records/query/inputs.js';
+
+const parseField = (keys: object) =>
+  parseDeclaration({
+    notes: {
+      fields: [
+        { name: 'id', type: 'unsigned' },
+        { name: 'text', type: 'string', ...keys },
+      ],
+    },
+  });
+
+test.each([
+  { type: 'decimal', pattern: '^1' },
+  { type: 'uuid', collation: 'unicode_ci' },
+  { type: 'integer', values: ['A'] },
+  { type: 'boolean', max: 1 },
+])('the problem of %j is its type, and not a reference', (keys) => {
+  expect(parseField(keys).problems).toEqual([expect.stringMatching(/for strings.* only$/)]);
+});
+
+test('a field that a new row lacks is required', () => {
+  const notes = findSpace('notes', parseField({}).spaces);
+  expect(() => parseNewRow(notes, {}, 'note')).toThrow('note.text is required');
+});
