@@ -69,7 +69,11 @@ export class FileJob {
     const permission = this.#findMissingPermission(coordinate);
     if (permission === undefined) return;
 
-    const { message, extensions } = describeMissingPermission(coordinate, permission);
+    const { message, extensions } = describeMissingPermission(
+      coordinate,
+      permission,
+      this.#options.context.identity.permissions,
+    );
     throw new GraphQLHttpError(message, { ...extensions, code: 'FORBIDDEN' }, { status: 403, headers: {} });
   }
 
