@@ -2,6 +2,7 @@ import { asObject } from '../../base/json.js';
 import { camelCase, listSpaceGraphqlNames, deriveSpaceNames, snakeCase } from '../model/names.js';
 import { singularizeLegacy, hasDoubtfulSingular } from '../model/plurals.js';
 import type { Space } from '../model/space.js';
+import { findPatternDoubt } from '../values/patterns.js';
 import { parseConstraints } from './declared-constraints.js';
 import { isNonEmptyMap, type DeclaredMap, type ReportProblem } from './declared-entries.js';
 import { addParsedRules } from './declared-rules.js';
@@ -60,7 +61,14 @@ export function parseDeclaration(declaration: unknown): ParsedDeclaration {
   for (const { space, rows } of parsedSpaces) checkFirstRows(space, rows, report);
   checkFormerNames(parsedSpaces, declaration, report);
   checkLowercaseClaims(spaces, report);
-  return { spaces, problems, warnings };
+  return { spaces, problems, warnings: [...warnings, ...declaredSpaces.flatMap(warnOfPatterns)] };
+}
+
+function warnOfPatterns({ name, fields }: Space): readonly string[] {
+  return fields.flatMap(({ index, pattern }) => {
+    const doubt = pattern === null ? null : findPatternDoubt(pattern);
+    return doubt === null ? [] : `spaces.${name}.fields[${index}].pattern: ${doubt}`;
+  });
 }
 
 function checkTotalFieldCount(spaces: readonly Space[], report: ReportProblem): void {

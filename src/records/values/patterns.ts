@@ -36,6 +36,23 @@ export function findPatternProblem(pattern: string): string | null {
   }
 }
 
+/** Notations of programming languages that are valid in RE2, but mean something else there. */
+const doubtfulNotations: readonly (readonly [notation: RegExp, explanation: string])[] = [
+  [
+    /^([/#~"'`]).+\1[dgimsuvxy]*$/s,
+    'its delimiters and flags count as text to match: write ^a$ for /^a$/, and (?i)^a$ for /^a$/i. To match a delimiter, put it in brackets',
+  ],
+  [
+    /(?<!\\)\\\\[dws](?![a-z])/i,
+    String.raw`two backslashes match a backslash: write \d, not \\d, except in double quotes. To match a backslash, write [\\]`,
+  ],
+  [/[\b]/, String.raw`in double quotes, \b is a backspace: use single quotes`],
+];
+
+/** Returns why a valid pattern probably does not match what its author expects, or null. */
+export const findPatternDoubt = (pattern: string): string | null =>
+  doubtfulNotations.find(([notation]) => notation.test(pattern))?.[1] ?? null;
+
 interface PatternField {
   /** A valid pattern, or null. */
   readonly pattern: string | null;

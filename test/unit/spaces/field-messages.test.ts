@@ -26,3 +26,20 @@ test('a field that a new row lacks is required', () => {
   const notes = findSpace('notes', parseField({}).spaces);
   expect(() => parseNewRow(notes, {}, 'note')).toThrow('note.text is required');
 });
+
+test.each(['/^a$/', '/[a-z]+/gi', '#^a$#', '"^a$"', String.raw`^\\d+$`, '\ba\b'])(
+  'the pattern %j gets a warning',
+  (pattern) => {
+    expect(parseField({ pattern })).toMatchObject({
+      problems: [],
+      warnings: [expect.stringContaining('spaces.notes.fields[1].pattern: ')],
+    });
+  },
+);
+
+test.each(['^/a/$', '/', '[/]a/', '/api/users', String.raw`\b\d`, String.raw`^C:\\data`])(
+  'the pattern %j gets no warning',
+  (pattern) => {
+    expect(parseField({ pattern })).toMatchObject({ problems: [], warnings: [] });
+  },
+);
