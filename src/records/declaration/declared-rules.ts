@@ -293,6 +293,13 @@ function parseComparison(
     return { ...condition, operand: value };
   }
 
+  const isBelowUnsigned = field.type === 'unsigned' && Number.isInteger(value) && Number(value) < 0;
+  if (operator.group === 'range' && isBelowUnsigned) {
+    // As in a filter, the bound becomes 0, because nodes would cast a negative number to unsigned.
+    const isLowerBound = operator.name === 'gt' || operator.name === 'gte';
+    return { ...condition, operator: isLowerBound ? 'gte' : 'lt', operand: 0 };
+  }
+
   const expected = field.values === null ? `of type ${field.type}` : `of ${field.values.join(', ')}`;
   if (operator.operand === 'value') {
     const operand = parseRuleOperand(value, field);

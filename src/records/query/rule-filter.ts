@@ -139,8 +139,11 @@ function isUnambiguous(value: unknown, field: SpaceField): boolean {
  * Converts a constant of a rule in config.yaml into the operand of a filter. Returns null if it does not fit the
  * field's type.
  */
-export const parseRuleOperand = (given: unknown, field: SpaceField): StoredValue =>
-  parseOperand(tryParseInput(given, field), field, field.name);
+export function parseRuleOperand(given: unknown, field: SpaceField): StoredValue {
+  // No row has the generated id 0, but a rule can compare with it, as a filter can.
+  if (field.isSerial && (given === 0 || given === '0')) return 0;
+  return parseOperand(tryParseInput(given, field), field, field.name);
+}
 
 /** True for a safe integer, or for a string with an integer in plain digits. */
 const isWholeNumber = (value: StoredValue): boolean =>
