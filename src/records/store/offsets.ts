@@ -1,4 +1,7 @@
 import { GraphQLError } from 'graphql';
+import { formatIndexDeclaration } from '../model/errors.js';
+import type { Space, SpaceField } from '../model/space.js';
+import { everyRow, type RowFilter } from '../query/filter.js';
 import type { Read, ReadResults } from '../query/read.js';
 
 /** The largest offset that the gateway applies itself. It equals the number of rows that a linearizable list may examine. */
@@ -11,9 +14,12 @@ const maxSkippedRows = 10_000;
 export async function skipRows(
   { offset = 0, ...read }: Read<'page'>,
   readPage: (read: Read<'page'>) => Promise<ReadResults['page']>,
+  { isSelectOnly = false }: { readonly isSelectOnly?: boolean | undefined },
 ): Promise<ReadResults['page']> {
   if (offset > maxSkippedRows) {
-    const message = `This list must read the rows that it skips, so its offset may be ${maxSkippedRows} at most: page with after, reverse the order, or narrow the filter`;
+    const canNodeSkip = !isSelectOnly && read.space.shardingKey === null;
+    const advice = canNodeSkip ? adviseOnIndex(read) : '';
+    const message = `This list must read the rows that it skips, so its offset may be ${maxSkippedRows} at most: page with after, reverse the order, or narrow the filter${advice}`;
     throw new GraphQLError(message, {
       extensions: { code: 'LIMIT_EXCEEDED', limit: 'offset', max: maxSkippedRows },
     });
@@ -21,4 +27,81 @@ export async function skipRows(
 
   const page = await readPage({ ...read, limit: offset + read.limit });
   return { ...page, rows: page.rows.slice(offset) };
+}
+
+/** Returns a sentence to append, which names the index that would apply the offset. Empty if no further index or other order helps. */
+function adviseOnIndex(read: Read<'page'>): string {
+  const { space, order } = read;
+  const tested = classifyTestedFields(read);
+  const hasMixedDirections = order.thenBy?.some(({ isReversed }) => isReversed) === true;
+  if (tested === null || hasMixedDirections) return '';
+
+  const { fixed, ranged } = tested;
+  const sorted = order.parts.filter((field) => !fixed.includes(field));
+  const needsOtherOrder = ranged !== undefined && ranged !== sorted[0];
+  const fields = withoutTrailingKey([...fixed, ...(needsOtherOrder ? [ranged] : sorted)], space);
+
+  const steps: string[] = [];
+  if (!isDeclaredIndex(fields, fixed, space)) {
+    const index = { fields: fields.map(({ name }) => name), is_order: fields.length > 1 };
+    steps.push(
+      `declare ${formatIndexDeclaration(index)} in the space ${space.renamedTo ?? space.name} of config.yaml`,
+    );
+  }
+  if (needsOtherOrder) steps.push(`sort by ${ranged.graphqlName}`);
+  if (steps.length === 0) return '';
+  return `. From Tarantool 3.3 on, an index of memtx can skip the rows: ${steps.join(', and ')}`;
+}
+
+/** The operators whose matches are ranges of an index: `is_interval` in read/conditions.lua. */
+const intervalOperators = new Set(['eq', 'in', 'gt', 'gte', 'lt', 'lte', 'starts_with', 'is_null']);
+
+const flattenAnd = (filter: RowFilter): readonly RowFilter[] => [
+  filter,
+  ...(filter.$and ?? []).flatMap(flattenAnd),
+];
+
+/** Returns the fields that must have one value, and the field with a range. Null if no index can enforce the filter and the rule. */
+function classifyTestedFields({ space, filter, rule = everyRow }: Read<'page'>) {
+  const parts = [filter, rule].flatMap(flattenAnd);
+  const hasClauses = parts.some(
+    ({ $or, $not, $related, $search }) => ($or ?? $not ?? $related ?? $search) !== undefined,
+  );
+  if (hasClauses) return null;
+
+  const fixed: SpaceField[] = [];
+  let ranged: SpaceField | undefined;
+  for (const field of space.fields) {
+    const conditions = parts.flatMap((part) => Object.entries(part[field.name] ?? {}));
+    if (conditions.length === 0) continue;
+    if (conditions.some(([operator]) => !intervalOperators.has(operator))) return null;
+
+    const hasOneValue = conditions.some(
+      ([operator, operand]) => operator === 'eq' || (Array.isArray(operand) && operand.length === 1),
+    );
+    if (hasOneValue) fixed.push(field);
+    else if (ranged === undefined && field.collation === null) ranged = field;
+    else return null;
+  }
+  return { fixed, ranged };
+}
+
+/** Returns the fields that declare an index. Each index ends in the rest of the primary key by itself. */
+function withoutTrailingKey(fields: readonly SpaceField[], { key }: Space): readonly SpaceField[] {
+  const columns = [...new Set([...fields, ...key])];
+  const impliesRest = (length: number): boolean => {
+    const implied = [...new Set([...columns.slice(0, length), ...key])];
+    return columns.every((field, index) => field === implied[index]);
+  };
+  return columns.slice(0, [...columns.keys()].find(impliesRest));
+}
+
+/** True if the space has an index of these fields. The `fixed` fields at its start can have any order. */
+function isDeclaredIndex(fields: readonly SpaceField[], fixed: readonly SpaceField[], space: Space): boolean {
+  if (fields.length <= 1) return fields.every(({ isIndexed }) => isIndexed);
+  const fitsAt = (field: SpaceField, position: number): boolean =>
+    position < fixed.length ? fixed.includes(field) : field === fields[position];
+  return [...space.indexes, ...space.unique].some(
+    (index) => index.length === fields.length && index.every(fitsAt),
+  );
 }

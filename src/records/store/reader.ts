@@ -260,7 +260,11 @@ export class Reader {
     { tally }: ReadStep,
     operation: StoreOperation,
   ): Promise<ReadResults['page']> {
-    return skipRows({ ...read, tally }, (readFromStart) => this.read(readFromStart, operation));
+    return skipRows(
+      { ...read, tally },
+      (readFromStart) => this.read(readFromStart, operation),
+      this.#cluster,
+    );
   }
 
   /** Wraps a reply of the home shard together with the function that requests the rest of the list. */
