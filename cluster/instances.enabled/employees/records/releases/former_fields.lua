@@ -2,7 +2,7 @@
 -- formats remember these names. A gateway needs them to stop custom code that still reads such a field.
 local binding = require('records.catalog.binding')
 local formats = require('records.catalog.formats')
-local own_file = require('records.releases.own_file')
+local spaces = require('records.catalog.spaces')
 
 local former_fields = {}
 
@@ -22,18 +22,15 @@ local function list_names(entry)
     return {entry.name, unpack(entry.names or {})}
 end
 
----@param given table The space as config.yaml has it.
+---@param space table A parsed space (declaration/declared_space.lua).
 ---@return string[]
-local function list_undeclared_names(space_name, given)
+local function list_undeclared_names(space)
     local is_declared = {}
-    for _, field in ipairs(given.fields) do
+    for _, field in ipairs(space.fields) do
         is_declared[field.name] = true
     end
 
-    local stored_name = space_name
-    if given.existing ~= true then
-        stored_name = binding.stored_name({name = space_name, renamed_from = given.renamed_from})
-    end
+    local stored_name = space.existing and space.name or binding.stored_name(space)
     local names = {}
     for _, entry in ipairs(formats.read(stored_name)) do
         for _, name in ipairs(list_names(entry)) do
@@ -46,26 +43,26 @@ local function list_undeclared_names(space_name, given)
 end
 
 local function collect()
-    local spaces = {}
+    local found = {}
     local count = 0
-    for space_name, given in pairs(own_file.given) do
-        local names = list_undeclared_names(space_name, given)
+    for _, space in pairs(spaces.parsed) do
+        local names = list_undeclared_names(space)
         if #names > 0 and count + #names <= MAX_NAMES then
             count = count + #names
-            table.insert(spaces, {space = space_name, names = names})
+            table.insert(found, {space = space.name, names = names})
         end
     end
-    return #spaces > 0 and spaces or nil
+    return #found > 0 and found or nil
 end
 
 --- Returns the spaces that have former names of fields, or nil if there are none.
 ---@return {space: string, names: string[]}[]?
 function former_fields.list()
     local schema_version = binding.schema_version()
-    if cache.schema_version ~= schema_version or cache.hash ~= own_file.hash then
-        cache = {schema_version = schema_version, hash = own_file.hash, spaces = collect()}
+    if cache.schema_version ~= schema_version or cache.parsed ~= spaces.parsed then
+        cache = {schema_version = schema_version, parsed = spaces.parsed, found = collect()}
     end
-    return cache.spaces
+    return cache.found
 end
 
 return former_fields
