@@ -92,6 +92,8 @@ async function send(gateway: GatewayUnderTest, line: string, options: Parameters
   const isJson = text.startsWith('{');
   return { status: statusCode, headers, body: isJson ? JSON.parse(text) : text };
 }
+const sendAs = (how: string, type: string) =>
+  send(local, `POST /form/${how}`, { body: 'a=b', headers: { 'content-type': type } });
 const withCode = (status: number, code: string) => ({ status, body: { errors: [{ extensions: { code } }] } });
 
 describe('a request', () => {
@@ -146,8 +148,6 @@ describe('a request', () => {
   });
 
   test('with a body that the handler cannot parse is a bad request', async () => {
-    const sendAs = (how: string, type: string) =>
-      send(local, `POST /form/${how}`, { body: 'a=b', headers: { 'content-type': type } });
     const formType = 'application/x-www-form-urlencoded';
     expect((await sendAs('once', formType)).body).toEqual({ a: 'b' });
     for (const type of ['application/json', 'multipart/form-data', 'multipart/form-data; boundary=x'])

@@ -172,6 +172,18 @@ describe('the ranks of an index', needs('Tarantool 3'), () => {
     expect(await countOnNode({ groups: { by: [{ field: 'shop' }] } })).toMatchObject({ examined: 0 });
   });
 
+  test.each(['{ gte: 1 }', '{ in: [1, 2] }'])(
+    'skip the rows of %s in the order that the refusal advises',
+    async (condition) => {
+      const list = (order: string) =>
+        callerOf(gateway.url).post(
+          `{ sales(filter: { shop: ${condition} }, orderBy: { field: ${order} }, offset: 10001) { nodes { id } } }`,
+        );
+      expect(JSON.stringify(await list('ID'))).toContain('sort by shop');
+      expect((await list('SHOP')).errors).toBeUndefined();
+    },
+  );
+
   test('do not count the changes of an open transaction', async () => {
     const open = `rawset(_G, 'release', require('fiber').channel())
       require('fiber').create(function()
