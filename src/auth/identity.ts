@@ -1,11 +1,22 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../base/clock.js';
+import type { Permissions } from '../records/model/permissions.js';
 import { getClientNetwork } from './client-network.js';
 
 /** The client as `access` of config.yaml sees it. */
 export type Grantee =
   | { readonly kind: 'visitor' }
-  | { readonly kind: 'user'; readonly roles: readonly string[] }
+  | {
+      readonly kind: 'user';
+      readonly roles: readonly string[];
+      /**
+       * Set if the token has its roles in one string, whose meaning depends on the roles of `access`. Returns the roles in that
+       * string, and the permissions that replace those of the identity.
+       */
+      readonly reread?: (
+        declaredRoles: readonly string[],
+      ) => Pick<Identity, 'permissions'> & { readonly roles: readonly string[] };
+    }
   // A local client without a token. Its open connections become those of a visitor when `access` gets the key `visitors`.
   | { readonly kind: 'unrestricted-without-visitors' };
 
@@ -17,7 +28,7 @@ export interface Identity {
    * The granted permissions, such as `employees:read`. An authenticator grants only those of the settings, because a
    * cached identity outlives a release. AccessPolicy adds those of config.yaml.
    */
-  readonly permissions: { has(permission: string): boolean };
+  readonly permissions: Permissions;
   /** Absent if `access` of config.yaml does not apply to the client. */
   readonly grantee?: Grantee;
   /**

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import Fastify, { type FastifyError, type FastifyInstance } from 'fastify';
+import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Logger } from 'pino';
 import {
   ForbiddenError,
@@ -11,9 +11,16 @@ import type { ErrorCode } from '../graphql/errors/error-codes.js';
 import { formatError } from '../graphql/errors/format-error.js';
 import { GraphQLHttpError } from '../graphql/errors/http-error.js';
 import { joinWave } from '../base/waves.js';
-import { buildErrorBody, HttpRequestError, getRoutePath, chooseRequestId } from './operation-request.js';
+import {
+  asksForWebSocket,
+  buildErrorBody,
+  HttpRequestError,
+  getRoutePath,
+  chooseRequestId,
+} from './operation-request.js';
 import { enableLingeringClose, endWithError } from './raw-response.js';
 import { addJsonBodyParser, createBodyTooLargeError, createUnsupportedMediaError } from './request-body.js';
+import { dataHeaders } from './security-headers.js';
 
 interface AppOptions {
   readonly logger: Logger;
@@ -32,6 +39,12 @@ const receiveTimeoutMs = 60_000;
 // The maximum size of the URL and the headers together, with room for a query that is sent by GET.
 // Longer URLs are refused by most proxies, and by some browsers.
 const maxHeadBytes = 64 * 1024;
+
+const nodeServerOptions = {
+  maxHeaderSize: maxHeadBytes,
+  // A request that offers another protocol, such as `Upgrade: h2c`, is served as plain HTTP. Node.js 20 ignores this option.
+  shouldUpgradeCallback: asksForWebSocket,
+};
 
 /** Replaces Fastify's schema compilers, which no route needs. They would be 20 % of the modules loaded at startup. */
 const buildDisabledCompiler = () => () => {
@@ -54,8 +67,12 @@ export function createApp(options: AppOptions): FastifyInstance {
     genReqId: ({ headers }) => chooseRequestId(headers),
     // During a shutdown, requests on open connections are still served.
     return503OnClosing: false,
-    http: { maxHeaderSize: maxHeadBytes },
+    http: nodeServerOptions,
     clientErrorHandler: endInvalidRequest,
+    frameworkErrors: (error, _request, reply) => {
+      options.onRejection('BAD_REQUEST');
+      sendInvalidPath(error, reply);
+    },
     // Clients join paths to a base URL with or without a slash at its end.
     routerOptions: { ignoreTrailingSlash: true, ignoreDuplicateSlashes: true },
   });
@@ -160,6 +177,16 @@ function addNotFoundHandler(app: FastifyInstance, methods: AppOptions['methods']
       .header('allow', allowedMethods)
       .send(buildErrorBody('METHOD_NOT_ALLOWED', message));
   });
+}
+
+/** Responds to a request whose path the router has refused. No hook runs for such a request. */
+function sendInvalidPath({ statusCode = 400 }: FastifyError, reply: FastifyReply): void {
+  const message =
+    statusCode === 414
+      ? 'A segment of the path is too long'
+      : 'The path is not valid: encode its segments with encodeURIComponent';
+  const headers = { ...dataHeaders, 'x-request-id': reply.request.id };
+  void reply.code(statusCode).headers(headers).send(buildErrorBody('BAD_REQUEST', message));
 }
 
 /** Responds to a request that Node cannot parse or has not received in time, and ends its connection. */
