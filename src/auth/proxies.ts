@@ -26,17 +26,39 @@ export function createAddressFinder(trustedProxies: readonly string[]): (credent
   if (trustedProxies.length === 0) return ({ address }) => address;
 
   const proxyAddresses = buildAddressSet(trustedProxies);
+  return (credentials) => traceClient(credentials, proxyAddresses).address;
+}
+
+/** Returns a function that finds the scheme with which a client has connected, as trusted proxies report it in `X-Forwarded-Proto`. */
+export function createSchemeFinder(
+  trustedProxies: readonly string[],
+): (credentials: Credentials) => 'http' | 'https' {
+  const proxyAddresses = buildAddressSet(trustedProxies);
   return (credentials) => {
-    const forwardedFor = readForwardedHeader(credentials, 'x-forwarded-for');
-    let { address } = credentials;
-    while (proxyAddresses.check(address, getIpFamily(address))) {
-      const peerAddress = stripPort(forwardedFor.pop() ?? '');
-      // If the header has no further entry, or an invalid entry, the last trusted proxy counts as the client.
-      if (!isIP(peerAddress)) break;
-      address = peerAddress;
-    }
-    return address;
+    const { proxyCount } = traceClient(credentials, proxyAddresses);
+    if (proxyCount === 0) return 'http';
+    // A proxy appends an entry, or passes on the single entry of the proxy before it.
+    const [scheme] = readForwardedHeader(credentials, 'x-forwarded-proto').slice(-proxyCount);
+    return scheme?.toLowerCase() === 'https' ? 'https' : 'http';
   };
+}
+
+/** Returns the address of the client, and the number of trusted proxies that its request has passed. */
+function traceClient(
+  credentials: Credentials,
+  proxyAddresses: BlockList,
+): { address: string; proxyCount: number } {
+  const forwardedFor = readForwardedHeader(credentials, 'x-forwarded-for');
+  let { address } = credentials;
+  let proxyCount = 0;
+  while (proxyAddresses.check(address, getIpFamily(address))) {
+    proxyCount += 1;
+    const peerAddress = stripPort(forwardedFor.pop() ?? '');
+    // If the header has no further entry, or an invalid entry, the last trusted proxy counts as the client.
+    if (!isIP(peerAddress)) break;
+    address = peerAddress;
+  }
+  return { address, proxyCount };
 }
 
 /** Returns the set of all addresses in the networks. Node's `BlockList` only matches addresses; it blocks nothing here. */

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { locatedError } from 'graphql';
 import type { Logger } from 'pino';
-import { createAddressFinder } from '../../auth/proxies.js';
+import { createAddressFinder, createSchemeFinder } from '../../auth/proxies.js';
 import type { RouteResponse } from '../../extensions/routes/responses.js';
 import { callRoute } from '../../extensions/routes/route-call.js';
 import type { RouteMatch, RouteTable } from '../../extensions/routes/route-table.js';
@@ -36,11 +36,13 @@ interface ProjectRoutesOptions
 interface ServeOptions extends ProjectRoutesOptions, AdmissionOptions {
   /** The routes for which a dropped header has been logged. */
   readonly warnedRoutes: WeakSet<Route>;
+  readonly findScheme: ReturnType<typeof createSchemeFinder>;
 }
 
 export function addProjectRoutes(app: FastifyInstance, options: ProjectRoutesOptions): void {
   const findAddress = createAddressFinder(options.trustedProxies);
-  const serveOptions = { ...options, findAddress, warnedRoutes: new WeakSet<Route>() };
+  const findScheme = createSchemeFinder(options.trustedProxies);
+  const serveOptions = { ...options, findAddress, findScheme, warnedRoutes: new WeakSet<Route>() };
   void app.register(async (scope) => {
     // The body is read after the checks, and is not parsed.
     scope.removeAllContentTypeParsers();
@@ -99,7 +101,12 @@ async function serve(
   const closed = new AbortController();
   const { signal } = closed;
   reply.raw.once('close', () => closed.abort(new CancelledError()));
-  const routeRequest = await readRouteRequest(request, { maxBytes: options.maxRequestBytes, signal });
+  const scheme = options.findScheme({
+    authorization: null,
+    address: request.socket.remoteAddress ?? '',
+    headers: request.headers,
+  });
+  const routeRequest = await readRouteRequest(request, { maxBytes: options.maxRequestBytes, scheme, signal });
 
   const context = pipeline.createContext(buildOperationSource(request, 'http', signal));
   const observed = { name: route.name, method: request.method, status: 0 };

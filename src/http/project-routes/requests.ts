@@ -23,9 +23,13 @@ export function listPathSegments(url: string): readonly string[] {
 /** Reads a request as the client has sent it: the body is neither decompressed nor decoded. Rejects with HttpRequestError. */
 export async function readRouteRequest(
   { method, url, raw }: FastifyRequest,
-  { maxBytes, signal }: { readonly maxBytes: number; readonly signal: AbortSignal },
+  {
+    maxBytes,
+    scheme,
+    signal,
+  }: { readonly maxBytes: number; readonly scheme: string; readonly signal: AbortSignal },
 ): Promise<RouteRequest> {
-  const origin = `http://${raw.headers.host ?? 'localhost'}`;
+  const origin = `${scheme}://${raw.headers.host ?? 'localhost'}`;
   if (!isOrigin(origin))
     throw createBadRequestError('The header Host must be a host name, with an optional port');
 

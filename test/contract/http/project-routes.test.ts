@@ -142,6 +142,25 @@ describe('a request', () => {
     expect(await send(local, 'POST /echo', { headers })).toMatchObject(withCode(400, 'BAD_USER_INPUT'));
   });
 
+  test.each([
+    { trustedProxies: [], reported: 'https', scheme: 'http' },
+    { trustedProxies: ['127.0.0.1'], reported: 'https', scheme: 'https' },
+    { trustedProxies: ['127.0.0.1'], reported: 'https, http', scheme: 'http' },
+    { trustedProxies: ['127.0.0.1', '192.0.2.9'], reported: 'https, http', scheme: 'https' },
+  ])(
+    'has the scheme $scheme for $reported behind $trustedProxies',
+    async ({ trustedProxies, reported, scheme }) => {
+      const show = route({ method: 'GET', path: '/url', public: true }, ({ url }) => new Response(url));
+      await using gateway = await startGateway({
+        routes: parseRoutes({ show }),
+        settings: { trustedProxies },
+      });
+      const headers = { 'x-forwarded-for': '192.0.2.1, 192.0.2.9', 'x-forwarded-proto': reported };
+      const response = await fetch(new URL('/routes/url', gateway.url), { headers });
+      expect(await response.text()).toContain(`${scheme}://`);
+    },
+  );
+
   test('counts towards the rate limit of its address behind a trusted proxy', async () => {
     const clock = { now: () => 0, date: () => new Date() };
     const settings = { rateLimit: 1, trustedProxies: ['127.0.0.1'] };
