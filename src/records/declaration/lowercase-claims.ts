@@ -9,12 +9,19 @@ import type { ReportProblem } from './declared-entries.js';
 
 const subjectClaim = 'sub';
 
-/** Yields the fields that a rule of `space` compares with the subject, also those of related spaces. */
-function* findComparedFields(rule: Rule, space: Space, spaces: readonly Space[]): Iterable<SpaceField> {
+interface ClaimComparison {
+  readonly claim: string;
+  readonly field: SpaceField;
+}
+
+/** Yields the fields that a rule of `space` compares with a claim, also those of related spaces. */
+function* findComparedFields(rule: Rule, space: Space, spaces: readonly Space[]): Iterable<ClaimComparison> {
   if (typeof rule === 'boolean') return;
 
-  if (rule.kind === 'claim' && rule.claim === subjectClaim) {
-    yield* space.fields.filter(({ name }) => name === rule.field);
+  if (rule.kind === 'claim') {
+    yield* space.fields
+      .filter(({ name }) => name === rule.field)
+      .map((field) => ({ claim: rule.claim, field }));
   } else if (rule.kind === 'relation') {
     const relatedSpace = lookUpSpace(rule.space, spaces);
     if (relatedSpace !== undefined) yield* findComparedFields(rule.rule, relatedSpace, spaces);
@@ -25,15 +32,22 @@ function* findComparedFields(rule: Rule, space: Space, spaces: readonly Space[])
   }
 }
 
+/** Returns the fields that the rules of these spaces compare with each claim. */
+export function groupFieldsByClaim(spaces: readonly Space[]): ReadonlyMap<string, ReadonlySet<SpaceField>> {
+  const fieldsByClaim = new Map<string, Set<SpaceField>>();
+  for (const space of spaces) {
+    for (const rule of space.rules.values()) {
+      for (const { claim, field } of findComparedFields(rule, space, spaces))
+        fieldsByClaim.set(claim, (fieldsByClaim.get(claim) ?? new Set<SpaceField>()).add(field));
+    }
+  }
+  return fieldsByClaim;
+}
+
 /** Reports each field with `lowercase: true` that a rule compares with `sub`, or that has `sub` as its default. */
 export function checkLowercaseClaims(allSpaces: readonly Space[], report: ReportProblem): void {
   const spaces = listDeclaredSpaces(allSpaces);
-  const comparedFields = new Set<SpaceField>();
-  for (const space of spaces) {
-    for (const rule of space.rules.values()) {
-      for (const field of findComparedFields(rule, space, spaces)) comparedFields.add(field);
-    }
-  }
+  const comparedFields = groupFieldsByClaim(spaces).get(subjectClaim) ?? new Set();
 
   for (const space of spaces) {
     for (const field of space.fields) {
