@@ -165,7 +165,9 @@ function convertClusterError(error: unknown): PublicError | null {
     return { code: 'OVERLOADED', message: 'The request queue is full; nothing was applied' };
   }
   if (error instanceof OutOfMemoryError) {
-    return { code: 'OVERLOADED', message: `${error.message}; nothing was applied` };
+    const advice =
+      'Removals need memory too. The operator can release a higher memtx.memory, without a restart';
+    return { code: 'OVERLOADED', message: `${error.message}; nothing was applied. ${advice}` };
   }
   if (error instanceof TransferRefusedError) {
     const { reason, leader, message } = error;

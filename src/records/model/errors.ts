@@ -278,7 +278,8 @@ const bytesPerMiB = 2 ** 20;
 
 const byteLimitMessages = {
   rowBytes: (max: string) => `A row may have ${max} at most`,
-  mutationBytes: (max: string) => `The rows of a mutation may have ${max} at most; nothing was applied`,
+  mutationBytes: (max: string) =>
+    `The rows of a mutation may have ${max} at most; nothing was applied. Write or remove fewer rows at once`,
   replyBytes: (max: string) => `The rows of a list that is read with LINEARIZABLE may have ${max} at most`,
   responseBytes: (max: string) =>
     `The rows that an operation reads may have ${max} at most: select fewer rows`,
