@@ -9,11 +9,16 @@ export interface ArchiveStatus {
   readonly ageSeconds: number;
   /** True while the marks are fresh. A running archive can still be behind, as during its first copy. */
   readonly isRunning: boolean;
+  /** True if the deployment expects an archive, and none has ever reported. The age is then the uptime of the node. */
+  readonly isMissing?: boolean;
 }
 
 /** Several times as long as a failover, during which a running archive cannot write its marks. */
 const maxMarkAgeSeconds = 15;
 
 export const archiveStatusSchema: z.ZodType<ArchiveStatus> = z
-  .object({ age: z.number(), mark_age: z.number() })
-  .transform(({ age, mark_age }) => ({ ageSeconds: age, isRunning: mark_age <= maxMarkAgeSeconds }));
+  .object({ age: z.number(), mark_age: z.number(), is_missing: z.boolean().default(false) })
+  .transform(({ age, mark_age, is_missing }) => {
+    if (is_missing) return { ageSeconds: age, isRunning: false, isMissing: true };
+    return { ageSeconds: age, isRunning: mark_age <= maxMarkAgeSeconds };
+  });

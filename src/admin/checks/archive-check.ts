@@ -19,6 +19,8 @@ export const archiveCheck: DeploymentCheck<ClusterFacts> = {
     const { leader, views } = deriveLeadership(facts);
     const archive = findArchiveStatus({ leader, nodes: views });
     if (archive === null) return [];
+    if (archive.isMissing === true)
+      return warning('missing: no archive has data of this cluster', stoppedFix);
 
     const { ageSeconds, isRunning } = archive;
     const text = `${isRunning ? 'running' : 'not running'}, ${formatDuration(ageSeconds)} behind`;

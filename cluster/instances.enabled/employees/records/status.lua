@@ -113,7 +113,9 @@ end
 -- Returns the seconds since the newest moment in the archive, and since the last mark; nil if the cluster has no archive.
 local function archive()
     local mark = archive_mark.read()
-    if mark == nil then
+    if mark == nil and archive_mark.is_expected() then
+        return {age = box.info.uptime, mark_age = box.info.uptime, is_missing = true}
+    elseif mark == nil then
         return nil
     end
     return {age = seconds_since(mark.archived_until), mark_age = seconds_since(mark.at)}

@@ -77,6 +77,7 @@ archive.retire = steps.writing_on_leader(function()
     admission.wait()
     box.begin({is_sync = true})
     box.space._schema:delete(archive_mark.KEY)
+    box.space._schema:replace({archive_mark.RETIRED_KEY, true})
     leadership.commit()
     return true
 end)

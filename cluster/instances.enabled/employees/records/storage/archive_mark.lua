@@ -4,6 +4,8 @@ local archive_mark = {
     KEY = 'records_archive',
     -- The row of `_schema` in which a restore leaves its id, so that no archive takes the restored data for the original.
     ORIGIN_KEY = 'records_restored_from',
+    -- The row of `_schema` that `archive --retire` leaves, so that the archive does not count as missing.
+    RETIRED_KEY = 'records_archive_retired',
 }
 
 ---@class ArchiveMark Times are microseconds since 1970, by the clock of the leader.
@@ -16,6 +18,11 @@ local archive_mark = {
 function archive_mark.read()
     local row = box.space._schema:get(archive_mark.KEY)
     return row and row[2]
+end
+
+-- True if the deployment has a service for the archive, and the operator has not retired it.
+function archive_mark.is_expected()
+    return os.getenv('RECORDS_EXPECTS_ARCHIVE') == 'true' and box.space._schema:get(archive_mark.RETIRED_KEY) == nil
 end
 
 return archive_mark
