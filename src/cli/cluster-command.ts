@@ -16,6 +16,7 @@ import { findOtherProjectWarnings } from '../local/locks.js';
 import type { CommandArguments } from './command-arguments.js';
 import { readCommandConfiguration } from './command-configuration.js';
 import { defaultOperatorUser } from './command.js';
+import { warnOfUnreadTargets } from './environment-file.js';
 import { exitCodes } from './exit-codes.js';
 import { readOrReport } from './run-command.js';
 
@@ -83,6 +84,7 @@ async function readCheckedConfiguration(args: CommandArguments): Promise<Configu
   const configuration = await readCommandConfiguration(args.environmentFile, {
     toleratesPermissionMistakes: true,
   });
+  await warnOfUnreadTargets(args.environmentFile, ['CLUSTER_CONFIG']);
   const { cluster } = configuration;
   if (cluster.isSelectOnly)
     throw new OperatorError('The nodes lack the role roles.records', [

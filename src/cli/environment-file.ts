@@ -5,13 +5,18 @@ import {
   parseDotEnv,
   readDotEnv,
   readEnvironmentText,
+  warnOfDotEnv,
   type EnvironmentFile,
 } from '../config/dot-env.js';
-import type { Environment } from '../config/environment.js';
+import { cleanVariableValue, type Environment } from '../config/environment.js';
+
+/** The variables that say on what a command works. They apply beside a file that lacks them. */
+const targetVariables = ['CLUSTER_CONFIG', 'DATA_DIR'];
 
 /**
- * Returns the variables in the file of `--environment-file`, without the variables of this process, which a systemd service would
- * not see either. Without a path, returns `process.env`. Prints a warning for each skipped line. Rejects with ConfigError.
+ * Returns the variables in the file of `--environment-file`. Of the variables of this process, which a systemd service would not
+ * see, only `targetVariables` are added. Without a path, returns `process.env`. Prints a warning for each skipped line, and says where
+ * a target comes from if the two sources differ. Rejects with ConfigError.
  */
 export async function readEnvironment(path: string | undefined): Promise<Environment> {
   if (path === undefined) return process.env;
@@ -22,7 +27,36 @@ export async function readEnvironment(path: string | undefined): Promise<Environ
   const environment = new Map<string, string>();
   for (const [name, value] of Object.entries(variables))
     environment.set(name, findOriginalCredential(value, dirname(path)) ?? value);
+  addTargets(environment, path);
   return Object.fromEntries(environment);
+}
+
+function addTargets(environment: Map<string, string>, path: string): void {
+  for (const name of targetVariables) {
+    const ofProcess = cleanVariableValue(process.env[name] ?? '');
+    const ofFile = cleanVariableValue(environment.get(name) ?? '');
+    if (ofProcess === '') continue;
+
+    if (ofFile === '') {
+      environment.set(name, ofProcess);
+      process.stderr.write(
+        `Using ${name}=${ofProcess} of the environment, because ${path} does not set it\n`,
+      );
+    } else if (resolve(ofFile) !== resolve(ofProcess)) {
+      process.stderr.write(
+        `${name}=${ofProcess} of the environment is ignored, because ${path} sets it to ${ofFile}\n`,
+      );
+    }
+  }
+}
+
+/** For a command that prints no other warnings: says if it works on another target than the project's unread `.env` names. */
+export async function warnOfUnreadTargets(
+  path: string | undefined,
+  names: readonly string[] = targetVariables,
+): Promise<void> {
+  if (path !== undefined) return;
+  for (const warning of await warnOfDotEnv(process.env, names)) process.stderr.write(`${warning}\n`);
 }
 
 async function readVariables(path: string): Promise<EnvironmentFile> {

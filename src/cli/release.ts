@@ -120,6 +120,7 @@ function runWithPrintedPlan(
 
     const plan = addLocalFindings(planOfLeaders, { nodes, cluster, project });
     const breaks = findSchemaBreaks(plan.currentSpaces, cluster.spaces);
+    terminal.say(`Plan for ${cluster.path}\n`);
     terminal.say(renderPlan(plan, { breaks, paint: terminal.paint }));
     return command(plan, { ...session, nodes });
   });

@@ -11,6 +11,9 @@ export async function runSetupCommand(args: CommandArguments): Promise<number> {
   const plan = await readOrReport(() => planSetup(process.cwd(), parseChoices(args)));
   if (plan === null) return exitCodes.invalidUsage;
 
+  if (process.env['CLUSTER_CONFIG'])
+    process.stderr.write('CLUSTER_CONFIG is ignored: setup always reads the config.yaml of the project\n');
+
   const result = await writeSetup(plan);
   const isQuiet = args.has('--quiet');
   printLines(describeFiles(result, { listsKeptFiles: !isQuiet }));

@@ -28,15 +28,19 @@ export async function loadDotEnv(environment: NodeJS.ProcessEnv): Promise<readon
 /**
  * Resolves to a warning if the project's `.env` has variables that `environment` lacks. Commands that also run in
  * production give this warning instead of loading the file: a `.env` that is left over from development must not
- * change their settings. Never rejects.
+ * change their settings. `names` limits the warning to these variables. Never rejects.
  */
-export async function warnOfDotEnv(environment: Environment): Promise<readonly string[]> {
+export async function warnOfDotEnv(
+  environment: Environment,
+  names?: readonly string[],
+): Promise<readonly string[]> {
   const path = await findDotEnv(environment);
   if (path === null) return [];
   const file = await readDotEnv(path).catch(() => null);
   if (file === null) return [];
 
-  const unsetNames = Object.keys(file.variables).filter((name) => environment[name] === undefined);
+  const namesInFile = Object.keys(file.variables).filter((name) => names?.includes(name) ?? true);
+  const unsetNames = namesInFile.filter((name) => environment[name] === undefined);
   if (unsetNames.length === 0) return [];
   return [
     `This command does not read ${path}, so it runs without ${unsetNames.join(', ')}. If it needs these settings, put them into the environment; most commands also take --environment-file`,

@@ -15,7 +15,11 @@ import { waitForLinks } from '../../support/replication.js';
 const page = await readFile(join(packageRoot, 'docs/releases.md'), 'utf8');
 const blocks = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text = '']) => parse(text));
 const [{ spaces: before }, addedFields, { spaces: after }] = blocks;
-const outputOf = (command: string) => page.split(`$ npx employee-gateway ${command}\n`)[1]?.split('```')[0];
+const outputOf = (command: string) =>
+  page
+    .split(`$ npx employee-gateway ${command}\n`)[1]
+    ?.split('```')[0]
+    ?.replace('/srv/bank/config.yaml', cluster().definition.path);
 
 const cluster = useCluster({ adjust: withSettings({ spaces: before }) });
 let gateway: GatewayProcess;

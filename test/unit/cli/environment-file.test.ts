@@ -74,3 +74,20 @@ test('a file named .env is read as start reads it, and its warnings are printed'
   });
   expect(write.mock.calls).toEqual([[`${path}: line 3 is ignored: write NAME=value\n`]]);
 });
+
+test.each([
+  { text: 'PORT=1', used: '/copy.yaml', notice: 'Using CLUSTER_CONFIG=/copy.yaml' },
+  { text: 'CLUSTER_CONFIG=/own.yaml', used: '/own.yaml', notice: '/copy.yaml of the environment is ignored' },
+])('CLUSTER_CONFIG beside a file with $text is not ignored silently', async ({ text, used, notice }) => {
+  const folder = await mkdtemp(join(tmpdir(), 'environment-'));
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  vi.stubEnv('CLUSTER_CONFIG', '/copy.yaml');
+  onTestFinished(async () => {
+    vi.unstubAllEnvs();
+    write.mockRestore();
+    await rm(folder, { recursive: true });
+  });
+  await writeFile(join(folder, '.env'), text);
+  expect(await readEnvironment(join(folder, '.env'))).toMatchObject({ CLUSTER_CONFIG: used });
+  expect(write.mock.calls).toEqual([[expect.stringContaining(notice)]]);
+});
