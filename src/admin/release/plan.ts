@@ -9,6 +9,7 @@ import type { PlannedStep, StoredSpaceLayout } from '../steps/step-results.js';
 import { describeGrantChanges } from './access/grant-changes.js';
 import { matchSpaces } from './access/matches.js';
 import { findWidenings } from './access/widenings.js';
+import { findMergedClaims } from './merged-claims.js';
 import { checkVersionsKnowKeys, type ObservedNode } from './newer-keys.js';
 import { warnOfStoredValues } from './stored-values.js';
 
@@ -73,11 +74,14 @@ export async function planRelease(
   // Compared with an empty declaration, every constraint is new.
   const matchesToTest = testsAllConstraints ? matchSpaces([], spaces, layouts) : matches;
   const valueWarnings = await warnOfStoredValues(nodes, matchesToTest, layouts);
+  const obstaclesOfLeaders = sortDistinct(plans.flatMap(({ obstacles }) => obstacles));
   const before = { spaces: currentSpaces, access: parseAccess(plans[0]?.current_access).access };
 
   return {
     steps: mergeSteps(plans.flatMap(({ steps }) => steps)),
-    obstacles: sortDistinct(plans.flatMap(({ obstacles }) => obstacles)),
+    // A leader can have found the same values already.
+    obstacles:
+      obstaclesOfLeaders.length > 0 ? obstaclesOfLeaders : await findMergedClaims(nodes, matches, layouts),
     warnings: [
       ...sortDistinct([...plans.flatMap(({ warnings }) => warnings), ...valueWarnings]),
       ...versionWarnings,

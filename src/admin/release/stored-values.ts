@@ -72,7 +72,11 @@ function listSearches(match: FieldMatch): readonly RowSearch[] {
   return searches.filter((search) => search !== null);
 }
 
-function locateField(space: Space, field: SpaceField, layouts: readonly StoredSpaceLayout[]): FieldLocation {
+export function locateField(
+  space: Space,
+  field: SpaceField,
+  layouts: readonly StoredSpaceLayout[],
+): FieldLocation {
   const layout = layouts.find(({ name }) => name === space.name);
   // A space without a layout belongs to another program, and is stored as it is declared.
   if (layout === undefined) return { space: space.name, position: field.index + 1, type: field.type };
@@ -82,7 +86,7 @@ function locateField(space: Space, field: SpaceField, layouts: readonly StoredSp
 }
 
 /** Yields the values of a field on one shard. After a failover, the next leader continues behind the last page. */
-async function* readPages(nodes: NodeSteps, shard: Shard, location: FieldLocation) {
+export async function* readPages(nodes: NodeSteps, shard: Shard, location: FieldLocation) {
   let after: string | undefined;
   do {
     const { result: page } = await nodes.runOnLeader(shard, 'release.read_values', { ...location, after });

@@ -4,6 +4,7 @@ local agreement = require('records.schema.agreement')
 local buckets = require('records.catalog.buckets')
 local compilation = require('records.constraints.compilation')
 local contradictions = require('records.schema.contradictions')
+local fun = require('fun')
 local kinds = require('records.constraints.kinds')
 local limit_plan = require('records.operator.limit_plan')
 local problems = require('records.declaration.problems')
@@ -30,8 +31,32 @@ local function is_equal(a, b)
     return true
 end
 
--- Returns {name -> constraint} of a bound space, which can be nil; and an error message if a constraint is invalid.
-local function compile_by_name(space, bound_spaces)
+-- Returns a key that a rename does not change. A check has a name of its own, and any other constraint is named after its field.
+local function identify(constraint)
+    if constraint.is_check then
+        return constraint.name
+    end
+    return constraint.fields[1].number .. constraint.name:match('%.%a+$')
+end
+
+-- True if a `same` compares all stored fields that the `same` of another declaration compares.
+local function has_pairs_of(constraint, other)
+    return fun.all(function(wanted)
+        return fun.any(function(pair)
+            return pair.own.number == wanted.own.number and pair.target.number == wanted.target.number
+        end, constraint.pairs_of_fields)
+    end, other.pairs_of_fields)
+end
+
+local function is_unchanged(running, wanted)
+    if running.reference == nil then
+        return is_equal(running.given, wanted.given)
+    end
+    return has_pairs_of(running, wanted) and has_pairs_of(wanted, running)
+end
+
+-- Returns {key -> constraint} of a bound space, which can be nil; and an error message if a constraint is invalid.
+local function compile_by_key(space, bound_spaces)
     if space == nil or not space.has_constraints then
         return {}
     end
@@ -39,11 +64,11 @@ local function compile_by_name(space, bound_spaces)
     if not is_valid then
         return {}, tostring(result)
     end
-    local by_name = {}
+    local by_key = {}
     for _, constraint in ipairs(result) do
-        by_name[constraint.name] = constraint
+        by_key[identify(constraint)] = constraint
     end
-    return by_name
+    return by_key
 end
 
 local function warn(plan, space, message)
@@ -95,7 +120,7 @@ end
 ---@param new_spaces table<string, BoundSpace> All spaces of the new declaration.
 ---@param tests_all boolean? True to test the stored rows against the constraints that are not new, too.
 function constraint_plan.add(plan, space, new_spaces, tests_all)
-    local wanted, problem = compile_by_name(space, new_spaces)
+    local wanted, problem = compile_by_key(space, new_spaces)
     local stored_space = box.space[space.name]
     if problem ~= nil then
         return table.insert(plan.obstacles, ('spaces.%s has an invalid constraint: %s'):format(space.declared_name, problem))
@@ -108,19 +133,20 @@ function constraint_plan.add(plan, space, new_spaces, tests_all)
         table.insert(plan.steps, step)
     end
 
-    local running = compile_by_name(spaces.declared()[space.name], spaces.declared())
-    for name, constraint in pairs(wanted) do
-        local is_new = running[name] == nil or not is_equal(running[name].given, constraint.given)
+    local running = compile_by_key(spaces.declared()[space.name], spaces.declared())
+    for key, constraint in pairs(wanted) do
+        local is_new = running[key] == nil or not is_unchanged(running[key], constraint)
         if is_new then
-            add_step('enforce the constraint ' .. name)
+            add_step('enforce the constraint ' .. constraint.name)
         end
         local is_about_rows = constraint.is_check or constraint.reference ~= nil
         if is_about_rows and (is_new or tests_all) then
             test_stored_rows(plan, space, constraint)
         end
     end
-    for name, constraint in pairs(running) do
-        if wanted[name] == nil then
+    for key, constraint in pairs(running) do
+        local name = constraint.name
+        if wanted[key] == nil then
             add_step('drop the constraint ' .. name)
             if constraint.reference ~= nil then
                 warn(plan, space, ('without %s, a row can refer to a row with other values, such as that of another tenant'):format(name))

@@ -14,6 +14,7 @@ local field_edits = require('records.schema.field_edits')
 local fun = require('fun')
 local garbage = require('records.storage.garbage')
 local indexes = require('records.catalog.indexes')
+local json = require('json')
 local lowercase = require('records.values.lowercase')
 local utf8 = require('utf8')
 local values = require('records.values.values')
@@ -121,6 +122,78 @@ local function find_collisions(space, field)
     return nil
 end
 
+-- The keys of config.yaml that lead from a space to the conditions of its rules on its own fields.
+local RULE_KEYS = {'fields', 'read', 'write', 'add', 'update', 'remove', 'and', 'or', 'not'}
+
+-- Returns a claim with which a rule in this part of config.yaml compares the field, or nil.
+local function find_claim(given, field_name)
+    if type(given) ~= 'table' then
+        return nil
+    end
+    local condition = given[field_name]
+    if type(condition) == 'table' and type(condition.claim) == 'string' then
+        return condition.claim
+    end
+    for key, part in pairs(given) do
+        local leads_to_rule = type(key) == 'number' or fun.index(key, RULE_KEYS) ~= nil
+        local claim = leads_to_rule and find_claim(part, field_name)
+        if claim then
+            return claim
+        end
+    end
+    return nil
+end
+
+-- Returns texts such as '"xK3" and "Xk3"' for the first strings that the field has in several spellings.
+local function list_spellings(space, field)
+    local capacity = math.ceil(1.1 * box.space[space.name]:len()) + 1000
+    local add_spelling = digest_set.new(capacity)
+    local add_converted = digest_set.new(capacity)
+    -- {a string in lower case -> a spelling that is not its first}
+    local later_spellings = {}
+    local count = 0
+    contradictions.find_rows(space, function(row)
+        local value = row[field.number]
+        if value ~= nil and count < MAX_GROUPS and not add_spelling(value) and add_converted(lowercase.convert(value)) then
+            later_spellings[lowercase.convert(value)] = value
+            count = count + 1
+        end
+    end)
+
+    local texts = {}
+    if count == 0 then
+        return texts
+    end
+    contradictions.find_rows(space, function(row)
+        local value = row[field.number]
+        local other = value ~= nil and later_spellings[lowercase.convert(value)]
+        if other and other ~= value then
+            later_spellings[lowercase.convert(value)] = nil
+            table.insert(texts, ('%s and %s'):format(json.encode(value), json.encode(other)))
+        end
+    end)
+    return texts
+end
+
+-- Two spellings of a claim are two owners. A node can start with a file that no command has planned, so the leader checks what it can
+-- see. src/admin/release/merged-claims.ts also follows relations, and compares spaces and shards.
+---@return string? obstacle
+function lowercase_alterations.find_merged_claims(space, field)
+    local claim = find_claim(space.entry, field.name)
+    -- An interrupted conversion leaves two spellings of one owner.
+    local ignores_case = field.entry.lowercase ~= nil or field.entry.compared_by ~= nil
+    if claim == nil or ignores_case then
+        return nil
+    end
+    local spellings = list_spellings(space, field)
+    if #spellings == 0 then
+        return nil
+    end
+    local message = 'lowercase would merge different values of the claim %s, such as %s. '
+        .. 'First give each owner a single spelling that no other owner has in lower case'
+    return message:format(claim, table.concat(spellings, '; '))
+end
+
 local function record_progress(space, field, progress)
     field_edits.edit_entry(space, field.number, function(entry) entry.lowercase = progress end)
 end
@@ -139,7 +212,7 @@ local function plan_first_pass(space, field, add_step)
         work = 'rewrite',
         text = 'convert its values to lower case',
         next_text = SECOND_PASS_TEXT,
-        find_obstacle = function() return find_collisions(space, field) end,
+        find_obstacle = function() return lowercase_alterations.find_merged_claims(space, field) or find_collisions(space, field) end,
         run = function()
             if field.entry.lowercase == nil then
                 record_progress(space, field, 'converting')

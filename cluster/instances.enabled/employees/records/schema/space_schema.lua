@@ -16,6 +16,7 @@ local indexes = require('records.catalog.indexes')
 local internal_spaces = require('records.storage.internal_spaces')
 local layout = require('records.catalog.layout')
 local leadership = require('replicaset.leadership')
+local lowercase_alterations = require('records.schema.lowercase_alterations')
 local ownership = require('records.catalog.ownership')
 local problems = require('records.declaration.problems')
 local spaces = require('records.catalog.spaces')
@@ -219,6 +220,12 @@ local function switch_collations(space)
     local existing = box.space[space.name]
     for _, fields in ipairs(space.sorted_by) do
         if layout.find_index(existing, layout.sort_index(space, fields)) == nil then
+            return
+        end
+    end
+    -- With the collation, the owners would count as merged already, and nothing would stop their conversion.
+    for _, field in ipairs(space.fields) do
+        if field.is_lowercase and field.collation and field.entry and lowercase_alterations.find_merged_claims(space, field) then
             return
         end
     end
