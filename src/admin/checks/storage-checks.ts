@@ -84,7 +84,7 @@ function checkWalMode(mode: string, nodeNames: string): CheckVerdict {
 
 type NamedMemory = NodeMemory & { readonly name: string };
 
-const raiseMemoryAdvice = 'raise memtx.memory in config.yaml, and restart the nodes one by one';
+const raiseMemoryAdvice = 'raise memtx.memory in config.yaml, and run employee-gateway release';
 
 /** Checks the used and the reserved bytes. Reserved memory includes freed parts, which can be too fragmented to use. */
 function checkMemory({ name, used, limit, reserved = 0 }: NamedMemory): readonly CheckVerdict[] {

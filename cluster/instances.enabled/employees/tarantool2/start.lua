@@ -25,6 +25,7 @@ local files = require('replicaset.files')
 local leadership = require('replicaset.leadership')
 local log_position = require('tarantool2.log_position')
 local members = require('replicaset.members')
+local memory_limit = require('replicaset.memory_limit')
 local peers = require('replicaset.peers')
 local restart = require('tarantool2.restart')
 local sharding = require('tarantool2.sharding')
@@ -226,7 +227,7 @@ local function apply_roles(configuration)
     end
 end
 
--- Defines require('config'):reload(), as on Tarantool 3. It updates members, shards, users and settings of roles; everything
+-- Defines require('config'):reload(), as on Tarantool 3. It updates members, shards, users, memory and settings of roles; everything
 -- else needs a restart. Members are added or removed one at a time, and the next one only when every node has read the
 -- file: then any two majorities, by either file, have a node in common (Ongaro's dissertation, 4.1).
 local function define_reload(path, configuration)
@@ -235,6 +236,9 @@ local function define_reload(path, configuration)
             local next = config.load(path, configuration.name)
             for _, key in ipairs({'members', 'names', 'quorum', 'sharding', 'users', 'roles_cfg'}) do
                 configuration[key] = next[key]
+            end
+            if next.memtx_memory > memory_limit.get() then
+                box.cfg({memtx_memory = next.memtx_memory})
             end
             election.set_peers(peers_of(configuration))
             if leadership.info().writable then
@@ -260,7 +264,7 @@ local function start(name, path)
     local settings = settings_of(configuration)
     local has_data = #files.find(configuration.snapshot_dir, '*.snap') > 0
     if has_data then
-        box.cfg(settings)
+        memory_limit.load_data(settings, configuration.snapshot_dir)
     else
         local saved = term_store.load(fio.pathjoin(configuration.wal_dir, 'election.json'))
         start_empty(configuration, list, settings, saved.term > 0)
@@ -271,6 +275,7 @@ local function start(name, path)
         end
     end
     box.cfg({read_only = true, replication_connect_quorum = 0})
+    memory_limit.watch()
     election.start(configuration, list)
     fio.unlink(configuration.console_socket)
     console.listen('unix/:' .. configuration.console_socket)

@@ -3,24 +3,25 @@
 -- (replication.bootstrap_strategy: auto). That can leave the data behind on an absent node: docs/decisions/0026.
 local extras = {}
 
-local function has_data(options)
-    local fio = require('fio')
-    local files = require('replicaset.files')
-    local directory = options.memtx_dir
-    if options.work_dir ~= nil and not directory:startswith('/') then
-        directory = fio.pathjoin(options.work_dir, directory)
+local function get_snapshot_directory(options)
+    if options.work_dir ~= nil and not options.memtx_dir:startswith('/') then
+        return require('fio').pathjoin(options.work_dir, options.memtx_dir)
     end
-    return #files.find(directory, '*.snap') > 0
+    return options.memtx_dir
 end
 
-local function join_or_found(options)
-    local bootstrap = require('replicaset.bootstrap')
-    -- Includes this node.
+-- Includes this node, unless it is the only one.
+local function list_nodes(options)
     local nodes = {}
-    for _, node in ipairs(options.replication) do
+    for _, node in ipairs(options.replication ~= nil and options.replication or {}) do
         table.insert(nodes, type(node) == 'table' and node or {uri = node})
     end
-    if bootstrap.survey(nodes).leader ~= nil then
+    return nodes
+end
+
+local function join_or_found(options, nodes, has_leader)
+    local bootstrap = require('replicaset.bootstrap')
+    if has_leader then
         -- A read-only node joins a replica set and never founds one: if the leader has failed meanwhile, this process
         -- exits.
         options.read_only = true
@@ -38,14 +39,29 @@ local function join_or_found(options)
     box.cfg({replication_connect_timeout = timeout})
 end
 
--- Replaces the first box.cfg().
-local function start(options)
-    if options.replication == nil or has_data(options) then
+local function start_empty(options)
+    local nodes = list_nodes(options)
+    local has_leader = require('replicaset.founding_permit').wait(nodes)
+    if options.replication == nil then
         return box.cfg(options)
     end
     local stop_watching = require('replicaset.joins.stuck_join').watch()
-    join_or_found(options)
+    join_or_found(options, nodes, has_leader)
     stop_watching()
+end
+
+-- Replaces the first box.cfg().
+local function start(options)
+    local founding_permit = require('replicaset.founding_permit')
+    local memory_limit = require('replicaset.memory_limit')
+    local directory = get_snapshot_directory(options)
+    if #require('replicaset.files').find(directory, '*.snap') > 0 then
+        memory_limit.load_data(options, directory)
+    else
+        start_empty(options)
+    end
+    founding_permit.revoke()
+    memory_limit.watch()
 end
 
 function extras.initialize()

@@ -1,6 +1,7 @@
 -- Measures how close this node is to refusing writes for lack of memory or disk space. Sizes are in bytes.
 local ffi = require('ffi')
 local fiber = require('fiber')
+local memory_limit = require('replicaset.memory_limit')
 local outcomes = require('records.storage.outcomes')
 
 -- statvfs(3) on 64-bit Linux, under names that no other application declares.
@@ -19,11 +20,10 @@ local capacity = {}
 function capacity.memory()
     local slab = box.slab.info()
     return {
-        -- Counts the slabs for rows as a whole, because the free part of a slab can take only rows of one size.
-        used = slab.arena_used - slab.items_used + slab.items_size,
+        used = memory_limit.count_used(slab),
         -- Includes freed slabs, which can be too small and scattered for a large row.
         reserved = slab.quota_used,
-        limit = slab.quota_size,
+        limit = memory_limit.get(),
         -- Outcomes are the stored results of writes, and have a memory limit of their own. This is the fraction of it that is used.
         outcomes = outcomes.used_ratio(),
     }

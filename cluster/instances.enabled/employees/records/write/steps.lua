@@ -75,6 +75,19 @@ function steps.targets(step, list)
     return list
 end
 
+-- True if a parsed step adds and updates no row.
+function steps.only_removes(step)
+    if step.kind ~= batch and step.kind ~= sequence then
+        return step.kind == KINDS.remove or step.kind == KINDS.remove_many
+    end
+    for _, part in ipairs(step.parsed.steps) do
+        if not steps.only_removes(part) then
+            return false
+        end
+    end
+    return true
+end
+
 -- A reply with rows has their `row_spaces`, which storage/outcomes.lua takes from it.
 function steps.apply(step, progress)
     local reply = step.kind.apply(step.space, step.parsed, progress)

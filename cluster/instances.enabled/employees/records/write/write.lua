@@ -10,6 +10,7 @@ local given_ids = require('records.write.given_ids')
 local guards = require('records.write.guards')
 local leadership = require('replicaset.leadership')
 local long_writes = require('records.storage.long_writes')
+local memory_limit = require('replicaset.memory_limit')
 local outcomes = require('records.storage.outcomes')
 local ownership = require('records.catalog.ownership')
 local placement = require('records.write.placement')
@@ -140,6 +141,8 @@ local function attempt(write)
     end
     if outcomes.is_full() then
         return not_applied('OUT_OF_MEMORY', outcomes.NO_ROOM), false
+    elseif memory_limit.is_exceeded() and not steps.only_removes(write.step) then
+        return not_applied('OUT_OF_MEMORY', 'memtx.memory is full'), false
     end
     local applied_at = outcomes.next_applied_at()
     local time_left = math.max(0, write.expires_at - clock.monotonic())
@@ -183,7 +186,7 @@ local function wait_for_turn()
     long_writes.wait()
 end
 
--- `write` is {id, fingerprint, apply, expires_at, is_vinyl, space, author}, and with sharding {targets, bucket}.
+-- `write` is {id, step, fingerprint, apply, expires_at, is_vinyl, space, author}, and with sharding {targets, bucket}.
 local function run(write)
     local attempt_once = write.is_vinyl and attempt_in_vinyl or attempt
     local reply, is_pending
@@ -261,7 +264,7 @@ local function serve(request, options, hash, author, extras)
     end
     local write
     write = {
-        id = key, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
+        id = key, step = step, fingerprint = step.fingerprint, expires_at = expires_at, is_vinyl = is_vinyl,
         space = step.space and step.space.name, author = author, presets = extras.presets,
         is_in_task_bucket = tasks ~= nil and tasks.completed ~= nil and not tasks.completed.is_forwarded,
         apply = function()
