@@ -4,6 +4,7 @@
 #   docker build -f deploy/Dockerfile --target tools -t employee-tools .
 
 # Collects the package, which includes its dependencies, and the project with its files and installed packages.
+# A file that only its owner can read is a secret, and is left out. Such code stays, so that the gateway fails instead of lacking it.
 FROM node:24.21.0-bookworm-slim AS package
 WORKDIR /source
 COPY . .
@@ -12,6 +13,7 @@ RUN mkdir -p ../package ../project operations migrations \
     cp -R node_modules/employee-gateway/. ../package \
     && cp -R . ../project \
     && rm -rf ../project/config.yaml ../project/deploy ../project/node_modules/employee-gateway \
+    && find ../project -type f ! -perm /044 ! -name '*.[jt]s' ! -name '*.[cm][jt]s' -print -delete \
     && ln -s /opt/employee-gateway ../project/node_modules/; \
   else \
     cp -R operations ../project \

@@ -1,7 +1,7 @@
 # Three nodes, two gateways and a balancer on one machine. `employee-gateway setup --platform compose` writes this file into a project,
 # with passwords.env and gateway.env. From the project's folder:
 #   docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build
-# docs/containers.md has the commands to plan, release, back up and restore.
+# docs/containers.md has the commands to begin a new cluster, plan, release, back up and restore.
 name: employees
 
 x-node: &node
@@ -33,6 +33,7 @@ x-gateway: &gateway
   security_opt: ['no-new-privileges:true']
   # STOP_DELAY_MS, STOP_TIMEOUT_MS and some more.
   stop_grace_period: 20s
+  networks: [default, proxy]
   env_file: gateway.env
   environment:
     TARANTOOL_USER: gateway
@@ -47,7 +48,10 @@ x-gateway: &gateway
     passwords: { condition: service_completed_successfully }
   configs: [{ source: cluster, target: /etc/employees/config.yaml }]
 
-x-node-passwords: &node-passwords
+x-node-environment:
+  &node-environment # Empty nodes begin a new cluster only if each has this file, so that lost volumes do not become an empty database.
+  RECORDS_FOUNDING_PERMIT: var/new-cluster
+  RECORDS_EXPECTS_ARCHIVE: 'true'
   ADMIN_PASSWORD: ${ADMIN_PASSWORD:?see passwords.env.example}
   REPLICATOR_PASSWORD: ${REPLICATOR_PASSWORD:?see passwords.env.example}
   GATEWAY_PASSWORD: ${GATEWAY_PASSWORD:?see passwords.env.example}
@@ -68,17 +72,17 @@ x-tools: &tools
 services:
   instance001:
     <<: *node
-    environment: { TT_INSTANCE_NAME: instance001, <<: *node-passwords }
+    environment: { TT_INSTANCE_NAME: instance001, <<: *node-environment }
     volumes: ['instance001:/opt/tarantool/employees/var']
     configs: [{ source: cluster, target: /etc/employees/config.yaml }]
   instance002:
     <<: *node
-    environment: { TT_INSTANCE_NAME: instance002, <<: *node-passwords }
+    environment: { TT_INSTANCE_NAME: instance002, <<: *node-environment }
     volumes: ['instance002:/opt/tarantool/employees/var']
     configs: [{ source: cluster, target: /etc/employees/config.yaml }]
   instance003:
     <<: *node
-    environment: { TT_INSTANCE_NAME: instance003, <<: *node-passwords }
+    environment: { TT_INSTANCE_NAME: instance003, <<: *node-environment }
     volumes: ['instance003:/opt/tarantool/employees/var']
     configs: [{ source: cluster, target: /etc/employees/config.yaml }]
 
@@ -108,6 +112,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true']
+    networks: [proxy]
     ports: ['127.0.0.1:8080:8080']
     configs: [{ source: balancer, target: /usr/local/etc/haproxy/haproxy.cfg }]
     depends_on:
@@ -141,24 +146,41 @@ services:
       - instance001:/nodes/instance001
       - instance002:/nodes/instance002
       - instance003:/nodes/instance003
-    # The former data is moved away only after the backup has been accepted.
+    # The former data and its archive are moved aside only after every volume has its restored files.
     entrypoint:
       - sh
       - -ec
       - |
         DATA_DIR=/tmp/restored employee-gateway restore "$$@"
-        former=lib-until-$$(date -u +%Y%m%dT%H%M%SZ)
+        move_aside() {
+          if [ ! -e "$$1" ]; then return; fi
+          former=$$(mktemp -d "$$1-until-$$(date -u +%Y%m%dT%H%M%SZ)-XXX")
+          mv -T "$$1" "$$former"
+          echo "Moved $$1 to $$former"
+        }
+        volumes=''
         for volume in /nodes/*; do
           node=$${volume##*/}
           if [ ! -d "/tmp/restored/$$node" ]; then continue; fi
-          if [ -e "$$volume/lib" ]; then
-            mv "$$volume/lib" "$$volume/$$former"
-            echo "The former data of $$node is in $$former of its volume"
+          # Tarantool locks the directory of its log.
+          if [ -d "$$volume/lib/$$node" ] && ! flock -n "$$volume/lib/$$node" true; then
+            echo "Nothing was replaced: stop $$node first" >&2
+            exit 1
           fi
-          mkdir "$$volume/lib"
-          mv "/tmp/restored/$$node" "$$volume/lib/"
+          rm -rf "$$volume/lib-incoming"
+          mkdir "$$volume/lib-incoming"
+          mv "/tmp/restored/$$node" "$$volume/lib-incoming/"
+          volumes="$$volumes $$volume"
         done
+        for volume in $$volumes; do move_aside "$$volume/lib"; done
+        for volume in $$volumes; do mv -T "$$volume/lib-incoming" "$$volume/lib"; done
+        move_aside /archive/current
       - restore
+
+networks:
+  # Has fixed addresses, because TRUSTED_PROXIES in gateway.env names them.
+  proxy:
+    ipam: { config: [{ subnet: 172.31.255.240/28 }] }
 
 configs:
   cluster: { file: ../config.yaml }

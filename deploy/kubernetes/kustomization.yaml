@@ -1,6 +1,6 @@
 # `employee-gateway setup --platform kubernetes` writes this file into a project, with passwords.env and gateway.env. Then:
 #   kubectl apply -k deploy/kubernetes
-# docs/containers.md has the commands to plan, release, back up and restore.
+# docs/containers.md has the commands to begin a new cluster, plan, release, back up and restore.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: employees

@@ -53,6 +53,9 @@ spec:
           env:
             - name: TT_INSTANCE_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            # Empty nodes begin a new cluster only if each has this file, so that lost volumes do not become an empty database.
+            - { name: RECORDS_FOUNDING_PERMIT, value: var/new-cluster }
+            - { name: RECORDS_EXPECTS_ARCHIVE, value: 'true' }
           envFrom: [{ secretRef: { name: passwords } }]
           ports: [{ name: iproto, containerPort: 3301 }]
           # Tarantool listens before it has read its data, so the probe asks whether the node runs and replicates. No startup or

@@ -6,15 +6,22 @@ cd "$(dirname "$0")/../.."
 usage='Usage: deploy/systemd/deploy.sh <command>
 
   install [host...]  Copy the project to the hosts, and start the services that do not run
+    --new-cluster    Let nodes that have lost all data begin again, empty
   plan [option...]   Show what a release would change
   release            Plan, copy the project to the hosts, and release it without a restart
   restart            Restart the nodes, the archive and the gateways, one at a time
+  restore [[host:]folder] [option...]
+                     Restore all nodes from the archive, or from that folder. Takes the options of employee-gateway restore
+    --replace-data   Also if nodes have data. It is moved aside
   check              Check the nodes, and the settings of each gateway
   run <command...>   Run a command of employee-gateway on the host of a node
 
 It logs in as root, or as SSH_USER, who needs sudo without a password.'
 
 files=deploy/systemd
+node_files=/opt/tarantool/employees/var
+archives=/var/lib/employee-archive
+staged_project=/opt/employees-plan
 user=${SSH_USER:-root}
 sudo='sudo -n'
 if [ "$user" = root ]; then sudo=''; fi
@@ -40,6 +47,10 @@ has_unit() {
   [ -n "$(list_units "$1" "$2")" ]
 }
 
+print_node_name() {
+  list_units "$1" employee-node@ | cut -d @ -f 2
+}
+
 # Runs a program as root on the host $1. ssh passes the words to a shell, so each word is quoted.
 on() (
   host=$1
@@ -51,16 +62,42 @@ on() (
   ssh $ssh_options -l "$user" -- "$host" "$line"
 )
 
-# Writes the standard input to the file $2 on the host $1. Only root can read the file.
+# Runs systemctl on the host $1. The slowest unit needs 60 s to stop.
+control() (
+  host=$1
+  shift
+  on "$host" timeout 120 systemctl "$@" || fail "systemctl $* has failed on $host, or has taken 120 s: see journalctl there"
+)
+
+# Writes the standard input to the file $2 on the host $1. Only root can read the file. Git has no copy of a secret, so a different
+# former content is kept.
 put_secret() {
-  on "$1" sh -ec 'mkdir -p -m 755 "${1%/*}"; umask 077; cat >"$1.part"; mv "$1.part" "$1"' sh "$2"
+  on "$1" sh -ec '
+    mkdir -p -m 755 "${1%/*}"
+    umask 077
+    cat >"$1.part"
+    if [ -s "$1" ] && ! cmp -s "$1" "$1.part"; then cp "$1" "$1.previous"; fi
+    mv "$1.part" "$1"
+  ' sh "$2"
+}
+
+# Takes over the spaces of the project's config.yaml, and finds the files that no host may get.
+prepare_project() {
+  # setup would write a file without settings, which would replace the settings on the hosts.
+  [ -s "$files/gateway.env" ] || fail "$files/gateway.env is missing or empty: copy it from /etc/employees on the host of a gateway"
+  scripts=$(cksum "$files/deploy.sh" "$files/node-data.sh")
+  node_modules/.bin/employee-gateway setup --platform systemd --quiet
+  # After an upgrade of the package, setup has replaced the running script.
+  [ "$scripts" = "$(cksum "$files/deploy.sh" "$files/node-data.sh")" ] || exec sh "$files/deploy.sh" "$command" "$@"
+  secret_rules=$(sh "$files/find-secrets.sh")
 }
 
 # Makes the folder $2 on the host $1 a copy of the project.
 copy_project() {
-  rsync --recursive --links --copy-unsafe-links --perms --chmod=a+rX,go-w --checksum --compress \
-    --delete-after --delay-updates --timeout=120 --filter="merge $files/rsync-filter" \
-    --rsh="ssh $ssh_options" --rsync-path="$sudo rsync" ./ "$user@$1:$2/"
+  printf '%s\n' "$secret_rules" |
+    rsync --recursive --links --copy-unsafe-links --perms --chmod=a+rX,go-w --checksum --compress \
+      --delete-after --delay-updates --timeout=120 --filter='merge -' --filter="merge $files/rsync-filter" \
+      --rsh="ssh $ssh_options" --rsync-path="$sudo rsync" ./ "$user@$1:$2/"
 }
 
 print_password() {
@@ -75,6 +112,23 @@ print_node_settings() {
     printf '%s/?.lua;%s/?/init.lua;' "$folder" "$folder"
   done
   echo ';'
+  echo "RECORDS_FOUNDING_PERMIT=$founding_permit"
+  if [ -n "$(list_hosts employee-archive)" ]; then echo RECORDS_EXPECTS_ARCHIVE=true; fi
+}
+
+# Prints the addresses from which the proxies connect to the gateway on the host $1.
+list_proxy_addresses() {
+  for proxy in $(list_hosts employee-proxy); do
+    on "$1" timeout 30 getent ahosts "$proxy" </dev/null ||
+      echo "$1 cannot resolve $proxy: add the address of that proxy to TRUSTED_PROXIES in $files/gateway.env" >&2
+  done | awk '$1 ~ /^127\./ { $1 = "127.0.0.1" } $1 !~ /%/ { print $1 }' | sort -u
+}
+
+# Prints gateway.env for the host $1. The proxies are added to TRUSTED_PROXIES: the last line with a name counts.
+print_gateway_settings() {
+  cat "$files/gateway.env"
+  given=$(sed -n 's/^ *TRUSTED_PROXIES *=//p' "$files/gateway.env" | tail -n 1 | tr ",\"'\r" '    ')
+  printf '\nTRUSTED_PROXIES=%s\n' "$(echo $given $(list_proxy_addresses "$1") | tr ' ' ,)"
 }
 
 # Prints the settings of commands for the project in the folder $1. Custom operations can need the variables of the gateways.
@@ -106,7 +160,7 @@ install_host() {
   fi
   # The host of a gateway gets no other password than that of the gateway.
   if has_unit "$1" employee-gateway; then
-    put_secret "$1" /etc/employees/gateway.env <"$files/gateway.env"
+    print_gateway_settings "$1" | put_secret "$1" /etc/employees/gateway.env
     put_gateway_passwords "$1"
   fi
   on "$1" sh "/opt/employees/$files/install.sh" $(list_units "$1" employee-)
@@ -130,15 +184,28 @@ run_command() (
   on "$host" /usr/local/bin/employee-gateway "$name" --environment-file /etc/employees/operator.env "$@"
 )
 
-# Plans with a copy of the project in a separate folder: a node that restarts meanwhile must not read the new config.yaml.
+# Copies the project into a separate folder on the host $1: a node that restarts meanwhile must not read the new config.yaml.
+stage_project() {
+  copy_project "$1" "$staged_project"
+  on "$1" cp "$staged_project/deploy/config.yaml" "$staged_project/config.yaml"
+  print_operator_settings "$staged_project" | put_secret "$1" /etc/employees/plan.env
+}
+
 plan() (
   host=$(find_operator_host)
-  copy=/opt/employees-plan
-  copy_project "$host" "$copy"
-  on "$host" cp "$copy/deploy/config.yaml" "$copy/config.yaml"
-  print_operator_settings "$copy" | put_secret "$host" /etc/employees/plan.env
-  on "$host" "$copy/node_modules/.bin/employee-gateway" plan --environment-file /etc/employees/plan.env "$@"
+  stage_project "$host"
+  on "$host" "$staged_project/node_modules/.bin/employee-gateway" plan --environment-file /etc/employees/plan.env "$@"
 )
+
+wait_for_nodes() {
+  echo 'Waiting for the nodes, at most 300 s'
+  run_command wait --timeout 300
+}
+
+# HAProxy resolves the names of the gateways only when it starts or reloads. A reload keeps the open connections.
+reload_proxies() {
+  for proxy in $(list_hosts employee-proxy); do control "$proxy" try-reload-or-restart employee-proxy; done
+}
 
 wait_for_gateway() {
   port=$(awk -v host="$1" '$1 == host && $2 == "employee-gateway" { print $3 }' "$files/services")
@@ -151,18 +218,28 @@ wait_for_gateway() {
 
 check_gateway() {
   echo "Checking $1"
-  on "$1" /usr/local/bin/employee-gateway check --environment-file /etc/employees/gateway.env
+  on "$1" timeout --verbose 120 /usr/local/bin/employee-gateway check --environment-file /etc/employees/gateway.env
 }
 
 install() {
-  for host in "$@"; do
-    has_unit "$host" employee- || fail "$host is not in $files/services: name it in employee-gateway setup"
+  named_hosts=''
+  founders=new-nodes
+  for word in "$@"; do
+    if [ "$word" = --new-cluster ]; then
+      founders=empty-nodes
+    else
+      has_unit "$word" employee- || fail "$word is not in $files/services: name it in employee-gateway setup"
+      named_hosts="$named_hosts $word"
+    fi
   done
-  for host in ${*:-$(list_hosts employee-)}; do install_host "$host"; done
+  hosts=${named_hosts:-$(list_hosts employee-)}
+  admit_nodes "$founders" $hosts
+  for host in $hosts; do install_host "$host"; done
   # With only some hosts, the cluster can still be incomplete.
-  if [ $# -gt 0 ]; then return; fi
+  if [ -n "$named_hosts" ]; then return; fi
 
-  run_command wait
+  reload_proxies
+  wait_for_nodes
   for host in $(list_hosts employee-gateway); do
     check_gateway "$host"
     wait_for_gateway "$host"
@@ -171,26 +248,30 @@ install() {
 
 release() {
   plan
+  admit_nodes new-nodes $(list_hosts employee-)
   for host in $(list_hosts employee-); do install_host "$host"; done
   run_command release "$@"
 }
 
 restart() {
-  run_command wait
+  echo 'Waiting for the nodes, at most 30 s'
+  run_command wait --timeout 30 ||
+    fail 'Nothing was restarted: that needs all nodes. To apply a changed config.yaml, such as more memtx.memory, run deploy.sh release'
+  reload_proxies
   for host in $(list_hosts employee-node@); do
     unit=$(list_units "$host" employee-node@)
     echo "Restarting $unit on $host"
     run_command transfer --from "${unit#*@}"
-    on "$host" systemctl restart "$unit"
-    run_command wait
+    control "$host" restart "$unit"
+    wait_for_nodes
   done
   for host in $(list_hosts employee-archive); do
     echo "Restarting employee-archive on $host"
-    on "$host" systemctl restart employee-archive
+    control "$host" restart employee-archive
   done
   for host in $(list_hosts employee-gateway); do
     echo "Restarting employee-gateway on $host"
-    on "$host" systemctl restart employee-gateway
+    control "$host" restart employee-gateway
     wait_for_gateway "$host"
     # The proxies check the gateway every 500 ms, and must use it again before the next gateway stops.
     sleep 1
@@ -201,12 +282,13 @@ check() {
   for host in $(list_hosts employee-gateway); do check_gateway "$host"; done
 }
 
+. "./$files/node-data.sh"
+
 command=${1:-}
 if [ $# -gt 0 ]; then shift; fi
 case $command in
-  install | plan | release)
-    # Takes over the spaces of the project's config.yaml.
-    node_modules/.bin/employee-gateway setup --platform systemd --quiet
+  install | plan | release | restore)
+    prepare_project "$@"
     "$command" "$@"
     ;;
   restart | check)

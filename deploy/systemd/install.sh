@@ -32,6 +32,8 @@ install_project() {
     fail 'Move /etc/employees/config.yaml away: it becomes a link to the file of the project'
   fi
   mkdir -p /etc/employees
+  # The copy for `deploy.sh plan` can have files that the project has since excluded.
+  rm -rf /opt/employees-plan
   # Unlike cp, rsync replaces the file atomically, so no service reads half of it.
   rsync --checksum --perms "$project/deploy/config.yaml" "$project/config.yaml"
   ln -sfT "$project/config.yaml" /etc/employees/config.yaml
@@ -43,17 +45,31 @@ install_node() {
   require_tarantool
   mkdir -p "$application"
   install -d -o tarantool -g tarantool -m 700 "$application/var"
+  # Restored files belong to root.
+  if [ -O "$application/var/lib" ]; then chown -R tarantool: "$application/var/lib"; fi
   rsync --recursive --checksum --exclude /var /opt/employee-gateway/cluster/instances.enabled/employees/ "$application/"
   ln -sfT "$project/migrations" "$application/migrations"
 }
 
 install_proxy() {
   [ -x /usr/sbin/haproxy ] || fail 'Install HAProxy as /usr/sbin/haproxy'
-  if cmp -s "$files/haproxy.cfg" /etc/employees/haproxy.cfg; then return; fi
   /usr/sbin/haproxy -c -f "$files/haproxy.cfg" >/dev/null || fail 'HAProxy refuses deploy/systemd/haproxy.cfg'
+  if grep -Eq '^ *bind .* crt (/var)?/tmp/' "$files/haproxy.cfg"; then
+    fail 'The proxy cannot see /tmp and /var/tmp: move the certificate, for example to /etc/ssl/private'
+  fi
+  if cmp -s "$files/haproxy.cfg" /etc/employees/haproxy.cfg; then return; fi
   cp "$files/haproxy.cfg" /etc/employees/haproxy.cfg
   # A reload keeps the open connections.
-  if systemctl is-active --quiet employee-proxy; then systemctl reload employee-proxy; fi
+  if systemctl is-active --quiet employee-proxy; then control employee-proxy reload; fi
+}
+
+# Runs systemctl for the unit $1, and shows the log of that unit after a failure.
+control() {
+  name=$1
+  shift
+  if timeout 120 systemctl "$@" "$name"; then return; fi
+  journalctl --unit "$name" --lines 20 --no-pager >&2 || true
+  fail "systemctl $* $name has failed, or has taken 120 s"
 }
 
 require_node_js
@@ -70,4 +86,5 @@ for unit in "$@"; do
   cp "$files/$unit.service" /etc/systemd/system/
 done
 systemctl daemon-reload
-systemctl enable --quiet --now "$@"
+systemctl enable --quiet "$@"
+for unit in "$@"; do control "$unit" start; done

@@ -78,7 +78,7 @@ async function readSettingsFacts(environmentFile: string | undefined) {
   warnings.push(...warnOfMissingIsolation([...mutations, ...writingRoutes]));
   warnings.push(...(await findStaleTypesWarnings(cluster)));
   const settingsFacts = await gatherSettingsFacts({ ...configuration, warnings });
-  return { ...settingsFacts, tasks };
+  return { ...settingsFacts, tasks, hasPublicRoutes: routes.some(({ isPublic }) => isPublic) };
 }
 
 /** Returns a warning if the project has custom mutations or writing routes without an isolation level. */

@@ -34,7 +34,15 @@ const dataPatterns = [
   'applied-config.yaml',
   'development.key',
 ];
-const gitignoreLines = ['node_modules/', 'var/', '*.env', '# Rows and hashes of passwords', ...dataPatterns];
+/** Environment files, and the copies that editors and other tools make of them. */
+const secretPatterns = ['*.env', '*.env.*', '*.env~', '*.env#', '!*.env.example', '!*.env.*[jt]s'];
+const gitignoreLines = [
+  'node_modules/',
+  'var/',
+  ...secretPatterns,
+  '# Rows and hashes of passwords',
+  ...dataPatterns,
+];
 
 /** `employee-gateway init`: makes the working directory a project, and overwrites no file. Rejects with OperatorError. */
 export async function runInitCommand(

@@ -26,6 +26,8 @@ interface SettingsFacts extends Configuration {
   /** The accepted signature algorithms of tokens; empty if tokens are not used. */
   readonly algorithms: readonly Algorithm[];
   readonly files: readonly SettingFile[];
+  /** True if the project has a route that needs no token. */
+  readonly hasPublicRoutes?: boolean;
 }
 
 /** A file that a setting names. */
@@ -113,12 +115,13 @@ export const settingsChecks: Readonly<Record<string, DeploymentCheck<SettingsFac
   },
   visitors: visitorsCheck,
   proxies: {
-    rule: 'If visitors connect from other machines, the proxy in front is trusted to report their addresses.',
-    run: ({ settings }) => {
+    rule: 'With visitors or public routes on a network, the proxy in front is trusted to report addresses.',
+    run: ({ settings, hasPublicRoutes = false }) => {
       if (settings.trustedProxies.length > 0) return ok(settings.trustedProxies.join(', '));
-      const hasRemoteVisitors = settings.anonymousPermissions !== null && !isLocalOnly(settings);
-      if (!hasRemoteVisitors) return ok('none is trusted');
-      return warning('all visitors behind a proxy share the limits of its address', 'set TRUSTED_PROXIES');
+      const hasVisitors = settings.anonymousPermissions !== null;
+      if (isLocalOnly(settings) || !(hasVisitors || hasPublicRoutes)) return ok('none is trusted');
+      const clients = hasVisitors ? 'visitors' : 'callers of public routes';
+      return warning(`all ${clients} behind a proxy share the limits of its address`, 'set TRUSTED_PROXIES');
     },
   },
   rules: rulesCheck,

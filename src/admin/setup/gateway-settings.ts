@@ -23,6 +23,14 @@ export async function buildGatewaySettings(platform: Platform): Promise<Generate
   return { path, text };
 }
 
+/** Adds the `TRUSTED_PROXIES` of the platform's first settings to a gateway.env that lacks the variable. */
+export function completeTrustedProxies(file: GeneratedFile, firstSettings: GeneratedFile): GeneratedFile {
+  const name = 'TRUSTED_PROXIES';
+  const proxies = parseDotEnv(firstSettings.text).variables[name];
+  if (proxies === undefined || name in parseDotEnv(file.text).variables) return file;
+  return { path: file.path, text: `${file.text}\n${name}=${proxies}\n` };
+}
+
 /** True if a gateway.env says which clients the gateways accept. */
 export function choosesAuthentication({ text }: GeneratedFile): boolean {
   const { variables } = parseDotEnv(text);

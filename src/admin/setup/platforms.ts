@@ -39,6 +39,9 @@ const kubernetesFiles = [
   'kubernetes/hold-nodes.yaml',
 ];
 
+const foundingNote =
+  'The nodes of a new cluster wait until you run `touch var/new-cluster` in each: see docs/containers.md';
+
 /** The services of compose.yaml. */
 const composeNodes = ['instance001', 'instance002', 'instance003'];
 
@@ -54,7 +57,10 @@ async function planSystemd({ config, choices, previousHosts, gatewaySettings }: 
   config.advertise((node) => hosts.nodes[node] ?? node);
   return {
     configPath: 'deploy/config.yaml',
-    files: await buildSystemdFiles(hosts, parseGatewayPort(gatewaySettings)),
+    files: await buildSystemdFiles(hosts, {
+      gatewayPort: parseGatewayPort(gatewaySettings),
+      hasOwnDirectories: config.namesDataDirectories(),
+    }),
     hosts,
     notes: describeHosts(hosts, previousHosts),
     nextStep: 'deploy/systemd/deploy.sh install',
@@ -72,7 +78,7 @@ async function planCompose({ config, choices }: PlatformInput): Promise<Deployme
   return {
     configPath: 'deploy/config.yaml',
     files: await readDeployFiles([...imageFiles, ...composeFiles]),
-    notes: serviceNotes,
+    notes: [...serviceNotes, foundingNote],
     nextStep:
       'docker compose --env-file deploy/compose/passwords.env -f deploy/compose/compose.yaml up --build',
   };
@@ -98,7 +104,7 @@ async function planKubernetes({ config, choices }: PlatformInput): Promise<Deplo
   return {
     configPath: 'deploy/kubernetes/config.yaml',
     files,
-    notes: [],
+    notes: [foundingNote],
     nextStep:
       'push the images, name them in deploy/kubernetes/kustomization.yaml, and run kubectl apply -k deploy/kubernetes',
   };

@@ -37,6 +37,8 @@ const localOptions = [
   'wal.mode',
 ];
 
+const directoryOptions = ['process.work_dir', 'snapshot.dir', 'wal.dir', 'vinyl.dir'];
+
 const productionOptions = `
 iproto:
   listen:
@@ -74,6 +76,12 @@ export class ProductionConfig {
 
   countReplicaSets(): number {
     return this.#listReplicaSets().length;
+  }
+
+  namesDataDirectories(): boolean {
+    return this.#listScopes().some((scope) =>
+      directoryOptions.some((option) => scope.hasIn(option.split('.'))),
+    );
   }
 
   /** Names the nodes by their position in their replica set. */

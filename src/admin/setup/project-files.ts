@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { getErrorMessage, OperatorError } from '../../base/errors.js';
 import { asObject } from '../../base/json.js';
@@ -48,12 +48,18 @@ export class ProjectFiles {
    * see a replacement.
    */
   async write({ path, text }: GeneratedFile): Promise<FileOutcome> {
-    if ((await this.read(path)) === text) return 'unchanged';
+    const current = await this.read(path);
+    if (current === text) return 'unchanged';
 
     const fullPath = join(this.#folder, path);
     try {
       await mkdir(dirname(fullPath), { recursive: true });
-      await writeFile(fullPath, text, { mode: chooseMode(path) });
+      // deploy.sh runs `setup`, and its shell would go on reading in the middle of the new text.
+      if (path.endsWith('.sh')) await rm(fullPath, { force: true });
+      // Git has no copy of a secret. Appending cannot lose the former content, even on a full disk.
+      const extendsSecret = path.endsWith('.env') && current !== null && text.startsWith(current);
+      if (extendsSecret) await appendFile(fullPath, text.slice(current.length));
+      else await writeFile(fullPath, text, { mode: chooseMode(path) });
       return 'written';
     } catch (cause) {
       throw new OperatorError(`Cannot write ${path}`, [getErrorMessage(cause)], { cause });

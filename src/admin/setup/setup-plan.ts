@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { ConfigError } from '../../base/errors.js';
 import { parseClusterConfig, readConfigText } from '../../config/cluster-config.js';
 import { findNearestProject } from '../../config/project-config.js';
-import { buildGatewaySettings, choosesAuthentication } from './gateway-settings.js';
+import { buildGatewaySettings, choosesAuthentication, completeTrustedProxies } from './gateway-settings.js';
 import type { HostChoices } from './hosts.js';
 import { assertPortablePasswords, completePasswords } from './passwords.js';
 import { type Deployment, deploymentPlanners } from './platforms.js';
@@ -42,7 +42,8 @@ export async function planSetup(cwd: string, choices: SetupChoices): Promise<Set
   const platform = choices.platform ?? previous?.platform ?? 'systemd';
 
   const overrides = await preferExisting(project, await readShippedFile('deploy/overrides.yaml'));
-  const gatewaySettings = await preferExisting(project, await buildGatewaySettings(platform));
+  const firstSettings = await buildGatewaySettings(platform);
+  const gatewaySettings = completeTrustedProxies(await preferExisting(project, firstSettings), firstSettings);
   const productionConfig = new ProductionConfig(source.text, overrides.text);
   const deployment = await deploymentPlanners[platform]({
     config: productionConfig,
@@ -105,8 +106,8 @@ async function planPasswords(project: ProjectFiles, options: PasswordOptions): P
   const path = `deploy/${options.platform}/passwords.env`;
   const existingText = await project.read(path);
   // A fresh clone lacks the file. With other passwords, restarted nodes could not replicate with the running nodes.
-  if (existingText === null && options.mustExist)
-    throw new ConfigError(`${path} is missing`, [
+  if ((existingText ?? '').trim() === '' && options.mustExist)
+    throw new ConfigError(`${path} is ${existingText === null ? 'missing' : 'empty'}`, [
       'git ignores this file, so copy it from the machine that first ran setup. For a new cluster, give --new-passwords',
     ]);
 

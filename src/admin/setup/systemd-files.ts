@@ -3,6 +3,8 @@ import { type GeneratedFile, readShippedFile } from './project-files.js';
 
 const copiedFiles = [
   'deploy.sh',
+  'node-data.sh',
+  'find-secrets.sh',
   'install.sh',
   'rsync-filter',
   'employee-node@.service',
@@ -13,13 +15,23 @@ const copiedFiles = [
 
 const httpPort = 8080;
 
+const toleranceOfUnknownNames = `  # HAProxy also starts while the name of a gateway does not resolve.
+  default-server init-addr libc,none
+`;
+
+interface ServiceOptions {
+  readonly gatewayPort: number;
+  /** True if the data of a node is not where deploy.sh looks for it. */
+  readonly hasOwnDirectories: boolean;
+}
+
 /** Builds the units, the scripts, the list of services and the configuration of the proxy. */
 export async function buildSystemdFiles(
   hosts: Hosts,
-  gatewayPort: number,
+  options: ServiceOptions,
 ): Promise<readonly GeneratedFile[]> {
   const copies = await Promise.all(copiedFiles.map((name) => readShippedFile(`deploy/systemd/${name}`)));
-  return [...copies, buildServiceList(hosts, gatewayPort), await buildProxyConfig(hosts, gatewayPort)];
+  return [...copies, buildServiceList(hosts, options), await buildProxyConfig(hosts, options.gatewayPort)];
 }
 
 /** Describes for the user what runs where, and what `setup` has left out. */
@@ -48,10 +60,12 @@ export function describeHosts(hosts: Hosts, previous: Hosts | undefined): readon
   return lines;
 }
 
-function buildServiceList(hosts: Hosts, gatewayPort: number): GeneratedFile {
-  const lines = listServices(hosts).map(({ host, unit }) =>
-    unit === 'employee-gateway' ? `${host} ${unit} ${gatewayPort}` : `${host} ${unit}`,
-  );
+function buildServiceList(hosts: Hosts, { gatewayPort, hasOwnDirectories }: ServiceOptions): GeneratedFile {
+  const lines = listServices(hosts).map(({ host, unit }) => {
+    if (unit === 'employee-gateway') return `${host} ${unit} ${gatewayPort}`;
+    if (unit.startsWith('employee-node@') && hasOwnDirectories) return `${host} ${unit} own-directories`;
+    return `${host} ${unit}`;
+  });
   const header =
     '# Written by `employee-gateway setup` for deploy.sh: a host, a unit, and the port of a gateway.';
   return { path: 'deploy/systemd/services', text: `${[header, ...lines].join('\n')}\n` };
@@ -69,7 +83,7 @@ async function buildProxyConfig(hosts: Hosts, gatewayPort: number): Promise<Gene
     .replace(/^(?:#.*\n)+global\n/, `${header}global\n  user haproxy\n  group haproxy\n`)
     // HAProxy's own resolver does not read /etc/hosts. Without that resolver, the system resolves the names at each start and reload.
     .replace(/^(?:#.*\n)*resolvers dns\n(?:.+\n)+\n/m, '')
-    .replace(/^(?: +#.*\n)* +default-server resolvers .*\n/m, '')
+    .replace(/^(?: +#.*\n)* +default-server resolvers .*\n/m, toleranceOfUnknownNames)
     .replace(/^ +bind .*$/m, () => `  bind ${bind}`)
     .replace(/(?:^ +server .*\n)+/m, () => servers.join(''));
   return { path: 'deploy/systemd/haproxy.cfg', text };

@@ -12,7 +12,8 @@ export interface SetupResult {
 }
 
 const gitignorePath = 'deploy/.gitignore';
-const ignoredPatterns = ['*.env', '*.new'];
+/** With the copies that editors and other tools make, such as `passwords.env.bak`, `.passwords.env.swp` and `passwords.old`. */
+const ignoredPatterns = ['*.env', '*.new', '*.env?*', 'passwords*', '!*.env.example'];
 
 /** Writes the files of a plan, and overwrites no edit. Rejects with OperatorError. */
 export async function writeSetup(plan: SetupPlan): Promise<SetupResult> {
@@ -21,9 +22,8 @@ export async function writeSetup(plan: SetupPlan): Promise<SetupResult> {
 
   // First, so that git never sees the passwords.
   outcomes.set(gitignorePath, await completeGitignore(project));
-  outcomes.set(passwords.path, await project.write(passwords));
-  for (const file of [plan.gatewaySettings, plan.overrides])
-    outcomes.set(file.path, await project.create(file));
+  for (const file of [passwords, plan.gatewaySettings]) outcomes.set(file.path, await project.write(file));
+  outcomes.set(plan.overrides.path, await project.create(plan.overrides));
 
   const checksums = { ...plan.previous?.checksums };
   for (const file of [config, ...deployment.files]) {

@@ -16,6 +16,10 @@ const hostNames = ['db1', 'db2', 'db3', 'web1', 'web2'];
 const packageFiles = ['package.json', 'dist/bundled', 'dist/api', 'cluster', 'deploy', 'examples'];
 const tarantool = await findTestTarantool();
 
+const callerRoute = `import { route } from 'employee-gateway';
+export const caller = route({ method: 'GET', path: '/caller', public: true }, (request, _db, { subject }) => new Response(subject + ' ' + request.url));
+`;
+
 async function listPackedDependencies(): Promise<readonly string[]> {
   const lockSchema = z.object({
     packages: z.record(z.string(), z.object({ inBundle: z.boolean().optional() })),
@@ -77,10 +81,12 @@ describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd w
 
   test('three steps start three nodes, two gateways and their proxies', async () => {
     await run('node_modules/.bin/employee-gateway setup db1 db2 db3 --gateway web1 --gateway web2');
+    await writeFile(inProject('operations/caller.ts'), callerRoute);
     await appendFile(
       inProject('deploy/systemd/gateway.env'),
       'ANONYMOUS_PERMISSIONS=employees:read,employees:write\n',
     );
+    await run('cp deploy/systemd/passwords.env notes.txt; sed -i.bak s/^#/##/ deploy/systemd/passwords.env');
     expect(await run('deploy/systemd/deploy.sh install')).toContain('Passed: 0 errors');
 
     expect(
@@ -130,6 +136,62 @@ describe('setup on hosts', needs('Tarantool 3', 'network namespaces', 'systemd w
     await writeFile(join(root, 'folder'), folder);
     expect(await run('deploy/systemd/deploy.sh run backup "$(cat ../folder)"')).toContain(
       `Verified ${folder}\n`,
+    );
+  });
+
+  test('a restore from an empty folder, or over data without consent, stops no node', async () => {
+    await expect(run('deploy/systemd/deploy.sh restore')).rejects.toThrow('db1 has data');
+    await hosts.run('db1', 'mkdir /var/nothing');
+    await expect(run('deploy/systemd/deploy.sh restore db1:/var/nothing --replace-data')).rejects.toThrow(
+      'backup.json',
+    );
+    expect(await query('{ employee(id: 1) { name } }')).toEqual({ data: { employee: { name: 'Ann' } } });
+  });
+
+  test('nodes that have lost all data stay empty, until one command restores the archive', async () => {
+    const nodes = ['db1', 'db2', 'db3'].map((host, index) => ({
+      host,
+      unit: `employee-node@instance00${index + 1}`,
+    }));
+    for (const { host, unit } of nodes)
+      await hosts.run(host, `systemctl stop ${unit} && rm -r /opt/tarantool/employees/var/lib`);
+    for (const { host, unit } of nodes) await hosts.run(host, `systemctl start ${unit}`);
+    await waitFor('db3 waits', async () => (await hosts.readLog('db3')).includes('no leader to join'));
+    // db2 becomes a new host, and only the other hosts remember the cluster.
+    await hosts.run(
+      'db2',
+      'systemctl disable --now employee-node@instance002 && rm -r /opt/tarantool/employees /opt/employees /etc/employees /etc/systemd/system/employee-* && systemctl daemon-reload',
+    );
+    await rm(inProject('deploy/systemd/installed-nodes'));
+    await expect(run('deploy/systemd/deploy.sh install')).rejects.toThrow('no node has data');
+
+    expect(await run('deploy/systemd/deploy.sh restore --id-gap 500')).toContain('/current-until-');
+    expect(await query('{ employee(id: 1) { name city } }')).toEqual({
+      data: { employee: { name: 'Ann', city: 'Oslo' } },
+    });
+    expect(
+      await query(
+        'mutation { addEmployee(input: {name: "B", position: "C", salary: 1}) { employee { id } } }',
+      ),
+    ).toEqual({
+      data: { addEmployee: { employee: { id: '503' } } },
+    });
+  });
+
+  test('the proxy reports the client and HTTPS, with the certificate of another user and an unknown gateway', async () => {
+    await hosts.run(
+      'web2',
+      `cd /etc/ssl && openssl req -x509 -newkey ed25519 -nodes -subj /CN=web2 -keyout api.key -out api.crt &&
+       cat api.crt api.key >api.pem && chown nobody api.pem && chmod 600 api.pem && systemctl stop employee-proxy`,
+    );
+    await run(
+      'node_modules/.bin/employee-gateway setup --gateway web2 --gateway lost.invalid --proxy web2 --certificate /etc/ssl/api.pem',
+    );
+    await run('deploy/systemd/deploy.sh install web2');
+    const script =
+      'fetch("https://web2/routes/caller").then((response) => response.text()).then(console.log)';
+    expect(await hosts.run('db3', `NODE_TLS_REJECT_UNAUTHORIZED=0 node -e '${script}'`)).toMatch(
+      /10\.99\.0\.3 https:\/\/web2\//,
     );
   });
 });

@@ -86,6 +86,24 @@ describe('deploy/compose/compose.yaml', () => {
     }
   });
 
+  test('keeps all former data in two restores at the same time of day, and spares a running node', async ({
+    onTestFinished,
+  }) => {
+    const cwd = await mkdtemp(join(tmpdir(), 'restore-'));
+    onTestFinished(() => rm(cwd, { recursive: true }));
+    const run = (script: string) =>
+      execFileSync('bash', ['-ec', script], { cwd, encoding: 'utf8', stdio: 'pipe' });
+    const [, , script = ''] = service.parse(services['restore']).entrypoint;
+    const restore = `date() { echo noon; }; employee-gateway() { mkdir -p $DATA_DIR/a; touch $DATA_DIR/a/0.snap; }
+      ${script.replaceAll('$$', '$').replaceAll(/\/(?=tmp|nodes|archive)/g, './')}`;
+    run('mkdir -p nodes/a/lib/a archive/current; touch nodes/a/lib/a/0.snap');
+
+    expect(() => run(`exec 9<nodes/a/lib/a; flock 9; ${restore}`)).toThrow('stop a first');
+    run(restore);
+    run(restore);
+    expect(run('ls nodes/a/*/a/0.snap | wc -l; ls archive')).toMatch(/^3\ncurrent-until-noon-\w+\n$/);
+  });
+
   test('sets nothing of the gateways that is no setting, and leaves them the time that they need to stop', async () => {
     const gateways = named(/^gateway/);
     expect(gateways).toHaveLength(2);
@@ -131,6 +149,7 @@ describe('deploy/compose/haproxy.cfg', () => {
     const seconds = (name: string) => Number(new RegExp(`^ +timeout ${name} (\\d+)s$`, 'm').exec(text)?.[1]);
     const { requestTimeoutMs } = parseSettings({}, { cwd: '/', packageRoot });
     expect(seconds('server') * 1000).toBeGreaterThan(requestTimeoutMs + 5_000);
+    expect(seconds('http-request')).toBeLessThan(seconds('http-keep-alive'));
     expect(seconds('tunnel')).toBeGreaterThan(24);
     expect(text).toMatch(/^ +http-request set-timeout server 1h if \{ path_beg \/import\/ \}$/m);
   });

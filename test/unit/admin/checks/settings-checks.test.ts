@@ -314,3 +314,9 @@ test('docs/security.md lists the checks of the settings', async () => {
     Object.entries(settingsChecks).map(([id, { rule }]) => [id, rule]),
   );
 });
+
+test('public routes need a trusted proxy, as visitors do', async () => {
+  const facts = await gatherSettingsFacts(await readConfiguration(production()));
+  const findings = runChecks(settingsChecks, { ...facts, hasPublicRoutes: true });
+  expect(findings.find(({ item }) => item === 'proxies')?.level).toBe('warning');
+});
