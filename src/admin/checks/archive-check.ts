@@ -20,6 +20,8 @@ export const archiveCheck: DeploymentCheck<ClusterFacts> = {
     const { leader, views } = deriveLeadership(facts);
     const archive = findArchiveStatus({ leader, nodes: views });
     if (archive === null) return [];
+    if (archive.isMissing === true)
+      return warning('missing: no archive has data of this cluster', stoppedFix);
     return archive.gap === undefined ? judgeAge(archive) : [judgeAge(archive), warnOfGap(archive.gap)];
   },
 };
